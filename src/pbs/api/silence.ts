@@ -20,7 +20,7 @@ const SERVER = '';
 /** A request whose response is outstanding. */
 interface Wait {
   /** A datastore, or `SERVER` for a ping. */
-  readonly part: string;
+  readonly target: string;
   readonly since: number;
   readonly response: Promise<ApiResponse>;
 }
@@ -34,7 +34,7 @@ const sharedStateOf = perServer(() => ({
 /** Adds the methods that worker-guard.ts, its probes and its lock use. */
 export interface Watch extends Silence {
   /** Watches a request: returns its response, and notes if none comes. `store` is the datastore that it opens, if any. */
-  over(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
+  track(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
   /** Throws if the datastore was silent in this call, or shortly before. */
   throwIfSilent(store: string): void;
   /** Notes that a datastore has so few snapshots that even cold disks list them within seconds. */
@@ -51,7 +51,7 @@ export function createWatch(call: UnguardedCall): Watch {
   const { pauses, waits: processWaits } = sharedStateOf(call);
   // The targets that this call has found silent, each with the error that showed it.
   const silenceErrors = new Map<string, ApiError>();
-  // When each target last responded in this call. Any response counts for `SERVER` too.
+  // When each target last responded in this call. Any successful request counts for `SERVER` too.
   const answeredAt = new Map<string, number>();
   const callWaits = new Set<Wait>();
   const smallStores = new Set<string>();
@@ -60,7 +60,7 @@ export function createWatch(call: UnguardedCall): Watch {
   async function track(target: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
     const cancelPing = call.session.clock.after(LIMIT_MS.beforePing, sendPing, { inBackground: true });
     try {
-      const answer = await (target === undefined ? response : waitFor({ part: target, since: call.now(), response }));
+      const answer = await (target === undefined ? response : waitFor({ target, since: call.now(), response }));
       answeredAt.set(SERVER, call.now());
       return answer;
     } catch (thrown) {
@@ -76,11 +76,11 @@ export function createWatch(call: UnguardedCall): Watch {
     for (const set of [processWaits, callWaits]) set.add(wait);
     try {
       const answer = await wait.response;
-      answeredAt.set(wait.part, call.now());
+      answeredAt.set(wait.target, call.now());
       return answer;
     } catch (thrown) {
       const error = toApiError(thrown);
-      if (showsSilence(wait, error)) noteSilence(wait.part, error);
+      if (showsSilence(wait, error)) noteSilence(wait.target, error);
       throw error;
     } finally {
       for (const set of [processWaits, callWaits]) set.delete(wait);
@@ -94,14 +94,14 @@ export function createWatch(call: UnguardedCall): Watch {
     if (isOutOfTime(call)) return isOverdue(wait);
     // A connection that fails says something about the server, and nothing about a datastore.
     const isConnectionFailure = error.kind !== 'timeout' && error.status === undefined;
-    return wait.part === SERVER || !isConnectionFailure;
+    return wait.target === SERVER || !isConnectionFailure;
   }
 
   /**
    * Whether a request has waited long enough for its target to count as silent. Any other answer from the target restarts
    * the wait, because it is then only busy. A large datastore that has answered once is never overdue.
    */
-  function isOverdue({ part: target, since }: Wait): boolean {
+  function isOverdue({ target, since }: Wait): boolean {
     const waitedMs = call.now() - Math.max(since, answeredAt.get(target) ?? since);
     if (target === SERVER) return waitedMs >= LIMIT_MS.backupServerSilence.server;
     if (!answeredAt.has(target)) return waitedMs >= LIMIT_MS.backupServerSilence.unopened;
@@ -120,21 +120,21 @@ export function createWatch(call: UnguardedCall): Watch {
   function sendPing(): void {
     if (ping !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
     // `waitFor` notes the outcome.
-    ping = Promise.allSettled([waitFor({ part: SERVER, since: call.now(), response: call.get('/ping', {}) })]).then(() => {
+    ping = Promise.allSettled([waitFor({ target: SERVER, since: call.now(), response: call.get('/ping', {}) })]).then(() => {
       ping = undefined;
     });
   }
 
   function isSilent(target: string): boolean {
-    return silenceErrors.has(target) || [...callWaits].some((wait) => wait.part === target && isOverdue(wait));
+    return silenceErrors.has(target) || [...callWaits].some((wait) => wait.target === target && isOverdue(wait));
   }
 
   return {
-    over: track,
+    track,
     isSilent,
     isSmall: (store) => smallStores.has(store),
     awaitSpinUp(maxMs) {
-      const unansweredWaits = [...callWaits].filter(({ part: target }) => !answeredAt.has(target));
+      const unansweredWaits = [...callWaits].filter(({ target }) => !answeredAt.has(target));
       const msLeft = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
       return Promise.allSettled(unansweredWaits.map((wait) => withTimeout(call, msLeft(wait)).wait(wait.response)));
     },
@@ -154,7 +154,7 @@ export function createWatch(call: UnguardedCall): Watch {
     noteSmall: (store) => smallStores.add(store),
     noteListed: (store) => pauses.delete(store),
     noteStuck: (store, error) => silenceErrors.set(store, error),
-    countWaiting: (store) => [...processWaits].filter(({ part: target }) => target === store).length,
+    countWaiting: (store) => [...processWaits].filter(({ target }) => target === store).length,
   };
 }
 

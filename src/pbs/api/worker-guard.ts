@@ -40,14 +40,14 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const call: ServerCall = { ...unguarded, silence: watch, get };
   const stepMs = call.remaining() * STEP_TIME_SHARE;
   const probes = createProbes(call, watch, (store) =>
-    watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
+    watch.track(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
   );
   const workerLock = createWorkerLock(call, watch);
 
   /** Lists a namespace's snapshots once per call, because both a probe and a reader ask for them. */
   const listAllSnapshots = oncePerCall(
     (_: ServerCall, store: string, ns: string) =>
-      watch.over(store, unguarded.get('/admin/datastore/{store}/snapshots', { store }, { ns: textOf(ns) })),
+      watch.track(store, unguarded.get('/admin/datastore/{store}/snapshots', { store }, { ns: textOf(ns) })),
     (store, ns) => `${store}/${ns}`,
   );
 
@@ -67,13 +67,13 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   async function send(...request: Request): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
-    if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
+    if (opens === 'no-datastore') return watch.track(undefined, unguarded.get(...request));
     if (opens === 'all-on-a-worker') return sendWithLock(request, undefined, await readEveryDatastore(call));
     const store = requiredStoreName(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
       const isUnfiltered = query['backup-type'] === undefined && query['backup-id'] === undefined;
-      return isUnfiltered ? listAllSnapshots(call, store, namespace) : watch.over(store, unguarded.get(...request));
+      return isUnfiltered ? listAllSnapshots(call, store, namespace) : watch.track(store, unguarded.get(...request));
     }
     // The request opens one datastore on a worker.
     const groupsNamespace = path === GROUPS ? namespace : undefined;
@@ -91,7 +91,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   async function probeListing(store: string, groupsNamespace: string | undefined): Promise<void> {
     await probes.lookUp(store);
     if (await probes.isSmall(store)) return probes.rehearse(store, groupsNamespace);
-    if (!(await workerLock.isInDoubt(store))) return;
+    if (!(await workerLock.hasUnexplainedReaders(store))) return;
     if (groupsNamespace !== undefined) throw new HeldBack('the datastore has readers that no task explains');
     await probes.rehearse(store, undefined);
   }
@@ -117,7 +117,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       // Avoid an unhandled rejection: the caller gets the failure below, once `take` has returned.
       void Promise.allSettled([response]);
       const detachedRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
-      return watch.over(store, call.session.get(path, params, query, detachedRequester));
+      return watch.track(store, call.session.get(path, params, query, detachedRequester));
     });
     // If `response` is unset, a probe had expired and nothing was sent.
     return response ?? sendWithLock(request, store, stores);

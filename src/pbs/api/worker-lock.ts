@@ -52,7 +52,7 @@ export interface WorkerLock {
    */
   take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void>;
   /** Whether a datastore has readers that nothing explains. One may be a hung request from another user or machine. */
-  isInDoubt(store: string): Promise<boolean>;
+  hasUnexplainedReaders(store: string): Promise<boolean>;
 }
 
 export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
@@ -152,7 +152,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     );
   });
 
-  const isInDoubt = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
+  const hasUnexplainedReaders = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
     await throwIfBlocked();
     const pending = await openPending(call);
     const countOwnRequests = (): number =>
@@ -160,7 +160,10 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     return (await judgeReaders(call, store, 0, countOwnRequests)) === 'unexplained';
   }, String);
 
-  return { take: (stores, send) => oneAtATime(take, stores, send), isInDoubt: (store) => isInDoubt(call, store) };
+  return {
+    take: (stores, send) => oneAtATime(take, stores, send),
+    hasUnexplainedReaders: (store) => hasUnexplainedReaders(call, store),
+  };
 }
 
 /**
