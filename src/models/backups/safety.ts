@@ -91,8 +91,8 @@ export function judgeBackupSafety(guest: GuestId, good: readonly BackupCopy[], f
     ...tapes.map((job) => `tape (job ${serverJobTitle(job)})`),
     ...otherOwnersCopies.map(({ storage }) => storage),
   ]);
-  const isUnjoined = ({ storage }: BackupCopy): boolean => listing.unjoined.has(storage);
-  const mayHaveMore = !facts.isAllRead || !listing.seesCopyJobs || maybeOn.size > 0 || good.some(isUnjoined);
+  const isListedOnlyByCluster = ({ storage }: BackupCopy): boolean => listing.unjoined.has(storage);
+  const mayHaveMore = !facts.isAllRead || !listing.seesCopyJobs || maybeOn.size > 0 || good.some(isListedOnlyByCluster);
   return {
     verified: newest && verificationOf(newest),
     lastVerified: everywhere.find((copy) => copy.verification === 'ok' && copy.isVerifiedHere !== false && !copy.isDoubtful),

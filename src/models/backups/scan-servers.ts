@@ -50,15 +50,15 @@ export async function scanBackupServers(
   call: Call,
   inventory: Inventory,
   guests: readonly Guest[],
-  everywhere: ClusterBackups,
+  clusterBackups: ClusterBackups,
   after: SortKey | undefined,
   limit: number | undefined,
 ): Promise<ServerScan> {
-  const servers = everywhere.byGuest;
+  const servers = clusterBackups.byGuest;
   if (servers.length === 0) return NO_SCAN;
   const continued = after?.[0] === SCAN_KEY_PREFIX;
   const pendingGuests = listUnscannedGuests(guests, after);
-  const maxGuests = capFor(call, guestsPerCall(everywhere));
+  const maxGuests = capFor(call, guestsPerCall(clusterBackups));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const spansPages = continued || pendingGuests.length > maxGuests;
   const guestLimit = spansPages && limit !== undefined ? Math.min(maxGuests, limit) : maxGuests;

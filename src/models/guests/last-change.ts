@@ -124,8 +124,8 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
     const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && spans(backup, task.start);
-    const includedGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
-    if (includedGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
+    const isBackupOfGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
+    if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
   if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };

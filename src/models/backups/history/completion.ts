@@ -55,14 +55,14 @@ export function traceSnapshots(
 
 /** Returns the runs that were active at a snapshot's time, those on the guest's node first. The guest may have moved since. */
 function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: Guest | undefined): readonly BackupRun[] {
-  const during = runs.filter(({ task }) => {
+  const activeRuns = runs.filter(({ task }) => {
     const { from, to } = timeOfTask(task);
     const wasActive = from <= time && (task.state === 'running' || time <= to);
     if (!wasActive) return false;
     const onlyVmid = taskVmid(task);
     return onlyVmid === undefined || onlyVmid === vmid;
   });
-  return unique([...during.filter(({ task }) => task.node === guest?.node), ...during]);
+  return unique([...activeRuns.filter(({ task }) => task.node === guest?.node), ...activeRuns]);
 }
 
 /** Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for the lock. */
@@ -70,18 +70,18 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
   if (runs.length > 0 && runs.every(({ task }) => hasSucceeded(task))) return 'whole';
   let likeliest: Completion = 'untraced';
   for (const run of runs) {
-    const outcome = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
-    const namesSnapshot = outcome?.snapshotTime !== undefined && outcome.snapshotTime === snapshot.time;
+    const guestPart = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
+    const namesSnapshot = guestPart?.snapshotTime !== undefined && guestPart.snapshotTime === snapshot.time;
     const hasOtherTarget = run.target !== undefined && run.target !== snapshot.storage;
     if (!namesSnapshot && hasOtherTarget) continue;
-    if (outcome === undefined) {
+    if (guestPart === undefined) {
       if (likeliest === 'untraced') likeliest = guessFromTask(run, guest);
       continue;
     }
-    const namesOtherSnapshot = !namesSnapshot && outcome.snapshotTime !== undefined;
+    const namesOtherSnapshot = !namesSnapshot && guestPart.snapshotTime !== undefined;
     if (namesOtherSnapshot && runs.length > 1) continue;
-    if (outcome.result === 'ok' || outcome.isSaved || hasSucceeded(run.task)) return 'whole';
-    likeliest = outcome.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
+    if (guestPart.result === 'ok' || guestPart.isSaved || hasSucceeded(run.task)) return 'whole';
+    likeliest = guestPart.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
     if (namesSnapshot) break;
   }
   return likeliest;

@@ -40,12 +40,12 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
  * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are
  * dropped.
  */
-function withLikelyJobs(run: Run, candidates: readonly Candidate[], due: BackupRun['dueJobs']): BackupRun {
+function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtStart: BackupRun['dueJobs']): BackupRun {
   const { task, log } = run;
-  const dueJobs = log === undefined ? due : undefined;
-  const possible = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
-  const isDecidedByTime = task.state === 'failed' && possible.length > 1 && possible.some((job) => wasDue(job, task));
-  return createRun(run, isDecidedByTime ? possible.filter((job) => wasDue(job, task) !== false) : possible, dueJobs);
+  const dueJobs = log === undefined ? jobsDueAtStart : undefined;
+  const possibleJobs = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
+  const isDecidedByTime = task.state === 'failed' && possibleJobs.length > 1 && possibleJobs.some((job) => wasDue(job, task));
+  return createRun(run, isDecidedByTime ? possibleJobs.filter((job) => wasDue(job, task) !== false) : possibleJobs, dueJobs);
 }
 
 /** Lists the fields one by one: spreading would give each of thousands of runs its own object shape, which slows all access. */

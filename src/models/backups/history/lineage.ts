@@ -52,35 +52,39 @@ function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: num
 export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
   const changes = listIdentityChanges(history, guest.vmid);
   // When the guest that had the VMID at `time` was created. A restore is followed back to the guest in its backup.
-  const creationAt = (time: number): number => {
+  const creationOfGuestAt = (time: number): number => {
     const change = changes.find(({ start = 0 }) => start < time);
     if (change?.start === undefined) return 0;
-    const restoredBackupTime = isTaskType(change, 'restore') ? restoredTime(history, change, guest, backupTimes) : undefined;
-    return restoredBackupTime === undefined ? change.start : creationAt(Math.min(restoredBackupTime, change.start));
+    const restoredBackupTime = isTaskType(change, 'restore')
+      ? findRestoredBackupTime(history, change, guest, backupTimes)
+      : undefined;
+    return restoredBackupTime === undefined ? change.start : creationOfGuestAt(Math.min(restoredBackupTime, change.start));
   };
-  const created = creationAt(Number.POSITIVE_INFINITY);
+  const currentGuestCreation = creationOfGuestAt(Number.POSITIVE_INFINITY);
   // Another guest may have been backed up under the VMID before this one was restored.
-  const otherGuestsBackupTime = backupTimes.find((time) => time >= created && creationAt(time) !== created);
-  return otherGuestsBackupTime === undefined ? created : otherGuestsBackupTime + 1;
+  const otherGuestsBackupTime = backupTimes.find(
+    (time) => time >= currentGuestCreation && creationOfGuestAt(time) !== currentGuestCreation,
+  );
+  return otherGuestsBackupTime === undefined ? currentGuestCreation : otherGuestsBackupTime + 1;
 }
 
 /** The time of the backup that was restored; undefined if that is another guest's. */
-function restoredTime(
+function findRestoredBackupTime(
   history: BackupHistory,
   { upid, start = 0 }: Task,
   guest: Guest,
   backupTimes: readonly number[],
 ): number | undefined {
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
-  const source = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
-  if (source !== undefined && source.vmid !== guest.vmid) return undefined;
+  const archive = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
+  if (archive !== undefined && archive.vmid !== guest.vmid) return undefined;
   const wasMadeByThisCluster = history.runs.some(
-    ({ task }) => source && timeOfTask(task).from <= source.time && wasActiveAfter(task, source.time),
+    ({ task }) => archive && timeOfTask(task).from <= archive.time && wasActiveAfter(task, archive.time),
   );
-  if (wasMadeByThisCluster) return source?.time;
+  if (wasMadeByThisCluster) return archive?.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
-  const name = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
-  const hadOtherName = name !== undefined && guest.name !== undefined && name !== guest.name;
+  const formerName = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
+  const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;
   if (hadOtherName) return undefined;
-  return source?.time ?? backupTimes.find((time) => time < start) ?? 0;
+  return archive?.time ?? backupTimes.find((time) => time < start) ?? 0;
 }
