@@ -46,7 +46,7 @@ export function findLostCopies(history: History, jobs: readonly BackupJob[], now
 /** Whether all of today's jobs already saved the guest before `time`. A job that began later has replaced the former one. */
 function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
   const counts = targets.map(
-    ({ storage }) => good.filter((copy) => copy.storage === storage && (copy.time ?? time) < time).length,
+    ({ storage }) => good.filter((copy) => copy.storage === storage && copy.time !== undefined && copy.time < time).length,
   );
   return counts.every((count) => count > 0) && counts.some((count) => count > 1);
 }

@@ -56,5 +56,8 @@ export function sumOverActiveGuests(
   guests: readonly Guest[],
   bytesOf: (guest: Guest) => number | undefined,
 ): number {
-  return guests.reduce((sum, guest) => sum + (guest.node === node && isActive(guest) ? (bytesOf(guest) ?? 0) : 0), 0);
+  return guests.reduce((sum, guest) => {
+    const runsOnNode = guest.node === node && isActive(guest);
+    return runsOnNode ? sum + (bytesOf(guest) ?? 0) : sum;
+  }, 0);
 }

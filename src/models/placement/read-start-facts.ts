@@ -129,7 +129,7 @@ async function readMissingVolumes(
   });
   const listings = await fanOut(
     call,
-    /** A shared storage is listed once, and a local one once per node. */
+    // A shared storage is listed once, and a local one once per node.
     [...groupBy(checkableVolumes, ({ row }) => (row.shared ? row.storage : row)).values()],
     ([{ row }]) => ({ node: row.node, storage: row.storage }),
     async (storageVolumes) => {

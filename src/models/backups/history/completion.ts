@@ -35,22 +35,33 @@ export function traceSnapshots(
   snapshots: readonly Backup[],
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
-  const hasUnlistedRunningBackup = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
+  const isBackupRunningUnlisted = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
   let hasUsableSnapshot = false;
   let hasNewerFailure = false;
   for (const snapshot of snapshots) {
     const runs = runsDuring(history, snapshot, guest);
     let completion = judgeCompletion(snapshot, runs, guest);
-    const isInDoubt = hasNewerFailure || (traced.length === 0 && hasUnlistedRunningBackup);
+
+    // An untraced snapshot is normally trusted. It isn't if a backup whose task we can't see may be writing it now, or if
+    // newer runs have failed and none has left a usable snapshot.
+    const isNewest = traced.length === 0;
+    const isInDoubt = hasNewerFailure || (isNewest && isBackupRunningUnlisted);
     if (completion === 'untraced' && !hasUsableSnapshot && isInDoubt) completion = 'unconfirmed';
-    if (completion === 'failed' || completion === 'unconfirmed')
-      hasNewerFailure ||= runs.some(({ task }) => task.state !== 'running');
     traced.push({ snapshot, completion, runs });
-    hasUsableSnapshot ||= completion === 'whole' || completion === 'untraced';
-    // Stop here, or a job that always fails on another guest would cost a log for each older snapshot.
-    if (hasUsableSnapshot && completion !== 'failed' && !runs.every(({ task }) => hasSucceeded(task))) break;
+
+    if (completion === 'whole' || completion === 'untraced') hasUsableSnapshot = true;
+    const mayHaveFailed = completion === 'failed' || completion === 'unconfirmed';
+    if (mayHaveFailed && runs.some(({ task }) => task.state !== 'running')) hasNewerFailure = true;
+
+    // Only a run that didn't succeed needs its log read. Stop at such a run once a usable snapshot is known, or a job that
+    // always fails on another guest would cost a log for each older snapshot.
+    if (hasUsableSnapshot && completion !== 'failed' && !haveAllSucceeded(runs)) break;
   }
   return traced;
+}
+
+function haveAllSucceeded(runs: readonly BackupRun[]): boolean {
+  return runs.every(({ task }) => hasSucceeded(task));
 }
 
 /** Returns the runs that were active at a snapshot's time, those on the guest's node first. The guest may have moved since. */
@@ -67,7 +78,7 @@ function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: 
 
 /** Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for the lock. */
 function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
-  if (runs.length > 0 && runs.every(({ task }) => hasSucceeded(task))) return 'whole';
+  if (runs.length > 0 && haveAllSucceeded(runs)) return 'whole';
   let likeliest: Completion = 'untraced';
   for (const run of runs) {
     const guestPart = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
@@ -90,11 +101,13 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
 /** Judges by a run whose log doesn't name the guest, or wasn't read. A task has an `id` only if it is for a single guest. */
 function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   const { task } = run;
-  const isForGuestOrItsNode = task.id !== undefined || task.node === guest?.node;
+  // A task has an id only if it is for a single guest, and `runsDuring` has dropped those for other guests.
+  const isForThisGuestAlone = task.id !== undefined;
+  const isOnGuestNode = task.node === guest?.node;
   // A node that crashes loses the end of the log.
   const isLogComplete = !lacksWholeLog(run) && task.state !== 'unknown';
-  if (isLogComplete && task.id === undefined) return 'untraced';
-  if (hasSucceeded(task)) return isForGuestOrItsNode ? 'whole' : 'untraced';
-  const isWriting = task.id !== undefined || (isForGuestOrItsNode && guest?.lock === 'backup');
+  if (isLogComplete && !isForThisGuestAlone) return 'untraced';
+  if (hasSucceeded(task)) return isForThisGuestAlone || isOnGuestNode ? 'whole' : 'untraced';
+  const isWriting = isForThisGuestAlone || (isOnGuestNode && guest?.lock === 'backup');
   return task.state === 'running' && isWriting ? 'running' : 'unconfirmed';
 }

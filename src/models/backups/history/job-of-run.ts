@@ -20,20 +20,27 @@ const SCHEDULER_USER = 'root@pam';
 
 /** Adds to each run the jobs that it may belong to. Takes one node's runs, newest first, and that node's jobs and guests. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
-  const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
-  const loggedRuns = matchedRuns.map((run) =>
-    createRun(
-      run,
-      run.jobs.filter((job) => !isLookalike(run, job, matchedRuns)),
-    ),
-  );
-  const byTask = new Map(loggedRuns.map((run) => [run.task, run]));
-  const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, loggedRuns, guests));
+  const loggedRuns = matchLoggedRuns(runs, jobs);
+  const loggedRunByTask = new Map(loggedRuns.map((run) => [run.task, run]));
+
+  // The logged runs help to guess the jobs of the others.
+  const candidates = jobs.filter(({ enabled }) => enabled).map((job) => toCandidate(job, loggedRuns, guests));
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
-  const punctualJobs = candidates.filter(({ job, known }) => known.some((task) => wasDue(job, task))).map(({ job }) => job);
+  const punctualJobs = candidates
+    .filter(({ job, loggedTasks }) => loggedTasks.some((task) => wasDue(job, task)))
+    .map(({ job }) => job);
   const schedulerTasks = runs.map(({ task }) => task).filter(({ user }) => user === SCHEDULER_USER);
-  const dueJobs = findRoutineRuns(schedulerTasks, punctualJobs);
-  return runs.map((run) => byTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobs.get(run.task)));
+  const dueJobsByTask = findRoutineRuns(schedulerTasks, punctualJobs);
+  return runs.map((run) => loggedRunByTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobsByTask.get(run.task)));
+}
+
+/** Returns the runs whose command is known, each with the jobs that fit it. */
+function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): readonly BackupRun[] {
+  const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
+  return matchedRuns.map((run) => {
+    const confirmedJobs = run.jobs.filter((job) => !isLookalike(run, job, matchedRuns));
+    return createRun(run, confirmedJobs);
+  });
 }
 
 /**
@@ -71,7 +78,8 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
 function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
   const similarityIfScheduled = ({ log }: BackupRun): number =>
     log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
-  if (similarityIfScheduled(run) === 0 || similarityIfScheduled(run) === 1) return false;
+  const similarity = similarityIfScheduled(run);
+  if (similarity === 0 || similarity === 1) return false;
   const pause = longestPause(job.schedule ?? '') ?? 0;
   return runs.some(
     (other) => other.jobs.includes(job) && followsWithin(pause, run.task, other.task) && similarityIfScheduled(other) === 1,
@@ -104,8 +112,11 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   const isRunNow = options.has('all') && options.has('node');
   if (isRunNow) return true;
   if (user !== SCHEDULER_USER || similarity < 1) return false;
-  // Backups of one guest are made by hand every day. A command for all of a job's guests needn't repeat its other options.
-  return differingOptions(job, command).every((key) => vmids.length !== 1 && !options.has(key));
+  // What remains is root's own command for exactly the job's guests. Backups of one guest are made by hand every day, so there
+  // every option must match. Any other command may leave out the job's options, as long as it contradicts none.
+  const differences = differingOptions(job, command);
+  if (vmids.length === 1) return differences.length === 0;
+  return differences.every((key) => !options.has(key));
 }
 
 /** From 0 if the job and the command select different guests, to 1 if they select the same. */
@@ -139,40 +150,44 @@ function differingOptions(job: BackupJob, { options }: BackupCommand): readonly 
 /** An enabled job that a run without a logged command may belong to. */
 interface Candidate {
   readonly job: BackupJob;
-  /** Its runs on the node, going by their commands. */
-  readonly known: readonly Task[];
-  /** The ids of its guests on the node. */
-  readonly ids: readonly string[];
+  /** The node's tasks whose logged commands fit the job, newest first. */
+  readonly loggedTasks: readonly Task[];
+  /** The VMIDs of the job's guests on the node, as text like a task's id. */
+  readonly vmids: readonly string[];
 }
 
-function candidateOf(job: BackupJob, logged: readonly BackupRun[], guests: readonly Guest[]): Candidate {
-  const known = logged.filter(({ jobs }) => jobs.includes(job)).map(({ task }) => task);
-  return { job, known, ids: guests.filter((guest) => jobSelects(job, guest) !== false).map(({ vmid }) => String(vmid)) };
+function toCandidate(job: BackupJob, loggedRuns: readonly BackupRun[], guests: readonly Guest[]): Candidate {
+  const loggedTasks = loggedRuns.filter(({ jobs }) => jobs.includes(job)).map(({ task }) => task);
+  const vmids = guests.filter((guest) => jobSelects(job, guest) !== false).map(({ vmid }) => String(vmid));
+  return { job, loggedTasks, vmids };
 }
 
-/** The jobs that fit a task's user, target and id. One that logged another run at the same time can't be meant. */
+/** Returns the jobs that fit a task's user, target and id. A job that logged another run at the same time is ruled out. */
 function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
   if (task.user !== SCHEDULER_USER) return [];
-  const possible = candidates.filter(({ job, known }) => {
+  const possibleCandidates = candidates.filter(({ job, loggedTasks }) => {
     if (target !== undefined && target !== (job.directory ?? targetStorageOn(job, task.node))) return false;
-    return known.every((other) => !startedTogether(task, other));
+    return loggedTasks.every((other) => !startedTogether(task, other));
   });
-  const fitting = possible.filter((candidate) => fitsTaskId(candidate, task));
-  if (fitting.length > 0 || task.id !== undefined) return fitting.map(({ job }) => job);
-  return possible.filter(({ ids }) => ids.length > 0).map(({ job }) => job);
+  const fittingCandidates = possibleCandidates.filter((candidate) => fitsTaskId(candidate, task));
+  if (fittingCandidates.length > 0 || task.id !== undefined) return fittingCandidates.map(({ job }) => job);
+  // The task was for several guests, but no job fits that. Any job with a guest on the node may have had more then.
+  return possibleCandidates.filter(({ vmids }) => vmids.length > 0).map(({ job }) => job);
 }
 
 /**
  * Whether the job's run would have had this task's id. The id is the VMID if the run had just one guest on the node, and is
- * missing otherwise. The job may have gained or lost guests since.
+ * missing otherwise.
  */
-function fitsTaskId({ job, known, ids }: Candidate, task: Task): boolean {
-  if (task.id === undefined && (job.selection.kind === 'all' || ids.length > 1)) return true;
-  const previous = known.find((other) => newestTaskFirst(task, other) < 0);
+function fitsTaskId({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
+  const isForOneGuest = task.id !== undefined;
+  if (!isForOneGuest && (job.selection.kind === 'all' || vmids.length > 1)) return true;
+  const previousRun = loggedTasks.find((other) => newestTaskFirst(task, other) < 0);
   const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
-  const mayBeScheduled = previous === undefined || !followsWithin(pause, task, previous) || isOnSchedule(task, job);
-  // "Backup now" could be meant just as well.
-  if (task.id !== undefined && !mayBeScheduled) return false;
-  if (previous !== undefined && previous.id === task.id) return true;
-  return ids.length === 1 && ids[0] === task.id;
+  const isTooSoonForJob = previousRun !== undefined && followsWithin(pause, task, previousRun) && !isOnSchedule(task, job);
+  // Such a task could just as well be the guest's "Backup now".
+  if (isForOneGuest && isTooSoonForJob) return false;
+  // The job may have gained or lost guests since, so its previous run counts as well as today's guests.
+  if (previousRun !== undefined && previousRun.id === task.id) return true;
+  return vmids.length === 1 && vmids[0] === task.id;
 }

@@ -13,10 +13,9 @@ export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): reado
 
 /** When a task created the guest, or 0 if none is listed. A later restore can bring back an earlier guest, so that gives 0 too. */
 export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
-  const last = tasksByGuest
-    .get(vmid)
-    ?.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
-  return isTaskType(last, 'create') ? (last?.start ?? 0) : 0;
+  const tasks = tasksByGuest.get(vmid) ?? [];
+  const lastChange = tasks.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
+  return isTaskType(lastChange, 'create') ? (lastChange?.start ?? 0) : 0;
 }
 
 /**
@@ -24,11 +23,11 @@ export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number):
  * its creation or, since a clone has no task under its VMID, the removal before it.
  */
 export function removedGuestExistedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
-  const changes =
-    tasksByGuest
-      .get(vmid)
-      ?.filter((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) ?? [];
-  const previousChange = changes[removal === undefined ? 0 : changes.indexOf(removal) + 1];
+  const tasks = tasksByGuest.get(vmid) ?? [];
+  const changes = tasks.filter(
+    (task) => isTaskType(task, 'restore') || (isTaskType(task, 'create', 'destroy') && hasSucceeded(task)),
+  );
+  const previousChange = removal === undefined ? changes[0] : changes[changes.indexOf(removal) + 1];
   return isTaskType(previousChange, 'restore') ? 0 : (previousChange?.start ?? 0);
 }
 
@@ -38,9 +37,11 @@ function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: num
   return lifecycleTasks.filter((task, at) => {
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
     if (!isTaskType(task, 'restore')) return false;
-    // A restore that failed may have left the guest untouched, so it counts only where there was none.
-    const followsRemoval = isTaskType(lifecycleTasks.slice(at).find(hasSucceeded), 'destroy');
-    return records.get(task.upid)?.volume !== undefined && (task.state === 'running' || followsRemoval);
+    // A restore that failed may have left the guest untouched, so it counts only if the VMID had no guest.
+    const previousSuccess = lifecycleTasks.slice(at).find(hasSucceeded);
+    const wasVmidFree = isTaskType(previousSuccess, 'destroy');
+    const isArchiveKnown = records.get(task.upid)?.volume !== undefined;
+    return isArchiveKnown && (task.state === 'running' || wasVmidFree);
   });
 }
 
@@ -55,10 +56,10 @@ export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTim
   const creationOfGuestAt = (time: number): number => {
     const change = changes.find(({ start = 0 }) => start < time);
     if (change?.start === undefined) return 0;
-    const restoredBackupTime = isTaskType(change, 'restore')
-      ? findRestoredBackupTime(history, change, guest, backupTimes)
-      : undefined;
-    return restoredBackupTime === undefined ? change.start : creationOfGuestAt(Math.min(restoredBackupTime, change.start));
+    if (!isTaskType(change, 'restore')) return change.start;
+    const restoredBackupTime = findRestoredBackupTime(history, change, guest, backupTimes);
+    if (restoredBackupTime === undefined) return change.start;
+    return creationOfGuestAt(Math.min(restoredBackupTime, change.start));
   };
   const currentGuestCreation = creationOfGuestAt(Number.POSITIVE_INFINITY);
   // Another guest may have been backed up under the VMID before this one was restored.
