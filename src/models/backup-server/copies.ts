@@ -146,7 +146,10 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   return { ...copy, state: dueTime === undefined || isSelected === undefined ? 'waiting' : 'missing' };
 }
 
-/** If the group's snapshots weren't read, this is the time of its last finished one, whatever `accepts` would say. */
+/**
+ * Returns the time of the newest usable snapshot that passes `accepts`. If the group's snapshots weren't read, it returns
+ * that of the last finished one, untested.
+ */
 function newestUsableTime(
   { snapshots }: CopyFacts,
   group: ServerGroup,
@@ -186,7 +189,7 @@ function fitsOwner(job: SyncJob, group: ServerGroup): boolean {
 function isLeftBehind(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
   const snapshots = facts.snapshots.get(original) ?? [];
   const isPruned = (snapshots.at(-1)?.time ?? 0) > copiedTime;
-  // One waiting backup isn't enough: backups may only be rarer than the verification.
+  // A single waiting backup isn't enough: if backups are rare, it may just not have been verified yet.
   const isPilingUp =
     job.verifiedOnly && snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime).length > 1;
   const verifiedAt = job.verifiedOnly
@@ -214,7 +217,10 @@ function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): numb
   return newest !== undefined && newest < cutOff ? newest : undefined;
 }
 
-/** Whether the source alone shows that a copy is behind: the job takes only verified backups, and none from `dueTime` on is. */
+/**
+ * Whether the source alone shows that a copy is behind: the job takes only verified backups, and neither the backup that is
+ * due nor a later one has passed verification.
+ */
 function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGroup, dueTime: number | undefined): boolean {
   if (!job.verifiedOnly || !isScheduled(job) || dueTime === undefined) return false;
   return dueTime > (newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok') ?? 0);

@@ -205,7 +205,10 @@ function stateOf(
   return 'ok';
 }
 
-/** A running backup and a crashed one look the same. Only a running task, which has no status yet, tells them apart. */
+/**
+ * Returns the newest snapshot if it is, or may be, still being written. A running backup and a crashed one look the same.
+ * Only a running task, which has no status yet, tells them apart.
+ */
 function findSnapshotInProgress(
   survey: Survey,
   server: ServerSurvey,

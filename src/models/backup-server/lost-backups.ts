@@ -65,8 +65,8 @@ export function lossQuestion({ mayBeHidden }: Loss): string {
 }
 
 /**
- * Adds a gap for each datastore that has lost backups. What was wrong with the lost backups may still be, so every verdict
- * on their datastore is incomplete.
+ * Adds a gap for each datastore that has lost backups. Those backups can't be checked, and may still have their problems, so
+ * every verdict on their datastore is incomplete.
  */
 export function withLossGaps(allReports: Reports): Reports {
   const { reports, gaps } = allReports;

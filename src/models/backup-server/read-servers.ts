@@ -1,6 +1,6 @@
 /**
- * Reads what the backup servers copy and which groups they hold. The survey and the coverage both rest on this, and within one call
- * they share its responses.
+ * Reads the backup servers' sync and tape jobs, and the groups that they hold. Both `read-survey.ts` and the cluster's
+ * backup coverage use this, and within one call they share its responses.
  */
 
 import { oncePerCall } from '../../api/call-cache.ts';

@@ -1,5 +1,5 @@
 /**
- * Puts what is wrong with a guest's backups into words. A function named `…Text` returns no string if its issue doesn't
+ * Puts what is wrong with a guest's backups into words. A result of `false` or `undefined` means that an issue doesn't
  * apply.
  */
 

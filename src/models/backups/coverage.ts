@@ -115,6 +115,7 @@ interface SharedFacts {
   copiesOf(guest: Guest): GuestCopies<BackupCopy>;
 }
 
+/** One guest's backups, runs and jobs, before they are judged. */
 interface GuestFacts
   extends Pick<GuestCoverage, 'guest' | 'copies' | 'others' | 'good' | 'runs' | 'targets' | 'safety' | 'isNodeOnline'> {
   readonly areAllStoragesRead: boolean;
@@ -124,7 +125,8 @@ interface GuestFacts
 
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function createBackupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
-  // The logs stand in for a refused list, which is what an auditor gets every day, and for a storage that is off as usual.
+  // A missing list is expected, and the logs stand in for it, if the storage is off as usual or refuses the token. An
+  // auditor's token is refused every day.
   const listablePlaces = facts.everywhere.places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep');
   const shared: SharedFacts = {
     facts,

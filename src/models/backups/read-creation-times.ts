@@ -25,7 +25,10 @@ export function creationTimeOf(config: GuestConfig | undefined): number | undefi
   return timeOf(propertiesOf(config?.values.get('meta')).get('ctime'));
 }
 
-/** A guest with backups from before its last start, which may therefore be older than the guest itself. */
+/**
+ * A guest that may be younger than some of the backups with its VMID. A guest can't have been created since it last started,
+ * so only backups from before that are in doubt.
+ */
 interface UncertainGuest {
   readonly guest: Guest;
   /** The times of its backups, newest first. */

@@ -38,7 +38,7 @@ export interface StorageBackups {
   readonly storage: string;
   /** The node that a local storage is on; undefined for a shared storage. */
   readonly node: string | undefined;
-  /** True if only the tasks' logs show them. `count` is then of those that were come across. */
+  /** True if only the tasks' logs show the backups. `count` then covers only the logs that were read. */
   readonly isByLogs?: boolean | undefined;
   readonly count: number;
   /** The newest backup with no known defects. */

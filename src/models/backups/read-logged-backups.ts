@@ -22,7 +22,7 @@ import { type ClusterBackups, findUnlistedPlace, type LocationReading, type Serv
 export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'extraSearches' | 'isAboutCluster'> {
   /** Guests that no longer exist. They may have been on any node. */
   readonly removed?: readonly GuestId[];
-  /** Keeps the storages that none of the guests' jobs uses out of the first line. */
+  /** Keeps the gaps of storages that none of the guests' jobs uses out of the headline. */
   readonly isBrief?: boolean | undefined;
 }
 

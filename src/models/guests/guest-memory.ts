@@ -69,8 +69,8 @@ export function memoryShare(memory: Memory): number | undefined {
 }
 
 /**
- * Whether a VM has swapped out all its memory's worth per day of uptime. Less proves nothing: idle pages end up in swap
- * anyway.
+ * Whether a VM swaps out as much as its whole memory per day, as one that lacks memory does. Less proves nothing: idle pages
+ * end up in swap anyway.
  */
 export function swapsHeavily(live: Guest | GuestStatus): boolean {
   const { swappedOut = 0, uptime = 0, maxMem = Number.POSITIVE_INFINITY } = live;

@@ -151,7 +151,7 @@ function isStopByAnother(task: Task | undefined, user: string | undefined): bool
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks } = facts;
-  // Only a VM's reboot counts as a stop, because a container's starts it again without a task.
+  // Only a VM's reboot counts as a stop, because a container's reboot starts it again without a task.
   const last = tasks
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');

@@ -29,7 +29,7 @@ export interface NodeCapacity {
   readonly active: number;
 }
 
-/** A node, and what losing it would mean. The last three are undefined for a node that is down already. */
+/** A node, and what losing it would mean. `down`, `quorum` and `ceph` are undefined for a node that is down already. */
 export interface NodeOutlook extends NodeCapacity {
   /** True if the node appears to have no guests, but some may be hidden from the token. */
   readonly blind: boolean;

@@ -95,7 +95,7 @@ function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<Cep
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  // With no copy to spare, a degraded pool is at risk unless the OSDs that are down are in this node's failure domain.
+  // With no copy to spare, a degraded pool is at risk, unless an OSD is down in this node's own failure domain.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
   const areOwnOsdsUp = !nodeDomains.flat().some(isDown);
   const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');

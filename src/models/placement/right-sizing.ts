@@ -8,7 +8,7 @@ import { quantile } from '../metrics/shape/samples.ts';
 /** A guest's CPU and memory utilisation (0..1), with sizing advice. */
 export interface Sizing {
   readonly cpuTypical: number | undefined;
-  /** The peaks, without brief spikes. */
+  /** `cpuMost` and `memMost` are the peaks, without brief spikes. */
   readonly cpuMost: number | undefined;
   readonly memMost: number | undefined;
   /** Days from the first measurement to the last. */

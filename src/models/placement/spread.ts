@@ -8,7 +8,7 @@ import { type Host, type Model, otherHosts } from './model.ts';
 
 export interface Move {
   readonly guest: Guest;
-  /** The nodes that HA chooses from, by their load at the time; undefined unless HA keeps the guest running. */
+  /** The nodes that HA's rules allow, of which it picks the least loaded. Undefined unless HA keeps the guest running. */
   readonly options: readonly string[] | undefined;
   /** The node that it would go to today; undefined if there is none, or if that is unknown. */
   readonly node: string | undefined;

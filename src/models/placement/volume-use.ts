@@ -41,7 +41,7 @@ export function isOrphan({ kind }: VolumeUse): boolean {
 /** Names that Proxmox VE gives to drives. Others belong to snapshots, running backups or programs such as Kubernetes. */
 const DRIVE_NAME = /^(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.\w+)?$/;
 
-/** Returns the judge for the volumes of one cluster. */
+/** Returns a function that tells who uses a volume. The guests' disks are indexed once, for all volumes of the cluster. */
 export function createVolumeJudge({
   guests,
   seesAll,
@@ -60,6 +60,7 @@ export function createVolumeJudge({
     const user = users.get(keyOf(volid))?.find(({ guest }) => canReach(guest));
     if (user !== undefined) return { kind: user.disk.kind === 'unused' ? 'detached' : 'attached', by: user.guest };
 
+    // No configuration that was read lists the volume, so it is judged by the guest that it is named after.
     const mayHaveUnknownUser = (): boolean => !seesAll || !DRIVE_NAME.test(volumeName(volid)) || unreadGuests.some(canReach);
     const owner = vmid === undefined ? undefined : byVmid.get(vmid);
     if (owner === undefined) return { kind: mayHaveUnknownUser() ? 'unknown' : 'no-guest' };
@@ -68,6 +69,7 @@ export function createVolumeJudge({
     if (canReach(owner))
       return isLocked || owner.template || mayHaveUnknownUser() ? { kind: 'unknown' } : { kind: 'unlisted', by: owner };
 
+    // The volume is on a local storage, and its owner on another node.
     if (replication?.some((job) => keepsReplica(job, owner, node))) return { kind: 'replica', by: owner };
     const isUncertain = isLocked || replication === undefined || mayHaveUnknownUser();
     return { kind: isUncertain ? 'elsewhere' : 'left-behind', by: owner };

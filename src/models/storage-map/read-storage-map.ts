@@ -10,8 +10,8 @@ import type { StorageMap } from './storage-map.ts';
 const POOL_SECTIONS: readonly DiskSection[] = ['lvm', 'zfs'];
 
 /**
- * Reads which pools, storages and guests are on the disks of some nodes. It asks no disk for its health, lists no storage
- * and enters no guest. The programs that list the pools have just run for the list of disks.
+ * Reads which pools, storages and guests are on the disks of some nodes. It requests no disk's health, no storage's content
+ * and nothing from inside a guest. The programs that list the pools have just run for the list of disks.
  *
  * @param guests those whose configurations to read, sorted by vmid
  */

@@ -95,8 +95,9 @@ export function catchCephSilence(thrown: unknown): CephSilent {
 }
 
 /**
- * Reads guests' configurations, since only these say which storages they use. Source: GET
- * /nodes/{node}/{qemu,lxc}/{vmid}/config.
+ * Reads guests' configurations, since only these say which storages they use.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config.
  */
 export async function readGuestsForCeph(call: Call, inventory: Inventory): Promise<Reading<ConfigScan['configs']>> {
   const guests = readableGuests(inventory);

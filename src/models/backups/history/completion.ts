@@ -1,6 +1,9 @@
 /**
- * Whether a snapshot on a backup server was written whole. A prune dry run lists every snapshot's directory, and with keep-all it
- * marks the unfinished ones like the rest, so only the run that made a snapshot can tell. A file gets its name once it is complete.
+ * Judges whether a snapshot on a backup server was written whole.
+ *
+ * Some tokens can list backups only through a prune dry run. That lists every snapshot's directory, and with keep-all it
+ * marks the unfinished ones like the rest, so only the backup task (the run) that made a snapshot can tell. Backup files
+ * need no such check: a file gets its name once it is complete.
  */
 
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
@@ -76,7 +79,11 @@ function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: 
   return unique([...activeRuns.filter(({ task }) => task.node === guest?.node), ...activeRuns]);
 }
 
-/** Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for the lock. */
+/**
+ * Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for a node's
+ * backup lock. What a log says about the guest outranks a guess from a task's state, and a log that names this very snapshot
+ * ends the search.
+ */
 function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
   if (runs.length > 0 && haveAllSucceeded(runs)) return 'whole';
   let likeliest: Completion = 'untraced';
@@ -98,7 +105,10 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
   return likeliest;
 }
 
-/** Judges by a run whose log doesn't name the guest, or wasn't read. A task has an `id` only if it is for a single guest. */
+/**
+ * Judges by a run whose log doesn't name the guest, or wasn't read. Returns `untraced` if the snapshot isn't taken to be
+ * this run's.
+ */
 function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   const { task } = run;
   // A task has an id only if it is for a single guest, and `runsDuring` has dropped those for other guests.

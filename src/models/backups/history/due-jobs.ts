@@ -49,7 +49,7 @@ export function findDueJobs(tasks: readonly Task[], jobs: readonly BackupJob[]):
 }
 
 /**
- * Like `findDueJobs`, but only for tasks within an unbroken series of those jobs' runs. One that stands alone may be from before
+ * Like `findDueJobs`, but only for tasks within an unbroken series of those jobs' runs. An isolated task may be from before
  * the job had this schedule, or had guests on the node.
  */
 export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob[]): ReadonlyMap<Task, readonly BackupJob[]> {

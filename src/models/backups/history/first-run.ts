@@ -52,7 +52,10 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
   return areAllNodesListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
 }
 
-/** The job's finished runs that are on time, newest first. One without a known command counts if the job was due then. */
+/**
+ * Returns the job's finished runs that are recent enough for its schedule, newest first. A run whose command is unknown
+ * counts unless the job is known not to have been due.
+ */
 const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob): readonly BackupRun[] => {
   const since = now - allowedAge(job);
   const recent = runs.filter(({ task }) => task.state !== 'running' && wasActiveAfter(task, since));
@@ -60,10 +63,7 @@ const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob):
   return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
 });
 
-/**
- * Whether a run tried every guest, and its log shows them all. A run that failed only on some of its guests ends with `job
- * errors`.
- */
+/** Whether a run tried every guest, and its log shows them all. The status `job errors` means that only some guests failed. */
 function hasReachedAllGuests(run: BackupRun): boolean {
   return !lacksWholeLog(run) && (hasSucceeded(run.task) || run.task.status === 'job errors');
 }

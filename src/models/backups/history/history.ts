@@ -40,7 +40,7 @@ export interface BackupRun {
   readonly task: Task;
   /** Undefined if the log wasn't read. */
   readonly log: BackupLog | undefined;
-  /** The storage or directory that the run wrote to, by today's name. */
+  /** The storage or directory that the run wrote to, or tried to, by today's name. */
   readonly target: string | undefined;
   /** The jobs that it may be a run of. */
   readonly jobs: readonly BackupJob[];
@@ -60,7 +60,7 @@ export interface GuestRun {
   readonly part?: GuestPart | undefined;
   /** The storage that holds its backup or, failing that, the run's target. */
   readonly storage: string | undefined;
-  /** True if the run wrote to a plain directory, outside all storages. */
+  /** True if the run wrote to a plain directory or to another program, and not to a storage. */
   readonly isOutside?: boolean | undefined;
   /** The errors in the guest's part of the log, most severe first; undefined if the log wasn't read. */
   readonly errors?: readonly SurvivedError[] | undefined;

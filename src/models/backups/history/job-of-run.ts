@@ -1,4 +1,9 @@
-/** Decides which backup job a task was a run of. Proxmox VE logs the command, but never the job's id. */
+/**
+ * Decides which backup job a task was a run of. Proxmox VE logs the `vzdump` command, but never the job's id.
+ *
+ * If the command is known, it is compared with each job's storage, guests and options. Otherwise the job is guessed from the
+ * task's user, id and start time. Several jobs can fit one run, and a manual backup usually fits none.
+ */
 
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
@@ -72,10 +77,11 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
 }
 
 /**
- * Whether a run only resembles the job's, as that of a script or a deleted job with some of the same guests does. An exact
- * run of the job shortly before shows that.
+ * Whether a run only resembles the job's: a script or a deleted job can share some of its guests. The sign is that the job
+ * ran with exactly its own guests shortly before, and so wasn't due again.
  */
 function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
+  // The scheduler's commands have the option `quiet`.
   const similarityIfScheduled = ({ log }: BackupRun): number =>
     log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
   const similarity = similarityIfScheduled(run);
@@ -86,6 +92,10 @@ function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[])
   );
 }
 
+/**
+ * Whether the first task began together with the second, or less than `seconds` after it. The scheduler can start a task
+ * late, so the period is shifted by that delay.
+ */
 function followsWithin(seconds: number, { start = 0 }: Task, { start: earlier = 0 }: Task): boolean {
   const apart = start - earlier + MAX_START_DELAY_S;
   return apart >= 0 && apart < seconds;
@@ -136,6 +146,7 @@ function overlap(left: readonly unknown[], right: readonly unknown[]): number {
 }
 
 function differingOptions(job: BackupJob, { options }: BackupCommand): readonly string[] {
+  // Columns: the option, its value in the job, and its value in the command.
   const compared = [
     ['mode', job.mode, options.get('mode') ?? 'snapshot'],
     ['compress', job.compress, options.get('compress')],

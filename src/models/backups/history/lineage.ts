@@ -1,4 +1,11 @@
-/** Tells apart the guests that have had one VMID. A restore from that VMID's own backup continues the guest in that backup. */
+/**
+ * Tells apart the guests that have had one VMID, by the tasks that created, restored and destroyed them.
+ *
+ * If guest 101 is destroyed and a new 101 is created, the old backups aren't the new guest's. But if 101 is restored from
+ * one of those backups, it is the old guest again, and they are its own.
+ *
+ * Times are in seconds since the epoch, and lists have the newest first. A result of 0 rules out no backup.
+ */
 
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -11,7 +18,10 @@ export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): reado
   return tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'restore')) ?? [];
 }
 
-/** When a task created the guest, or 0 if none is listed. A later restore can bring back an earlier guest, so that gives 0 too. */
+/**
+ * Returns when a task created the guest, or 0 if none is listed. It is also 0 after a restore, which can bring back an
+ * earlier guest.
+ */
 export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
   const tasks = tasksByGuest.get(vmid) ?? [];
   const lastChange = tasks.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
@@ -31,7 +41,10 @@ export function removedGuestExistedSince({ tasksByGuest }: BackupHistory, vmid: 
   return isTaskType(previousChange, 'restore') ? 0 : (previousChange?.start ?? 0);
 }
 
-/** The tasks after which a VMID can be another guest's. A VM's creation is in its configuration, and a clone has no task. */
+/**
+ * Returns the tasks after which a VMID can be another guest's. Removals count, because a clone that follows has no task
+ * under its VMID. A VM's creation (`qmcreate`) doesn't, because its configuration records that time.
+ */
 function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
   const lifecycleTasks = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
   return lifecycleTasks.filter((task, at) => {
@@ -62,20 +75,24 @@ export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTim
     return creationOfGuestAt(Math.min(restoredBackupTime, change.start));
   };
   const currentGuestCreation = creationOfGuestAt(Number.POSITIVE_INFINITY);
-  // Another guest may have been backed up under the VMID before this one was restored.
+  // Another guest may have been backed up under the VMID before this one was restored. Only later backups then count.
   const otherGuestsBackupTime = backupTimes.find(
     (time) => time >= currentGuestCreation && creationOfGuestAt(time) !== currentGuestCreation,
   );
   return otherGuestsBackupTime === undefined ? currentGuestCreation : otherGuestsBackupTime + 1;
 }
 
-/** The time of the backup that was restored; undefined if that is another guest's. */
+/**
+ * Returns the time of the backup that a restore task used, or undefined if that backup is another guest's. If the archive is
+ * unknown, the last backup before the restore is assumed.
+ */
 function findRestoredBackupTime(
   history: BackupHistory,
   { upid, start = 0 }: Task,
   guest: Guest,
   backupTimes: readonly number[],
 ): number | undefined {
+  // A file's name has its node's local time. The offset is taken from the newest log that names a guest.
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
   const archive = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
   if (archive !== undefined && archive.vmid !== guest.vmid) return undefined;

@@ -11,11 +11,11 @@ import { unique } from '../../../util/collections/unique.ts';
 import { isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupHistory, BackupRun } from './history.ts';
 
-/** How many runs are tried where a find is unlikely. */
+/** How many runs are read where they are unlikely to show anything. */
 export const SPOT_CHECK_RUNS = 3;
 /** Enough runs to show a schedule, or that a failure lasts. */
 export const PATTERN_RUNS = 8;
-/** How far back a lasting failure is followed, such as for a failing guest's last backup if no list shows it. */
+/** How many runs back a lasting failure is followed, for example to a guest's last backup if no list shows it. */
 export const DEEP_SEARCH_RUNS = 60;
 
 export interface HistoryQuery {

@@ -1,6 +1,6 @@
 /**
  * The searches for the logs of a guest that no job backs up now. Most such guests never had a backup, so the runs are only
- * sampled.
+ * sampled. A start is a group of runs that began together, and a series is the starts at one time of day.
  */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';

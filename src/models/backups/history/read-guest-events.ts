@@ -110,8 +110,8 @@ function listLaterSuccesses(history: BackupHistory, scope: EventScope): readonly
 }
 
 /**
- * Whether a run whose log doesn't name the guest may have failed to save it. A run that tried all its guests ends with `job
- * errors`.
+ * Whether a run whose log doesn't name the guest may have failed to save it. The status `job errors` means that the run
+ * tried all its guests.
  */
 function mayHaveMissed(run: BackupRun, guest: Guest | undefined, savedAt: number): boolean {
   if (!FAILURES.includes(run.task.state)) return false;

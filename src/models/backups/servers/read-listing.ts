@@ -37,7 +37,7 @@ interface Match {
   readonly storage: string;
   readonly reference: ServerReference;
   readonly place: ServerPlace;
-  /** True if only the certificate or only the host matches, which several servers can share. */
+  /** True if only the certificate or only the host matches. Several servers can share either. */
   readonly needsProof: boolean;
 }
 

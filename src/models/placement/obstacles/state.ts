@@ -41,7 +41,7 @@ const CLEARED_LOCKS: ReadonlySet<string> = new Set([
 ]);
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
-// that the row is limited to. See `Rule`. A row with three times 'yes' only adds a note.
+// that the row is limited to. See `Rule`. A row whose verdicts are all 'yes' only adds a note.
 export const STATE_RULES: readonly Rule<Situation>[] = [
   ['quorum', 'no', 'no', 'yes', noQuorumNow],
   ['quorum', 'yes', 'yes', 'no', quorumWouldBeLost],

@@ -14,7 +14,7 @@ import { judgeTransfer } from './transfer.ts';
 import { hasSnapshots } from './volumes.ts';
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
-// that the row is limited to. See `Rule`. A row with three times 'yes' only adds a note.
+// that the row is limited to. See `Rule`. A row whose verdicts are all 'yes' only adds a note.
 export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'no', 'no', 'no', (onTarget) => storageInState('missing', onTarget, onTarget.parsed.sharedStorages)],
   [

@@ -34,8 +34,8 @@ const isSavedMemory: VolumeTest = ({ kind }) => kind === 'state';
 const isUncopyable: VolumeTest = ({ isLocal, on }) => isLocal && !COPYABLE_PLUGINS.has(on?.plugin);
 const isNeededFromNode: VolumeTest = (volume, parsed) => isInUse(volume) && !isOnShare(volume, parsed);
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
-// A row with three times 'yes' only adds a note.
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`. A row
+// whose verdicts are all 'yes' only adds a note.
 export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['host paths', 'no', 'no', 'no', where([isHostPath, isNeededFromNode], 'only on this node')],
   ['host paths', 'no', 'no', 'yes', where([isHostPath, not(isNeededFromNode)], 'not marked shared=1')],
@@ -179,7 +179,7 @@ function sendsSnapshots({ on, volume }: Volume, { config }: ParsedGuest): boolea
   return config.type === 'qemu' && isQcow2 && on?.volumeChain !== true;
 }
 
-/** A running VM takes snapshots along only by replication. */
+/** Whether the volume's snapshots allow only an offline migration. A running VM takes snapshots along only by replication. */
 function isOfflineOnly(volume: Volume, parsed: ParsedGuest): boolean {
   const isReplicated = isReplicable(volume) && (parsed.replicas.length > 0 || isReplicationUnread(parsed));
   return parsed.config.type === 'qemu' && hasSnapshots(volume) && sendsSnapshots(volume, parsed) && !isReplicated;
