@@ -18,9 +18,15 @@ type VolumeTest = (volume: Volume, parsed: ParsedGuest) => boolean;
 function where(conditions: readonly VolumeTest[], reason: string): RuleTest<ParsedGuest> {
   return (parsed) =>
     evidencePerItem(
-      parsed.volumes.filter((volume) => conditions.every((applies) => applies(volume, parsed))),
+      parsed.volumes.filter((volume) => passesAll(conditions, volume, parsed)),
       (volumes) => `${volumeNames(volumes)}: ${reason}`,
     );
+}
+
+/** Uses a plain loop, because it runs for every row and volume of thousands of guests. */
+function passesAll(conditions: readonly VolumeTest[], volume: Volume, parsed: ParsedGuest): boolean {
+  for (const applies of conditions) if (!applies(volume, parsed)) return false;
+  return true;
 }
 
 function not(applies: VolumeTest): VolumeTest {
