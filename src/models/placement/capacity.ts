@@ -91,7 +91,7 @@ export function judgeFailover(
   const haMoves = moves.filter(({ options }) => options !== undefined);
   const isComplete = model.facts.allGuests && haMoves.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
   const otherNodes = otherHosts(model, node);
-  const leftOut = moves.flatMap(({ guest, onlyFree }) => (onlyFree === undefined ? [] : [guest]));
+  const leftOut = moves.flatMap(({ guest, freeMemoryIfShort }) => (freeMemoryIfShort === undefined ? [] : [guest]));
   const pinned = otherNodes.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));
   const result = (verdict: FailoverVerdict, guestsLeftOut: readonly Guest[] = []): Failover => ({
     node,
@@ -108,6 +108,6 @@ export function judgeFailover(
   if (leftOut.length === 0 && !isComplete) return result('unknown');
   if (leftOut.length === 0) return result(moves.length === 0 ? 'nothing-runs' : 'fits');
   const movesByUsage = [...distributeGuests(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
-  if (movesByUsage.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
+  if (movesByUsage.some(({ freeMemoryIfShort }) => freeMemoryIfShort !== undefined)) return result('does-not-fit', leftOut);
   return isComplete ? result('fits-by-use', leftOut) : result('unknown');
 }

@@ -97,7 +97,7 @@ export interface Shortage {
 export function findMemoryShortages({ model, losses }: HaReview): readonly Shortage[] {
   return losses.flatMap(({ node, moves }) => {
     const haMoves = [...moves.values()].filter(({ options }) => options !== undefined);
-    const unfittingMoves = haMoves.filter(({ onlyFree }) => onlyFree !== undefined);
+    const unfittingMoves = haMoves.filter(({ freeMemoryIfShort }) => freeMemoryIfShort !== undefined);
     const targets = [...new Set(unfittingMoves.flatMap((move) => move.node ?? []))];
     const guests = haMoves.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
     const assigned = guests.reduce((sum, guest) => sum + assignedMemory(guest), 0);

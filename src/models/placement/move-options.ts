@@ -43,7 +43,7 @@ export interface ClusterWithoutNode {
   /** Where the node's guests would go, by vmid. */
   readonly moves: ReadonlyMap<number, Move>;
   /** Caches the obstacles to recovery on each node, by a key of what a guest needs there. Most guests need the same. */
-  readonly judged: Map<string, Map<Host, readonly Obstacle[]>>;
+  readonly obstacleCache: Map<string, Map<Host, readonly Obstacle[]>>;
 }
 
 export function clusterWithout(model: Model, node: string): ClusterWithoutNode {
@@ -55,7 +55,7 @@ export function clusterWithout(model: Model, node: string): ClusterWithoutNode {
     ceph,
     lostStorages: storagesServedFrom(model, node),
     moves: distributeGuests(model, node),
-    judged: new Map(),
+    obstacleCache: new Map(),
   };
 }
 
@@ -108,7 +108,7 @@ export function moveOptions(
   purpose: Purpose,
   config: GuestConfig | undefined = cluster.model.facts.configs?.get(guest.vmid),
 ): MoveOptions {
-  const { model, quorum, moves, judged } = cluster;
+  const { model, quorum, moves, obstacleCache } = cluster;
   const resource = model.ha?.resources.get(guest.vmid);
   const constraints = resource && model.ha?.constraints?.get(resource.sid);
   const move = moves.get(guest.vmid);
@@ -116,7 +116,7 @@ export function moveOptions(
   const parsed = config && parseGuest(model, guest, config);
   const general = generalObstacles(cluster, situation, parsed, purpose);
   // The shared cache pays only for HA's guests, which are judged on many nodes.
-  const sharedCache = move?.options === undefined ? undefined : judged;
+  const sharedCache = move?.options === undefined ? undefined : obstacleCache;
   const judgeTarget = parsed === undefined ? () => [] : createTargetJudge(parsed, purpose, sharedCache);
   const at = (host: Host): readonly Obstacle[] => {
     const obstacles = applyRows(NODE_STATE_TABLE[purpose], { model, guest, resource, constraints, quorum, move, host }, []);
@@ -143,7 +143,7 @@ function generalObstacles(
 function createTargetJudge(
   parsed: ParsedGuest,
   purpose: Purpose,
-  sharedCache?: ClusterWithoutNode['judged'],
+  sharedCache?: ClusterWithoutNode['obstacleCache'],
 ): (host: Host) => readonly Obstacle[] {
   const cache = obstacleCacheFor(parsed, purpose, sharedCache);
   let tables: readonly Rows<GuestOnTarget>[] | undefined;
@@ -163,7 +163,7 @@ function createTargetJudge(
 function obstacleCacheFor(
   parsed: ParsedGuest,
   purpose: Purpose,
-  sharedCache: ClusterWithoutNode['judged'] | undefined,
+  sharedCache: ClusterWithoutNode['obstacleCache'] | undefined,
 ): Map<Host, readonly Obstacle[]> {
   if (purpose !== 'recovery' || sharedCache === undefined) return new Map();
   const key = recoveryCacheKey(parsed);

@@ -13,7 +13,7 @@ export interface Move {
   /** The node that it would go to today; undefined if there is none, or if that is unknown. */
   readonly node: string | undefined;
   /** If the guest doesn't fit, the memory that would be left for it, in bytes. */
-  readonly onlyFree: number | undefined;
+  readonly freeMemoryIfShort: number | undefined;
 }
 
 /** A node that takes guests. Unknown memory counts as enough here; the tables of obstacles report it. */
@@ -42,7 +42,7 @@ export function distributeGuests(model: Model, lostNode: string, memoryOf = assi
   const moves = new Map<number, Move>();
   const send = (guest: Guest, receiver: ReceivingNode | undefined, options?: readonly string[]): void => {
     const fits = receiver === undefined || memoryOf(guest) <= receiver.free;
-    moves.set(guest.vmid, { guest, options, node: receiver?.host.node, onlyFree: fits ? undefined : receiver.free });
+    moves.set(guest.vmid, { guest, options, node: receiver?.host.node, freeMemoryIfShort: fits ? undefined : receiver.free });
     if (receiver === undefined) return;
     receiver.guests += 1;
     if (fits) receiver.free -= memoryOf(guest);

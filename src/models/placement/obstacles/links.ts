@@ -13,7 +13,7 @@ export interface Link {
   /** The bridge of the node that carries the traffic, if one does. */
   readonly bridge: string | undefined;
   /** That bridge on the guest's own node. A move can only lose what the guest has there. */
-  readonly here: NodeInterface | undefined;
+  readonly sourceBridge: NodeInterface | undefined;
   /** The VLANs that this bridge must carry. */
   readonly vlans: readonly number[];
   readonly isUp: boolean;
@@ -31,10 +31,13 @@ export function linksOf({ facts, hosts }: Model, node: string, nics: readonly Gu
       ...(vlan === undefined ? [] : [vlan]),
       ...(trunks === undefined ? [] : ALL_VLAN_IDS.filter((id) => holdsVlan(trunks, id))),
     ];
-    if (zone === undefined) return [{ name, zone, bridge: name, here: interfaces?.get(name), vlans: nicVlans, isUp: !linkDown }];
+    if (zone === undefined)
+      return [{ name, zone, bridge: name, sourceBridge: interfaces?.get(name), vlans: nicVlans, isUp: !linkDown }];
     // The outer tag is the VNet's in a VLAN zone, and the zone's own in a QinQ zone.
     const tag = intOf((zone.type === 'vlan' ? vnet : zone)?.settings.get('tag'));
     const bridge = zone.settings.get('bridge');
-    return [{ name, zone, bridge, here: interfaces?.get(bridge ?? ''), vlans: tag === undefined ? [] : [tag], isUp: !linkDown }];
+    return [
+      { name, zone, bridge, sourceBridge: interfaces?.get(bridge ?? ''), vlans: tag === undefined ? [] : [tag], isUp: !linkDown },
+    ];
   });
 }

@@ -86,7 +86,7 @@ function bridgeOn({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterfac
 }
 
 function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here: sourceBridge } = link;
+  const { sourceBridge } = link;
   const targetBridge = bridgeOn(link, onTarget);
   return sourceBridge?.active === true && targetBridge?.active === false
     ? `bridge ${targetBridge.name} is down on ${onTarget.host.node}`
@@ -108,7 +108,7 @@ export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): bo
 }
 
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here: sourceBridge } = link;
+  const { sourceBridge } = link;
   const targetBridge = bridgeOn(link, onTarget);
   if (targetBridge?.vids === sourceBridge?.vids || link.vlans.every((vlan) => carriesVlan(targetBridge, vlan))) return undefined;
   const lostVlans = link.vlans.filter((vlan) => !carriesVlan(targetBridge, vlan) && carriesVlan(sourceBridge, vlan));
@@ -118,7 +118,7 @@ function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
 }
 
 function missingUplink(link: Link, onTarget: GuestOnTarget): string | undefined {
-  const { here: sourceBridge } = link;
+  const { sourceBridge } = link;
   const targetBridge = bridgeOn(link, onTarget);
   const isCutOff = sourceBridge !== undefined && sourceBridge.ports.length > 0 && targetBridge?.ports.length === 0;
   return isCutOff ? `${link.bridge} on ${onTarget.host.node} has no port` : undefined;

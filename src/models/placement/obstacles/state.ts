@@ -233,6 +233,6 @@ function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } 
 
 /** Applies if the guests that HA moves first leave too little memory. HA starts a guest whether or not it fits. */
 function crowdedOut({ guest, host, move }: SituationOnTarget): string | undefined {
-  if (move?.onlyFree === undefined || move.node !== host.node) return undefined;
-  return `it has ${formatBytes(guest.maxMem ?? 0)} of memory, but only ${formatBytes(move.onlyFree)} would be free on ${host.node}`;
+  if (move?.freeMemoryIfShort === undefined || move.node !== host.node) return undefined;
+  return `it has ${formatBytes(guest.maxMem ?? 0)} of memory, but only ${formatBytes(move.freeMemoryIfShort)} would be free on ${host.node}`;
 }
