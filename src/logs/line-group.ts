@@ -41,7 +41,7 @@ const FIGURES: readonly RegExp[] = [
   / total-vm:.*/,
 ];
 /** The same for a denial by AppArmor. */
-const FIGURES_OF_REFUSAL = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
+const APPARMOR_FIGURES = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
 
 /** @param buckets oldest first */
 export function toLineGroup(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
@@ -94,7 +94,7 @@ function exampleOf(quote: Quote | undefined): Pick<LineGroup, 'example' | 'cut'>
 
 /** Drops the figures that say little. Otherwise a long line would be cut in the middle, where it says what happened. */
 function withoutFigures(message: string): string {
-  if (isAppArmorDenial(message)) return message.replace(FIGURES_OF_REFUSAL, '');
+  if (isAppArmorDenial(message)) return message.replace(APPARMOR_FIGURES, '');
   return FIGURES.reduce((text, pattern) => text.replace(pattern, ''), message);
 }
 

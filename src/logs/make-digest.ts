@@ -87,19 +87,19 @@ function selectLines(
 
   const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
   const unexplained = withoutBootNoise.filter((bucket) => !causedByPlannedWork.has(bucket) && !bucket.isProvoked);
-  const unusual = findUnusualLines(unexplained, scope).map((line) => (atEveryBoot.has(line.bucket) ? asOld(line) : line));
+  const notable = findUnusualLines(unexplained, scope).map((line) => (atEveryBoot.has(line.bucket) ? asOld(line) : line));
 
   // Complaints that a boot or planned work may explain are shown only as information.
   const doubtfulBuckets = [
     ...classified.flatMap((boot) => boot.doubtful),
     ...withoutBootNoise.filter((bucket) => causedByPlannedWork.has(bucket)),
   ].sort(byPlace);
-  const shownTemplates = new Set(unusual.map(({ bucket }) => bucket.template));
+  const shownTemplates = new Set(notable.map(({ bucket }) => bucket.template));
   const doubtful = findUnusualLines(doubtfulBuckets, scope).filter(({ bucket }) => !shownTemplates.has(bucket.template));
 
   return {
-    news: [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
-    chronic: unusual.filter(({ group }) => isBackground(group)),
+    news: [...notable, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
+    chronic: notable.filter(({ group }) => isBackground(group)),
   };
 }
 

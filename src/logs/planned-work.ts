@@ -24,8 +24,8 @@ const HANDOVER_SECONDS = 30;
 const PEER_LEAVES = /Node (\d+) was shut down by sysadmin/;
 /** How long complaints about a node that was shut down are expected. This is less than HA waits before it fences a node. */
 const LEAVING_SECONDS = 30;
-const MISSED_BY_COROSYNC = /\b(?:host: (?=\d+ )|Members left: (?=\d+$))(\d+)/;
-const MISSED_BY_HA = /^node '[^']+': state changed from '\w+' => 'unknown'/;
+const COROSYNC_PEER_GONE = /\b(?:host: (?=\d+ )|Members left: (?=\d+$))(\d+)/;
+const HA_PEER_GONE = /^node '[^']+': state changed from '\w+' => 'unknown'/;
 
 /** @param buckets oldest first */
 export function findPlannedWorkEffects(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
@@ -48,9 +48,9 @@ export function findPlannedWorkEffects(buckets: readonly Bucket[]): ReadonlySet<
 
   // A daemon can announce its start with any priority, even that of an error.
   function isStartMessage({ template: { program, text }, first, last }: Bucket): boolean {
-    const isJustAfter = (start: Bucket): boolean =>
+    const isAround = (start: Bucket): boolean =>
       start.first - START_MESSAGE_SECONDS <= first && last <= start.last + START_MESSAGE_SECONDS;
-    return startsByProgram.get(program)?.some(isJustAfter) === true && !reportsProblem(text);
+    return startsByProgram.get(program)?.some(isAround) === true && !reportsProblem(text);
   }
 
   // The host's driver reports the loss of a device that a VM is about to get.
@@ -77,8 +77,8 @@ export function findPlannedWorkEffects(buckets: readonly Bucket[]): ReadonlySet<
  * another node is lost too, corosync reports that.
  */
 function onlyReportsPeerGone({ program, text }: Bucket['template'], peerId: string | undefined): boolean {
-  if (program === 'pve-ha-crm') return MISSED_BY_HA.test(text);
-  return program === 'corosync' && (PEER_LEAVES.exec(text) ?? MISSED_BY_COROSYNC.exec(text))?.[1] === peerId;
+  if (program === 'pve-ha-crm') return HA_PEER_GONE.test(text);
+  return program === 'corosync' && (PEER_LEAVES.exec(text) ?? COROSYNC_PEER_GONE.exec(text))?.[1] === peerId;
 }
 
 /**

@@ -64,9 +64,9 @@ const COMPLAINTS: readonly string[] = [
 
 const QUEUE_ID = String.raw`(?:(?:[\dA-F]+|\d[\dA-Za-z]{9,19}|NOQUEUE): )?`;
 const SEVERITY = '(?:warning|error|fatal|panic): ';
-const KINDS: readonly RegExp[] = [
-  ...EVENTS.map((kind) => new RegExp(`^(?:${SEVERITY})?${QUEUE_ID}(?:${kind})`)),
-  ...COMPLAINTS.map((kind) => new RegExp(`^${QUEUE_ID}${SEVERITY}${QUEUE_ID}(?:${kind})`)),
+const QUOTABLE_STARTS: readonly RegExp[] = [
+  ...EVENTS.map((source) => new RegExp(`^(?:${SEVERITY})?${QUEUE_ID}(?:${source})`)),
+  ...COMPLAINTS.map((source) => new RegExp(`^${QUEUE_ID}${SEVERITY}${QUEUE_ID}(?:${source})`)),
 ];
 
 /** Matches a command with its arguments, which are cut. A mail alias can be such a command. */
@@ -75,11 +75,11 @@ const ALIAS_ARGUMENTS = /((?:to command: |Command (?:died with \w+ \d+|time limi
  * Matches a host that looks like neither a domain nor an address. Postfix takes any word after the relay's name for a second
  * relay.
  */
-const ODD_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
+const INVALID_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
 
-const REPLY = /(?<=\](?::\d+)? (?:said|refused to talk to me): ).*/;
+const SERVER_REPLY = /(?<=\](?::\d+)? (?:said|refused to talk to me): ).*/;
 /** Each line of a reply begins with its code. */
-const FURTHER_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
+const REPEATED_REPLY_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
 const MAX_REPLY_CHARS = 100;
 const NAMES_RELAY = new RegExp(` status=.* (?:host|server) ${PEER}`);
 
@@ -90,11 +90,11 @@ export function isPostfix(program: string): boolean {
 
 /** Undefined for a line of no known kind. */
 export function quotablePartOfPostfix(message: string): string | undefined {
-  const [knownPart, leftOut] = KINDS.map((kind) => kind.exec(message)).find((match) => match !== null) ?? [];
+  const [knownPart, leftOut] = QUOTABLE_STARTS.map((pattern) => pattern.exec(message)).find((match) => match !== null) ?? [];
   if (knownPart === undefined) return undefined;
   const part = leftOut === undefined ? knownPart : knownPart.replace(leftOut, '…');
   const quote = knownPart === message ? part : `${part} …`;
-  return quote.replace(ALIAS_ARGUMENTS, '$1 …').replace(ODD_HOST, '$1…');
+  return quote.replace(ALIAS_ARGUMENTS, '$1 …').replace(INVALID_HOST, '$1…');
 }
 
 /**
@@ -102,6 +102,6 @@ export function quotablePartOfPostfix(message: string): string | undefined {
  * would be lost if the line were cut in the middle.
  */
 export function withShortReply(line: string): string {
-  const short = line.replace(REPLY, (reply) => shorten(reply.replace(FURTHER_CODE, ' '), MAX_REPLY_CHARS));
+  const short = line.replace(SERVER_REPLY, (reply) => shorten(reply.replace(REPEATED_REPLY_CODE, ' '), MAX_REPLY_CHARS));
   return NAMES_RELAY.test(line) ? short.replace(/ (?:orig_to|relay)=\S+,/g, '') : short;
 }

@@ -106,23 +106,24 @@ function withoutTypedName(details: string): string {
     .replace(/^(,? (?:for|of|as|by|user)) .*?((?:: [A-Za-z]+(?: [a-z]+)+)?)$/, '$1 …$2');
 }
 
-const REJECTS = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|(?:pars|decod)(?:e|ing)|processing`;
+const REJECTION_WORD = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|(?:pars|decod)(?:e|ing)|processing`;
 /** Words for input that can hold anything, unlike a name, an id or an address. */
-const INPUT = 'line|directive|keyword|syntax|entry|headers|attributes|string|literal|data|output|reply|key/value|config|STDIN';
-const COMPLAINT = String.raw`(?:${REJECTS})(?! error)(?: [\w'/.-]+){0,3}? (?:${INPUT})\b`;
+const INPUT_WORD =
+  'line|directive|keyword|syntax|entry|headers|attributes|string|literal|data|output|reply|key/value|config|STDIN';
+const PARSE_ERROR = String.raw`(?:${REJECTION_WORD})(?! error)(?: [\w'/.-]+){0,3}? (?:${INPUT_WORD})\b`;
 /** Where the input was found. */
-const PLACE = String.raw`[\w ,()'/.-]{0,40}?`;
+const INPUT_LOCATION = String.raw`[\w ,()'/.-]{0,40}?`;
 /** A colon that introduces the input, and not a reason. */
-const COLON = `:(?! (?:${ERRNO}|(?:unable|failed) to |cannot |could not ))`;
+const COLON_BEFORE_INPUT = `:(?! (?:${ERRNO}|(?:unable|failed) to |cannot |could not ))`;
 /** The text between a complaint and the input that it repeats. In `config for storage 'nas'`, the quotes hold a name. */
-const BEFORE_INPUT = String.raw`(?! for storage ')${PLACE}(?= ['"\x60](?!/)|${COLON})|${PLACE}(?=${COLON})`;
+const BEFORE_INPUT = String.raw`(?! for storage ')${INPUT_LOCATION}(?= ['"\x60](?!/)|${COLON_BEFORE_INPUT})|${INPUT_LOCATION}(?=${COLON_BEFORE_INPUT})`;
 
 /**
  * Cuts the setting or input that a program repeats when it can't parse it. Not applied to the kernel, whose drivers use the
  * same words for their figures.
  */
 const REPEATED_INPUT_CUTS: readonly Cut[] = [
-  [new RegExp(String.raw`\b(${COMPLAINT}(?:${BEFORE_INPUT})).+`, 'i'), '$1 …'],
+  [new RegExp(String.raw`\b(${PARSE_ERROR}(?:${BEFORE_INPUT})).+`, 'i'), '$1 …'],
   [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],
   [/\b(line(?: \d+)? [a-z][a-z -]+(?=: )|mount\S*: bad option(?= '))(?:: | ').*/i, '$1 …'],
   // Perl's and Rust's own messages.

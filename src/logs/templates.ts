@@ -37,8 +37,8 @@ const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 1
 /** A long line counts as several templates against its program's limit, because it takes that much longer to redact. */
 const CHARS_PER_TEMPLATE = 400;
 /** Problems and faults can exceed the limits by these factors, so that harmless lines can't displace them. */
-const ROOM_FOR_PROBLEMS = 1.2;
-const ROOM_FOR_FAULTS = 1.4;
+const PROBLEM_LIMIT_FACTOR = 1.2;
+const FAULT_LIMIT_FACTOR = 1.4;
 
 const MAX_CACHE_ENTRIES = 30_000;
 
@@ -48,13 +48,13 @@ const MAX_CACHE_ENTRIES = 30_000;
  * of an empty line.
  */
 export function createTemplateSorter(): (entry: JournalEntry) => Template {
-  const byOutline = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
+  const outlineIdOf = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();
-  const byNames = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
+  const namesIdOf = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
   const bySpawnFailure = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
   const failsToSpawn = ({ program, message }: JournalEntry): boolean =>
     isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(EMPTY);
-  const templateFor = createRegister();
+  const templateFor = createRegistry();
   // Templates are cached by outline: the line without its figures. Most lines share one with an earlier line, and it is much
   // faster to compute than the shape.
   const cache = new Map<string, Template>();
@@ -62,10 +62,10 @@ export function createTemplateSorter(): (entry: JournalEntry) => Template {
 
   return (entry) => {
     const family = failsToSpawn(entry) ? 'systemd' : familyOf(entry);
-    const outline = `${entry.program} ${family} ${entry.priority} ${byOutline(entry.message)}`;
+    const outline = `${entry.program} ${family} ${entry.priority} ${outlineIdOf(entry.message)}`;
     const withoutNames = cache.get(outline);
     if (withoutNames !== undefined) return withoutNames;
-    const namesKey = family === undefined ? undefined : byNames(entry.message);
+    const namesKey = family === undefined ? undefined : namesIdOf(entry.message);
     const known = cache.get(`${outline} ${namesKey}`);
     if (known !== undefined) return known;
 
@@ -73,7 +73,7 @@ export function createTemplateSorter(): (entry: JournalEntry) => Template {
     if (!firstOutlines.has(template)) firstOutlines.set(template, outline);
     if (firstOutlines.get(template) !== outline) template.isMixed = true;
     if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
-    const namesNothing = namesKey === undefined || namesKey === byNames(EMPTY);
+    const namesNothing = namesKey === undefined || namesKey === namesIdOf(EMPTY);
     cache.set(namesNothing ? outline : `${outline} ${namesKey}`, template);
     return template;
   };
@@ -82,9 +82,9 @@ export function createTemplateSorter(): (entry: JournalEntry) => Template {
 const EMPTY = new SealedText('', (raw) => raw);
 
 /** Returns a function that finds or creates an entry's template. Over a limit, it returns a template that many lines share. */
-function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefined, namesKey: number | undefined) => Template {
-  const byShape = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
-  const bySeverity = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
+function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefined, namesId: number | undefined) => Template {
+  const shapeIdOf = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
+  const severityIdOf = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
   const templates = new Map<string, Template>();
   // How many templates each shape and each program has used.
   const counts = new Map<string, number>();
@@ -100,7 +100,7 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
   }
 
   return (entry, family, namesKey) => {
-    const shape = `${entry.program} ${family} ${byShape(entry.message)}`;
+    const shape = `${entry.program} ${family} ${shapeIdOf(entry.message)}`;
     const key = `${shape} ${entry.priority} ${namesKey}`;
     const known = templates.get(key);
     if (known !== undefined) return known;
@@ -109,12 +109,13 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
     const usedShare = Math.max(count(entry.program) / programLimit, templates.size / MAX_TEMPLATES.inAll);
     if (usedShare >= 1) {
       const program = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES.inAll ? entry.program : 'others';
-      const overflowKey = `rest of ${program} ${family} ${entry.priority} ${bySeverity(entry.message)}`;
-      const overflow = getOrCreate(overflowKey, () => generalised(createTemplate({ ...entry, program }, family, overflowKey)));
-      if (usedShare >= roomFor(overflow)) return overflow;
+      const overflowKey = `rest of ${program} ${family} ${entry.priority} ${severityIdOf(entry.message)}`;
+      const overflow = getOrCreate(overflowKey, () => withoutNames2(createTemplate({ ...entry, program }, family, overflowKey)));
+      if (usedShare >= limitFactorOf(overflow)) return overflow;
     }
 
-    if (count(shape) >= MAX_TEMPLATES.ofShape) return getOrCreate(shape, () => generalised(createTemplate(entry, family, shape)));
+    if (count(shape) >= MAX_TEMPLATES.ofShape)
+      return getOrCreate(shape, () => withoutNames2(createTemplate(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
     counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE));
     return getOrCreate(key, () => createTemplate(entry, family, shape));
@@ -139,14 +140,14 @@ function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, 
 }
 
 /** Removes the devices and guests from a template whose lines are counted together, whatever they are about. */
-function generalised(template: Template): Template {
+function withoutNames2(template: Template): Template {
   const fault = template.fault && { kind: template.fault.kind, device: undefined };
   return { ...template, names: [], vmid: undefined, process: undefined, fault };
 }
 
-function roomFor({ fault, tone }: Template): number {
-  if (fault !== undefined) return ROOM_FOR_FAULTS;
-  return isProblem(tone) ? ROOM_FOR_PROBLEMS : 1;
+function limitFactorOf({ fault, tone }: Template): number {
+  if (fault !== undefined) return FAULT_LIMIT_FACTOR;
+  return isProblem(tone) ? PROBLEM_LIMIT_FACTOR : 1;
 }
 
 function severityKeyOf(message: string): string {

@@ -85,7 +85,7 @@ const DETAIL = anyOf(
 const CONTINUATION = /^\s(?!\S+: )/;
 
 /** Changes for the worse, which programs report without calling them errors. */
-const SETBACK = anyOf(
+const WARNING_WORDS = anyOf(
   /\b(?:down|lost|loss|disconnect(?:ed)?|reset(?:ting)?|offline|degraded|faulted|removed|suspended|dropp(?:ed|ing)|expired)\b/,
   /\b(?:hangs?|hung|stall(?:ed)?|stuck|lockup|slow|blocked|fault|segfault|exception|frozen|crash(?:ed)?|dumped|oom|fenc(?:e|ed|ing)|wrong|bad|full(?![- ](?:speed|duplex)))\b/,
   /\b(?:warning|critical|unreadable|uncorrectable|throttled|overheat\w*|on battery|battery is low|stepped|jumped|retransmit)\b/,
@@ -110,24 +110,25 @@ const TRANSIENT = anyOf(
 );
 
 /** AppArmor refuses something at every start of most containers. Only some refusals keep a program from working. */
-const REFUSAL = /apparmor="DENIED"/;
+const APPARMOR_DENIAL = /apparmor="DENIED"/;
 const MOUNTS_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
 /**
  * Matches a container's AppArmor profile. The other profiles each confine one program, which is written to cope with
  * denials.
  */
-const BY_CONTAINERS_PROFILE = /profile="lxc-/;
+const CONTAINER_PROFILE = /profile="lxc-/;
 /** systemd tries to sandbox its services, and goes on if it can't. Its helpers have their names in brackets. */
 const FROM_SYSTEMD = /comm="(?:\(|systemd)/;
 const FROM_CONTAINER_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
-const OFTEN_TRIED = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
+const HARMLESS_OPERATION = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
 /** Operations that only a runtime for nested containers really needs. */
 const NESTING_OPERATION = /operation="(?:u?mount|change_profile)"/;
 
 const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|restored|(?<!not )successful(?:ly)?)\b/i;
 
 /** Words that often mean only that something optional isn't there, or that a feature goes unused. */
-const ABSENCE = /\b(?:does(?: not|n't) exist|no such|missing|not (?:found|supported|available)|unsupported|unavailable)\b/gi;
+const ABSENCE_WORDS =
+  /\b(?:does(?: not|n't) exist|no such|missing|not (?:found|supported|available)|unsupported|unavailable)\b/gi;
 
 /** Many daemons announce themselves with a priority that is sure to be logged. */
 const START_MESSAGE =
@@ -149,7 +150,7 @@ export function toneOf(
   const knownTone = toneOfKnownLine(program, family, message, isSevere);
   if (knownTone !== undefined) return knownTone;
 
-  const tone = toneOfWords(isDeliberateInfo(family, priority) ? message.replace(ABSENCE, '') : message);
+  const tone = toneOfWords(isDeliberateInfo(family, priority) ? message.replace(ABSENCE_WORDS, '') : message);
   if (!isSevere && priority !== WARNING_PRIORITY) return tone;
   if (tone === 'plain' && START_MESSAGE.test(message)) return 'harmless';
   return isSevere || tone === 'error' ? 'error' : 'warning';
@@ -171,7 +172,7 @@ function toneOfKnownLine(
     return isSevere && !isTaskLine(message) ? 'harmless' : 'routine';
   }
   if (KILLED_BY_HAND.test(message)) return 'warning';
-  if (HARMLESS.test(message) || isRoutineRefusal(message)) return 'harmless';
+  if (HARMLESS.test(message) || isHarmlessDenial(message)) return 'harmless';
   return isDetail(family, message) ? 'detail' : undefined;
 }
 
@@ -188,7 +189,7 @@ function toneOfWords(message: string): Tone {
   if (kind === 'warning' || BAD_STATE.test(message)) return 'warning';
   const words = plainWordsOf(message).toLowerCase();
   if (GOOD_NEWS.test(words)) return 'harmless';
-  return SETBACK.test(words) ? 'warning' : 'plain';
+  return WARNING_WORDS.test(words) ? 'warning' : 'plain';
 }
 
 /**
@@ -222,11 +223,11 @@ export function isProblem(tone: Tone): boolean {
 }
 
 export function isAppArmorDenial(message: string): boolean {
-  return REFUSAL.test(message);
+  return APPARMOR_DENIAL.test(message);
 }
 
-function isRoutineRefusal(message: string): boolean {
+function isHarmlessDenial(message: string): boolean {
   if (!isAppArmorDenial(message) || MOUNTS_SHARE.test(message)) return false;
-  if (!BY_CONTAINERS_PROFILE.test(message) || FROM_SYSTEMD.test(message)) return true;
-  return NESTING_OPERATION.test(message) ? !FROM_CONTAINER_RUNTIME.test(message) : OFTEN_TRIED.test(message);
+  if (!CONTAINER_PROFILE.test(message) || FROM_SYSTEMD.test(message)) return true;
+  return NESTING_OPERATION.test(message) ? !FROM_CONTAINER_RUNTIME.test(message) : HARMLESS_OPERATION.test(message);
 }
