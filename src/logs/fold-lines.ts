@@ -72,8 +72,10 @@ function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
 
 export function foldReports(candidates: readonly Candidate[]): readonly Candidate[] {
   const bySource = groupBy(inJournalOrder(candidates), ({ bucket, group }) => {
-    const unit = bucket.template.family === 'systemd' ? SYSTEMD_UNIT.exec(bucket.template.text)?.[0] : undefined;
-    return `${group.program} ${unit} ${bucket.template.family === 'kernel' ? '' : group.vmids}`;
+    const { family, text } = bucket.template;
+    const unit = family === 'systemd' ? SYSTEMD_UNIT.exec(text)?.[0] : undefined;
+    const guests = family === 'kernel' ? '' : group.vmids;
+    return `${group.program} ${unit} ${guests}`;
   });
   return inJournalOrder(
     [...bySource.values()].flatMap((sameSource) => splitAtPauses(sameSource, REPORT_SECONDS).flatMap(foldReport)),

@@ -86,8 +86,8 @@ export function rankOfIncident(incident: Symptoms<Symptom>): number {
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */
 export function interleave<T>(lists: readonly (readonly T[])[]): readonly T[] {
-  const all = lists.flatMap((list) => list.map((item, position) => ({ item, turn: position })));
-  return all.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
+  const entries = lists.flatMap((list) => list.map((item, position) => ({ item, position })));
+  return entries.sort((a, b) => a.position - b.position).map(({ item }) => item);
 }
 
 /** From the first start to the last end. */
@@ -158,8 +158,9 @@ function leadsTo(earlier: Symptom, later: Symptom): boolean {
   // belongs with the lines of its earlier ones.
   if (later.from - earlier.from > SLOW_INCIDENT_S)
     return isSameGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
-  const isLate = faultTypeOf(later.lines)?.course === 'late';
-  return later.from - earlier.to <= (isLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S) || isSameDaemon(earlier, later);
+  const isLoggedLate = faultTypeOf(later.lines)?.course === 'late';
+  const maxPause = isLoggedLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S;
+  return later.from - earlier.to <= maxPause || isSameDaemon(earlier, later);
 }
 
 /**

@@ -41,17 +41,14 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
 
   const sessions = bootSessionsIn(buckets);
-  const { news, chronic } = selectLines(buckets, sessions, scope);
+  const { unusual, chronic } = selectLines(buckets, sessions, scope);
   const boots = sessions.flatMap((session, index) => {
     const time = session.bootedAt;
     return time === undefined || time < period.from ? [] : [describeBoot(time, session, sessions[index - 1], scope.guestOf)];
   });
   const periodBuckets = buckets.filter(inPeriod);
-  const linesAbout = createLinePicker({
-    news,
-    chronic,
-    revealed: findProvokedComplaints(periodBuckets, [...news, ...chronic], scope),
-  });
+  const provoked = findProvokedComplaints(periodBuckets, [...unusual, ...chronic], scope);
+  const linesAbout = createLinePicker({ unusual, chronic }, provoked);
   return {
     ...linesAbout(() => true),
     linesAbout,
@@ -71,12 +68,14 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   };
 }
 
-/** Returns the lines that stand out (`news`), and the complaints that the node logs every day (`chronic`). */
-function selectLines(
-  buckets: readonly Bucket[],
-  sessions: readonly BootSession[],
-  scope: Scope,
-): Record<'news' | 'chronic', readonly Candidate[]> {
+interface SelectedLines {
+  /** The lines that stand out. */
+  readonly unusual: readonly Candidate[];
+  /** The complaints that the node logs every day. */
+  readonly chronic: readonly Candidate[];
+}
+
+function selectLines(buckets: readonly Bucket[], sessions: readonly BootSession[], scope: Scope): SelectedLines {
   const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
   const withoutBootNoise = classified.flatMap(({ session, significant, repeated }) => [
     ...[...significant, ...repeated].sort(byPlace),
@@ -98,7 +97,7 @@ function selectLines(
   const doubtful = findUnusualLines(doubtfulBuckets, scope).filter(({ bucket }) => !shownTemplates.has(bucket.template));
 
   return {
-    news: [...notable, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
+    unusual: [...notable, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
     chronic: notable.filter(({ group }) => isBackground(group)),
   };
 }
@@ -130,16 +129,12 @@ function asInfo(candidate: Candidate): Candidate {
   return { ...candidate, group: { ...candidate.group, level: 'info', isOngoingError: false } };
 }
 
-/** Builds the digest's `linesAbout`. `revealed` are the complaints that were logged only because a client asked. */
-function createLinePicker({
-  news,
-  chronic,
-  revealed,
-}: Record<'news' | 'chronic' | 'revealed', readonly Candidate[]>): Digest['linesAbout'] {
+/** Builds the digest's `linesAbout`. `provoked` are the complaints that were logged only because a client asked. */
+function createLinePicker({ unusual, chronic }: SelectedLines, provoked: readonly Candidate[]): Digest['linesAbout'] {
   return (isAbout) => ({
     unusual: [
-      ...rankLineGroups(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group)))))),
-      ...foldSiblings(revealed.filter(({ group }) => isAbout(group))).map(({ group }) => group),
+      ...rankLineGroups(foldReports(foldSiblings(withoutCopies(unusual.filter(({ group }) => isAbout(group)))))),
+      ...foldSiblings(provoked.filter(({ group }) => isAbout(group))).map(({ group }) => group),
     ],
     chronic: foldSiblings(chronic.filter(({ group }) => isAbout(group)))
       .map(({ group }) => group)

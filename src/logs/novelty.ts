@@ -36,6 +36,7 @@ export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Peri
   const secondsRead = read.to - read.from;
   const dayLength = secondsRead >= 2 * DAY ? DAY : Math.max(secondsRead / SHORT_JOURNAL_PARTS, HOUR);
   const days = groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength));
+  // Ordinary lines come on half of the days, or in all but one of a short journal's parts.
   const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(secondsRead / DAY) / 2) : SHORT_JOURNAL_PARTS - 1;
   const earlierDays = [...days.values()].filter(([{ first }]) => first < period.from).length;
   const isOrdinary = days.size >= daysNeeded || earlierDays >= ORDINARY_DAYS;

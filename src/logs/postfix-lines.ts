@@ -15,18 +15,22 @@ const SETTING = '[a-z]+(?:_[a-z0-9]+)+|relayhost|my(?:hostname|domain|origin|net
 
 /** What became of a message or a connection. Postfix returns a delivery's reason to the sender, so it puts no setting there. */
 const EVENTS: readonly string[] = [
+  // A message's way through the queue.
   String.raw`(?:(?:(?:orig_)?to|from|relay|conn_use|delays?|tls|dsn)=\S+, )+status=[a-z]+\b.*`,
   String.raw`uid=\d+ from=<\S*>|from=<\S*>, size=\d+, nrcpt=\d+ \(queue active\)|(?:resent-)?message-id=\S*|removed$`,
   String.raw`(?:sender|postmaster) (?:non-delivery|delay|delivery status) notification: \w+`,
+  // Connections to and from other servers.
   `(?:host|SASL (?:\\[CACHED\\] )?authentication failed; server) ${PEER} (?:said|refused to talk to me): .*`,
   `SASL authentication failed; cannot authenticate to server ${PEER}: .*`,
   `connect to (?:${PEER}|[\\w.-]+): ${ERRNO}`,
   `(?:lost connection with|conversation with|SSL_connect error to|TLS is required, but(?: was not offered by)? host) ${PEER}.*`,
   `(?:connect|disconnect|(?:lost connection|timeout) after [A-Z-]+) from ${PEER}|client=${PEER}`,
   `reject: [A-Z-]+ from ${PEER}: \\d{3} [^;]*`,
+  // TLS.
   `(?:Anonymous|Untrusted|Trusted|Verified) TLS connection established (?:to|from) ${PEER}.*`,
   `(?:server )?certificate verification failed for ${PEER}: .*|Cannot start TLS: handshake failure`,
   String.raw`SMTPS wrappermode \(TCP port 465\) requires setting .*`,
+  // Starting and stopping.
   String.raw`(?:daemon started|reload) -- version [\w.-]+, configuration ${PATH}|terminating on signal \d+`,
   `cannot (?:load Certification Authority data|get [A-Z]+ (?:certificate|private key))[\\w ,=]*(?:"${PATH}")?`,
   '(?:starting|stopping|refreshing) the Postfix mail system',
@@ -37,13 +41,17 @@ const EVENTS: readonly string[] = [
  * quote.
  */
 const COMPLAINTS: readonly string[] = [
+  // Authentication and TLS.
   `SASL authentication failure: .*|${PEER} offered no supported AUTH mechanisms.*|TLS library problem: .*`,
   `${PEER}: SASL [\\w-]+ authentication failed`,
+  // Files and lookup tables.
   `(?:open database|open(?: lock)? file|open|chdir|scan_dir_push: open directory|mail_queue_enter: create file) [\\w./-]*/[\\w./-]+: ${ERRNO}`,
   `${TABLE} is unavailable\\. (?:open (?:database |file )?${PATH}: ${ERRNO}|unsupported dictionary type: ${FILE_TYPE}$)`,
   `${TABLE}:? (?:lookup (?:error|of|problem)|is unavailable|table lookup problem)|database ${PATH} is older than source file ${PATH}`,
+  // Any other table is quoted without its name.
   String.raw`(.+) (?:is unavailable\.(?: unsupported dictionary type| bad syntax)?|lookup error(?= for ))`,
   `unsupported dictionary type(?:: ${FILE_TYPE}\\b)?|open dictionary: expecting "type:name" form`,
+  // Mistakes in the configuration.
   `(?:${PATH}, line \\d+: )?(?:missing '=' after attribute name|missing attribute name|expected format: key whitespace value)`,
   `${PATH}, line \\d+: overriding earlier entry: (?:${SETTING})(?==)|${PATH}[,:] line \\d+|${PATH}: unused parameter`,
   `bad (?:boolean|numerical|time value or unit|string length)[\\w <>]*(?:: (?:${SETTING})(?= =))?`,
@@ -51,14 +59,17 @@ const COMPLAINTS: readonly string[] = [
   `file ${PATH}: parameter (?:${SETTING}): [a-z ]+(?=:)|specify a password table via the .*`,
   `parameter inet_interfaces: no local interface found for [\\da-f.:]+$|config variable (?:${SETTING}): host not found`,
   '[a-z ]+ in server description|unknown service|bad network port|valid_hostname: [a-z ]+|unable to use my own hostname',
+  // Postfix's own sockets and processes.
   `bind [\\da-f.:]+ port \\d+: ${ERRNO}|inet_protocols: disabling IPv[46] [a-z/ ]+: ${ERRNO}`,
   `process ${PATH} pid \\d+ (?:exit status|killed by signal) \\d+|${PATH}: bad command startup -- throttling`,
   String.raw`(?:unable to look up|connect to transport|problem talking to service) (?:public|private)/[\w-]+: ${ERRNO}`,
   String.raw`private/\w+ socket: malformed response|transport \w+ failure -- see a previous .*`,
+  // The queue and the installation.
   String.raw`(?:\w+\(\d+\)|uid=\d+): (?:${ERRNO}|(?:error writing )?queue file[\w :/]*$|message file too big|No recipient addresses found)`,
   'not enough free space in mail queue: .*|queue file size limit exceeded|dict_nis_init: NIS domain name not set - NIS lookups disabled',
   'the Postfix mail system is (?:not|already) running',
   `Postfix integrity check failed!|(?:not owned by \\w+|group or other writable): ${PATH}`,
+  // What a client sent, up to its content.
   `(?:non-SMTP command|improper command pipelining after [A-Z]+) from ${PEER}|header [\\w-]+:`,
 ];
 

@@ -58,6 +58,7 @@ export function familyOf({ program, pid }: Pick<JournalEntry, 'program' | 'pid'>
   if (program === 'systemd' && pid !== 1) return undefined;
   // ifupdown2 logs under its path.
   if (program === '/usr/sbin/ifup' || program === '/usr/sbin/ifreload') return 'network';
+  // `postfix/smtp` is listed as `postfix/*`.
   return FAMILY_BY_NAME.get(program) ?? FAMILY_BY_NAME.get(program.replace(/([/.-]).*/, '$1*'));
 }
 
@@ -76,10 +77,12 @@ const GENERAL_CUTS: readonly Cut[] = [
     /\b((?:command|cmd|process|executing|running|exec of):? ['"`])([^\s'"`=]*[\s=](?:.*(?=['"`] (?:failed|returned|exited)\b)|.*))/i,
     (_, lead, command) => lead + outlineCommand(command),
   ],
+  // The same without quotes: `open3: exec of tool SECRET`.
   [
     /\b((?:command line|cmdline|called as|exec of|popen\(\)|(?:exec|launch|run)\w* (?:command|cmd)(?=:)|(?:executing)(?=:| \/| script ")):? (?:script ")?)(?!['"`])(.*)/i,
     (_, lead, command) => lead + outlineCommand(command),
   ],
+  // `execute fence command: tool SECRET`
   [/^((?:execute|launch|run) \w+ (?:command|cmd): )(.*)/i, (_, lead, command) => lead + outlineCommand(command)],
   // A script that a daemon runs logs under the daemon's name: the shell's trace and complaints, and what it printed.
   [/^(\++) .*/, '$1 …'],
@@ -99,11 +102,17 @@ const EXISTING_ACCOUNT = /^(?::|; rhost=\S+ user=.* msg=) ?(?:user|token) '[^']*
 /** Cuts the user name out of a failed log-in. `details` is what follows words such as `authentication failure`. */
 function withoutTypedName(details: string): string {
   if (EXISTING_ACCOUNT.test(details)) return details;
-  return details
-    .replace(/\b((?:logname|r?user(?:name)?|acct)=)(?:.*(?= msg=)|.*)/, '$1…')
-    .replace(/(?<!\w)(['"`]).*\1/, '…')
-    .replace(/\b(uid|cn|sAMAccountName)=.*/i, '$1=…')
-    .replace(/^(,? (?:for|of|as|by|user)) .*?((?:: [A-Za-z]+(?: [a-z]+)+)?)$/, '$1 …$2');
+  const cuts: readonly Cut[] = [
+    // `user=SECRET msg=reason`
+    [/\b((?:logname|r?user(?:name)?|acct)=)(?:.*(?= msg=)|.*)/, '$1…'],
+    // Anything in quotes.
+    [/(?<!\w)(['"`]).*\1/, '…'],
+    // A name in LDAP or Active Directory: `uid=SECRET`.
+    [/\b(uid|cn|sAMAccountName)=.*/i, '$1=…'],
+    // ` for SECRET: account is locked`
+    [/^(,? (?:for|of|as|by|user)) .*?((?:: [A-Za-z]+(?: [a-z]+)+)?)$/, '$1 …$2'],
+  ];
+  return cuts.reduce(applyCut, details);
 }
 
 const REJECTION_WORD = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|(?:pars|decod)(?:e|ing)|processing`;
@@ -123,18 +132,23 @@ const BEFORE_INPUT = String.raw`(?! for storage ')${INPUT_LOCATION}(?= ['"\x60](
  * same words for their figures.
  */
 const REPEATED_INPUT_CUTS: readonly Cut[] = [
+  // `unable to parse config: SECRET`
   [new RegExp(String.raw`\b(${PARSE_ERROR}(?:${BEFORE_INPUT})).+`, 'i'), '$1 …'],
+  // `invalid directive SECRET`
   [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],
+  // `Config file line 57 has no value: SECRET`
   [/\b(line(?: \d+)? [a-z][a-z -]+(?=: )|mount\S*: bad option(?= '))(?:: | ').*/i, '$1 …'],
   // Perl's and Rust's own messages.
   [/\(before "(?!\(end of string\)).*/, '(before …'],
   [/\b(Argument) ".*" (?=isn't numeric)/, '$1 … '],
   [/\b(invalid type: string) ".*"(?=, expected)/, '$1 …'],
+  // `Failed to set environment variable: NAME=SECRET`
   [/\b(environment variable:? [\w.-]+)=.*/, '$1 …'],
 ];
 
 const CUTS_BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
   kernel: [
+    // An audit record can list a command's arguments. Type 1400, AppArmor's, stays.
     [/^(audit: type=(?!1400 )\d+).*/, '$1 …'],
     [/^(Unknown kernel command line parameters|Malformed early option).*/, '$1 …'],
     // A comma in a share's password makes an option of the rest.
@@ -147,20 +161,25 @@ const CUTS_BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     [/(\.(?:service|scope) - [a-z/.]\S*) .*/, '$1 …'],
     [/^((?:Start(?:ing|ed)|Stopp(?:ing|ed)|Finished|Failed to start) (?!target )[a-z][\w-]*) .*/, '$1 …'],
     [/^(\S+ (?:\S+ ){0,3}\S+\.(?:service|scope) - \S+) .*(?:\s-|=).*/, '$1 …'],
+    // `Failed at step EXEC spawning /usr/bin/tool SECRET: No such file`
     [/\b(spawning \S+) .*(: [^:]*)$/, '$1 …$2'],
     // A complaint about a unit's file repeats the setting.
     [/^(\/\S+:\d+: [^:"'=]*).+/, '$1 …'],
     [/^(\S+: (?:Invalid|Ignoring|About to|Will spawn|Executable)[^:"'=]*).+/, '$1 …'],
   ],
   proxmox: [
+    // `update VM 100: -memory 512 -description SECRET`
     [/\b(update (?:VM|CT) \d+:|starting new backup job:)(.*)/, (_, lead, changes) => lead + quotableChanges(changes)],
     [/\b(unable to parse value of '([\w-]+)')(.*)/, (_, lead, setting, reason) => lead + quotableReason(setting, reason)],
     // A line of the firewall's files ends with its comment.
     [/\b((?:rule|ipset|alias)\b[^#]*) #.*/, '$1 …'],
     [/\b(parameter verification failed(?:\. ?[\w-]+(?=: ))?).+/i, '$1 …'],
   ],
+  // Ceph logs the commands that it receives, with their values.
   cluster: [[/\b(cmd ?=|mon_command|handle_command).*/, '$1 …']],
+  // QEMU repeats an option that it rejects: `kvm: -append SECRET: Invalid parameter`.
   guests: [[/^(\S+ -[\w-]+) .*?(: |$)/, '$1 …$2']],
+  // iscsiadm logs the new value of `node.session.auth.password`.
   storage: [[/(\.auth\.password\w*).*/, '$1 …']],
   network: [
     // ifupdown2 repeats the commands of an interface, what they printed, and the lines that it can't parse.
@@ -181,6 +200,7 @@ export function quotablePartOf(family: ProgramFamily, message: string): string {
   if (options !== undefined) return lead + quotableBootOptions(options);
   const cuts = [...(CUTS_BY_FAMILY[family] ?? []), ...GENERAL_CUTS, ...(family === 'kernel' ? [] : REPEATED_INPUT_CUTS)];
   const quote = cuts.reduce(applyCut, message);
+  // If the end was cut, restore a standard reason such as `: Permission denied`.
   return quote.endsWith('…') ? quote + failureSuffixOf(message) : quote;
 }
 

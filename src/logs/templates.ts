@@ -32,8 +32,11 @@ export interface Template {
   isMixed?: boolean;
 }
 
-/** The limits for one shape, for one unquoted or quoted program, and in all. Beyond them, further lines are counted together. */
-const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
+// The limits on the number of templates. Beyond them, further lines are counted together.
+const MAX_TEMPLATES = 10_000;
+const MAX_PER_SHAPE = 300;
+const MAX_PER_QUOTED_PROGRAM = 3_000;
+const MAX_PER_UNQUOTED_PROGRAM = 300;
 /** A long line counts as several templates against its program's limit, because it takes that much longer to redact. */
 const CHARS_PER_TEMPLATE = 400;
 /** Problems and faults can exceed the limits by these factors, so that harmless lines can't displace them. */
@@ -51,35 +54,40 @@ export function createTemplateSorter(): (entry: JournalEntry) => Template {
   const outlineIdOf = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();
   const namesIdOf = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
-  const bySpawnFailure = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
-  const failsToSpawn = ({ program, message }: JournalEntry): boolean =>
-    isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(EMPTY);
-  const templateFor = createRegistry();
-  // Templates are cached by outline: the line without its figures. Most lines share one with an earlier line, and it is much
-  // faster to compute than the shape.
+  const spawnVerdictIdOf = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
+  const findOrCreateTemplate = createRegistry();
   const cache = new Map<string, Template>();
   const firstOutlines = new Map<Template, string>();
 
-  return (entry) => {
-    const family = failsToSpawn(entry) ? 'systemd' : familyOf(entry);
-    const outline = `${entry.program} ${family} ${entry.priority} ${outlineIdOf(entry.message)}`;
-    const withoutNames = cache.get(outline);
-    if (withoutNames !== undefined) return withoutNames;
-    const namesKey = family === undefined ? undefined : namesIdOf(entry.message);
-    const known = cache.get(`${outline} ${namesKey}`);
-    if (known !== undefined) return known;
+  function reportsSpawnFailure({ program, message }: JournalEntry): boolean {
+    return isChildOfSystemd(program) && spawnVerdictIdOf(message) !== spawnVerdictIdOf(EMPTY_MESSAGE);
+  }
 
-    const template = templateFor(entry, family, namesKey);
+  return (entry) => {
+    const family = reportsSpawnFailure(entry) ? 'systemd' : familyOf(entry);
+    // A line that names nothing is cached by its outline alone, which saves looking for names the next time.
+    const outline = `${entry.program} ${family} ${entry.priority} ${outlineIdOf(entry.message)}`;
+    const cachedByOutline = cache.get(outline);
+    if (cachedByOutline !== undefined) return cachedByOutline;
+
+    const namesId = family === undefined ? undefined : namesIdOf(entry.message);
+    const outlineAndNames = `${outline} ${namesId}`;
+    const cachedWithNames = cache.get(outlineAndNames);
+    if (cachedWithNames !== undefined) return cachedWithNames;
+
+    const template = findOrCreateTemplate(entry, family, namesId);
     if (!firstOutlines.has(template)) firstOutlines.set(template, outline);
     if (firstOutlines.get(template) !== outline) template.isMixed = true;
+
     if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
-    const namesNothing = namesKey === undefined || namesKey === namesIdOf(EMPTY);
-    cache.set(namesNothing ? outline : `${outline} ${namesKey}`, template);
+    const namesNothing = namesId === undefined || namesId === namesIdOf(EMPTY_MESSAGE);
+    cache.set(namesNothing ? outline : outlineAndNames, template);
     return template;
   };
 }
 
-const EMPTY = new SealedText('', (raw) => raw);
+/** A message to compare ids with. It names nothing and reports no failure, and so does any message that gets the same id. */
+const EMPTY_MESSAGE = new SealedText('', (raw) => raw);
 
 /** Returns a function that finds or creates an entry's template. Over a limit, it returns a template that many lines share. */
 function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefined, namesId: number | undefined) => Template {
@@ -99,23 +107,29 @@ function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefin
     return counts.get(key) ?? 0;
   }
 
-  return (entry, family, namesKey) => {
-    const shape = `${entry.program} ${family} ${shapeIdOf(entry.message)}`;
-    const key = `${shape} ${entry.priority} ${namesKey}`;
-    const known = templates.get(key);
-    if (known !== undefined) return known;
+  /** Returns the template that a program's lines of one severity share once it is over its limit. */
+  function overflowTemplateFor(entry: JournalEntry, family: ProgramFamily | undefined): Template {
+    // Endless different programs would need endless templates too, so in the end they share a name.
+    const keepsName = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES;
+    const program = keepsName ? entry.program : 'others';
+    const key = `rest of ${program} ${family} ${entry.priority} ${severityIdOf(entry.message)}`;
+    return getOrCreate(key, () => withoutNames2(createTemplate({ ...entry, program }, family, key)));
+  }
 
-    const programLimit = family === undefined ? MAX_TEMPLATES.ofUnquoted : MAX_TEMPLATES.ofQuoted;
-    const usedShare = Math.max(count(entry.program) / programLimit, templates.size / MAX_TEMPLATES.inAll);
+  return (entry, family, namesId) => {
+    const shape = `${entry.program} ${family} ${shapeIdOf(entry.message)}`;
+    const key = `${shape} ${entry.priority} ${namesId}`;
+    const existing = templates.get(key);
+    if (existing !== undefined) return existing;
+
+    const programLimit = family === undefined ? MAX_PER_UNQUOTED_PROGRAM : MAX_PER_QUOTED_PROGRAM;
+    const usedShare = Math.max(count(entry.program) / programLimit, templates.size / MAX_TEMPLATES);
     if (usedShare >= 1) {
-      const program = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES.inAll ? entry.program : 'others';
-      const overflowKey = `rest of ${program} ${family} ${entry.priority} ${severityIdOf(entry.message)}`;
-      const overflow = getOrCreate(overflowKey, () => withoutNames2(createTemplate({ ...entry, program }, family, overflowKey)));
+      const overflow = overflowTemplateFor(entry, family);
       if (usedShare >= limitFactorOf(overflow)) return overflow;
     }
 
-    if (count(shape) >= MAX_TEMPLATES.ofShape)
-      return getOrCreate(shape, () => withoutNames2(createTemplate(entry, family, shape)));
+    if (count(shape) >= MAX_PER_SHAPE) return getOrCreate(shape, () => withoutNames2(createTemplate(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
     counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE));
     return getOrCreate(key, () => createTemplate(entry, family, shape));

@@ -73,8 +73,11 @@ const HARMLESS = anyOf(
 const KILLED_BY_HAND = /terminating on signal \d+ from pid \d+ \((?:\S*\/)?-?(?:p?kill|killall|[a-z]{0,2}sh|[bh]?top|earlyoom)\)/;
 
 const DETAIL = anyOf(
+  // Call traces.
   /^(?:\? )?[\w.]+\+0x[\da-f]+\/0x|^<\/?(?:TASK|IRQ|NMI)>|^(?:Call Trace|Mem-Info|Code|Modules linked in|Hardware name|Tainted):/,
+  // Lists of processes, as after an out-of-memory kill.
   /^\[ *\d+\] |^\[ +pid|^Tasks state|^oom-kill:|^oom_reaper|invoked oom-killer|^CPU: \d+ .*(?:PID|Comm):|^task:|^Workqueue: /,
+  // Registers, separators and memory statistics.
   /^[A-Z][A-Z\d]{1,4} ?[:=] *[\da-f]{4,}|^\*\*\* \w+ State|^-+\[ (?:cut here|end trace)|^"echo 0 >/,
   /^\w+: \w+=[\da-f]{8}\b|^\w+=[\da-f]{8}\b|^(?:memory|swap): usage|^Memory cgroup stats|^Node \d+ /,
   // Counters, as in a dump of the memory.
@@ -150,10 +153,12 @@ export function toneOf(
   const knownTone = toneOfKnownLine(program, family, message, isSevere);
   if (knownTone !== undefined) return knownTone;
 
-  const tone = toneOfWords(isDeliberateInfo(family, priority) ? message.replace(ABSENCE_WORDS, '') : message);
-  if (!isSevere && priority !== WARNING_PRIORITY) return tone;
-  if (tone === 'plain' && START_MESSAGE.test(message)) return 'harmless';
-  return isSevere || tone === 'error' ? 'error' : 'warning';
+  const judgedText = isDeliberateInfo(family, priority) ? message.replace(ABSENCE_WORDS, '') : message;
+  const wordTone = toneOfWords(judgedText);
+  const hasProblemPriority = isSevere || priority === WARNING_PRIORITY;
+  if (!hasProblemPriority) return wordTone;
+  if (wordTone === 'plain' && START_MESSAGE.test(message)) return 'harmless';
+  return isSevere || wordTone === 'error' ? 'error' : 'warning';
 }
 
 /** Returns the tone of the programs and lines that are listed above, or undefined for any other. */
