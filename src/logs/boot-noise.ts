@@ -47,7 +47,10 @@ const SLOW_TO_STOP = /timed out\. Killing|quit\/powerdown failed|Stopping timed 
  */
 const MAX_NEW_SHARE = 0.1;
 
-/** From when the kernel's complaints about a device count as persistent. In a healthy boot, it complains and moves on. */
+/**
+ * The kernel's complaints about a device are persistent if they reach both limits. In a healthy boot, it complains and moves
+ * on.
+ */
 const MIN_PERSISTENCE = { seconds: 10, lines: 3 };
 
 /** pvestatd polls every ten seconds, so what it reports only once or twice was merely not up yet. */

@@ -96,7 +96,7 @@ export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[]
   return [...events.sort((a, b) => a.time - b.time).map(({ text }) => text), ...leftOut];
 }
 
-/** Whether two groups start with the same line. One of the last lines before a boot can also be in the digest's `news`. */
+/** Whether two groups start with the same line. One of the last lines before a boot can also be among the unusual ones. */
 export function beginAlike(one: LineGroup, other: LineGroup): boolean {
   return one.program === other.program && one.example === other.example && one.first === other.first;
 }

@@ -121,7 +121,7 @@ export interface Digest extends LoggedStates {
   /** Everyday complaints that report no failure, or aren't quoted, most frequent first. Show them together on one line. */
   readonly chronic: readonly LineGroup[];
   /**
-   * Returns `news` and `chronic` for one subject. Filters before similar lines are merged, so that a line about something
+   * Returns `unusual` and `chronic` for one subject. Filters before similar lines are merged, so that a line about something
    * else can't replace them.
    */
   linesAbout(isAbout: (group: LineGroup) => boolean): Pick<Digest, 'unusual' | 'chronic'>;

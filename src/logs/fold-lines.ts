@@ -22,6 +22,7 @@ export const SYSTEMD_UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|tar
 
 type NonEmptyCandidates = readonly [Candidate, ...Candidate[]];
 
+/** Merges siblings into one group if they are many, or if their program isn't quoted. */
 export function foldSiblings(candidates: readonly Candidate[]): readonly Candidate[] {
   const byShape = groupBy(inJournalOrder(candidates), mergeKeyOf);
   return [...byShape.values()].flatMap((siblings) =>
@@ -70,6 +71,7 @@ function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
   return Math.abs(group.first - original.first) <= REPORT_SECONDS;
 }
 
+/** Reduces each report to its key lines. */
 export function foldReports(candidates: readonly Candidate[]): readonly Candidate[] {
   const bySource = groupBy(inJournalOrder(candidates), ({ bucket, group }) => {
     const { family, text } = bucket.template;

@@ -170,7 +170,7 @@ function leadsTo(earlier: Symptom, later: Symptom): boolean {
 function canAffect(earlier: Symptom, later: Symptom): boolean {
   if (isMail(earlier.lines) !== isMail(later.lines)) return false;
   if (earlier.vmid !== undefined && later.vmid !== undefined) return earlier.vmid === later.vmid;
-  // If the journal doesn't say whose fault it was, any line after it can be its effect.
+  // If the journal doesn't say which guest had the fault, any later symptom but another fault can be its effect.
   if (isGuestFault(earlier.lines)) return later.lines?.fault === undefined && earlier.vmid === undefined;
   if (earlier.lines?.fault !== undefined || later.lines?.fault !== undefined) return true;
   // A line that keeps repeating would absorb whatever happens to any guest meanwhile.

@@ -111,8 +111,8 @@ function asOld(candidate: Candidate): Candidate {
 }
 
 /**
- * Whether everyday lines belong under `chronic`. A line that plainly reports a failure never does, however often it came
- * before.
+ * Whether everyday lines belong under `chronic`. A quoted line that plainly reports a failure doesn't, however often it came
+ * before, unless it is a denial by AppArmor.
  */
 function isBackground({ category, level, example, isVague }: LineGroup): boolean {
   if (category !== 'chronic') return false;

@@ -1,16 +1,21 @@
 /**
- * Which of Postfix's lines can be quoted. Its relay password stands among its settings, and it repeats those when it can't parse
- * them or is being debugged. So a line is quoted only as far as it is of a kind that is listed here.
+ * Decides how much of a Postfix log line can be quoted. Postfix's settings can hold the relay's password, and it logs them
+ * when it can't parse them or is being debugged. So this is an allow-list: only the start of a line that matches {@link
+ * EVENTS} or {@link COMPLAINTS} is quoted, and the rest becomes `…`.
  */
 
 import { shorten } from '../util/words/cut.ts';
 
+/** Another mail server: `smtp.example.com[192.0.2.1]:25`. */
 const PEER = String.raw`[\w.-]+\[[\w.:/-]+\](?::\d+)?`;
 const PATH = String.raw`/[\w./-]+`;
+/** A system error at the end of the line: `Connection refused`. */
 const ERRNO = '[A-Z][A-Za-z /-]+$';
-/** Tables of other types, such as `static:`, have their contents in their name. */
+/** The types of lookup table that name a file. Others, such as `static:`, have their contents in their name. */
 const FILE_TYPE = '(?:hash|btree|lmdb|cdb|dbm|texthash|regexp|pcre|cidr)';
+/** A lookup table: `hash:/etc/postfix/sasl_passwd`. */
 const TABLE = `(?:proxy:)?${FILE_TYPE}:${PATH}`;
+/** The name of a setting in main.cf. */
 const SETTING = '[a-z]+(?:_[a-z0-9]+)+|relayhost|my(?:hostname|domain|origin|networks|destination)';
 
 /** What became of a message or a connection. Postfix returns a delivery's reason to the sender, so it puts no setting there. */
@@ -73,6 +78,7 @@ const COMPLAINTS: readonly string[] = [
   `(?:non-SMTP command|improper command pipelining after [A-Z]+) from ${PEER}|header [\\w-]+:`,
 ];
 
+/** The optional id of a message before the text: `4F2A1B: `. */
 const QUEUE_ID = String.raw`(?:(?:[\dA-F]+|\d[\dA-Za-z]{9,19}|NOQUEUE): )?`;
 const SEVERITY = '(?:warning|error|fatal|panic): ';
 const QUOTABLE_STARTS: readonly RegExp[] = [
@@ -83,13 +89,13 @@ const QUOTABLE_STARTS: readonly RegExp[] = [
 /** Matches a command with its arguments, which are cut. A mail alias can be such a command. */
 const ALIAS_ARGUMENTS = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
 /**
- * Matches a host that looks like neither a domain nor an address. Postfix takes any word after the relay's name for a second
- * relay.
+ * Matches a host that looks like neither a domain nor an address, which is cut. It may be a misplaced password: Postfix
+ * takes any word after the relay's name for a second relay.
  */
 const INVALID_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
 
 const SERVER_REPLY = /(?<=\](?::\d+)? (?:said|refused to talk to me): ).*/;
-/** Each line of a reply begins with its code. */
+/** Matches a code such as ` 550-5.7.1 ` within a reply. Each line of a reply begins with it. */
 const REPEATED_REPLY_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
 const MAX_REPLY_CHARS = 100;
 const NAMES_RELAY = new RegExp(` status=.* (?:host|server) ${PEER}`);
@@ -99,7 +105,7 @@ export function isPostfix(program: string): boolean {
   return /^post(?:fix|multi|conf|map)/.test(program);
 }
 
-/** Undefined for a line of no known kind. */
+/** Returns the part of a line that can be shown, or undefined if the line isn't on the allow-list. */
 export function quotablePartOfPostfix(message: string): string | undefined {
   const [knownPart, leftOut] = QUOTABLE_STARTS.map((pattern) => pattern.exec(message)).find((match) => match !== null) ?? [];
   if (knownPart === undefined) return undefined;
@@ -109,8 +115,8 @@ export function quotablePartOfPostfix(message: string): string | undefined {
 }
 
 /**
- * Cuts the end off a remote server's reply, and drops fields that repeat its name. A server gives its reason first, which
- * would be lost if the line were cut in the middle.
+ * Cuts the end off a remote server's reply. A server gives its reason first, which would be lost if the line were cut in the
+ * middle. Also drops `relay=` and `orig_to=` if the status names the server.
  */
 export function withShortReply(line: string): string {
   const short = line.replace(SERVER_REPLY, (reply) => shorten(reply.replace(REPEATED_REPLY_CODE, ' '), MAX_REPLY_CHARS));

@@ -51,7 +51,7 @@ const FAMILY_BY_NAME = new Map(
   Object.entries(QUOTED_PROGRAMS).flatMap(([family, names]) => names.map((name) => [name as string, family as ProgramFamily])),
 );
 
-/** Undefined for a program that is not quoted. */
+/** Returns a program's family, or undefined if the program is not quoted. */
 export function familyOf({ program, pid }: Pick<JournalEntry, 'program' | 'pid'>): ProgramFamily | undefined {
   // Any process can log under these names, and every user has a systemd of their own.
   if (program === 'kernel' && pid !== undefined) return undefined;
@@ -68,11 +68,15 @@ export function programNameOf({ program, pid }: Pick<JournalEntry, 'program' | '
   return /[\w./@:+()-]{1,40}/.exec(program)?.[0] ?? 'a program without a name';
 }
 
-/** The arguments of a `replace` that puts `…` in place of a part of a line that could hold a secret. */
+/**
+ * A cut replaces the part of a line that could hold a secret with `…`. It is the two arguments of `String.replace`, and each
+ * cut gets the result of the one before. In the examples below, SECRET marks what is cut.
+ */
 type Cut = readonly [pattern: RegExp, replacement: string | ((match: string, ...groups: string[]) => string)];
 
+/** The cuts for every program. */
 const GENERAL_CUTS: readonly Cut[] = [
-  // A command keeps its program, and what is said of it after the last quote.
+  // A quoted command keeps its program and its outcome: `command 'tool SECRET' failed: exit code 1`.
   [
     /\b((?:command|cmd|process|executing|running|exec of):? ['"`])([^\s'"`=]*[\s=](?:.*(?=['"`] (?:failed|returned|exited)\b)|.*))/i,
     (_, lead, command) => lead + outlineCommand(command),
@@ -84,13 +88,14 @@ const GENERAL_CUTS: readonly Cut[] = [
   ],
   // `execute fence command: tool SECRET`
   [/^((?:execute|launch|run) \w+ (?:command|cmd): )(.*)/i, (_, lead, command) => lead + outlineCommand(command)],
-  // A script that a daemon runs logs under the daemon's name: the shell's trace and complaints, and what it printed.
+  // A script that a daemon runs logs under the daemon's name. These three cut the shell's trace (`+ SECRET`), its errors
+  // (`/opt/hook: line 3: SECRET: command not found`), and the output of a container's hook.
   [/^(\++) .*/, '$1 …'],
   [/^(\/\S+: (?:line )?\d+:) .*(: (?:command )?not found)$/, '$1 …$2'],
   [/^(Script exec (?!\/usr\/share\/lxc\/)\S+) .*/, '$1 …'],
   // A webhook's path is its credential.
   [/\b(https?:\/\/[^\s/]+\/)[^\s'"]*[^\s'":,)]/g, '$1…'],
-  // People type their password where the user name belongs.
+  // The last three cut user names, because people type their password there: `Login failed for SECRET`.
   [/\b((?:authentication|auth|login) fail\w*)(.*)/i, (_, failure, details) => failure + withoutTypedName(details)],
   [/^(pam_\w+\([^)]*\):)(?! authentication fail).*/, '$1 …'],
   [/\b((?:no such|invalid|unknown|about) user|(?<!successful (?:\w+ )?auth )for user)(?!\/group| name$)\b.+/i, '$1 …'],
@@ -119,12 +124,16 @@ const REJECTION_WORD = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|mal
 /** Words for input that can hold anything, unlike a name, an id or an address. */
 const INPUT_WORD =
   'line|directive|keyword|syntax|entry|headers|attributes|string|literal|data|output|reply|key/value|config|STDIN';
+/** Matches `invalid syntax`, `parse config` or `ignore config line`. */
 const PARSE_ERROR = String.raw`(?:${REJECTION_WORD})(?! error)(?: [\w'/.-]+){0,3}? (?:${INPUT_WORD})\b`;
-/** Where the input was found. */
+/** A few words that say where the input was found, such as ` for iface wlan0`. */
 const INPUT_LOCATION = String.raw`[\w ,()'/.-]{0,40}?`;
 /** A colon that introduces the input, and not a reason. */
 const COLON_BEFORE_INPUT = `:(?! (?:${ERRNO}|(?:unable|failed) to |cannot |could not ))`;
-/** The text between a complaint and the input that it repeats. In `config for storage 'nas'`, the quotes hold a name. */
+/**
+ * The text between a parse error and the input that it repeats, which starts with a quote or a colon. A quoted path isn't
+ * input, and nor is the name in `config for storage 'nas'`.
+ */
 const BEFORE_INPUT = String.raw`(?! for storage ')${INPUT_LOCATION}(?= ['"\x60](?!/)|${COLON_BEFORE_INPUT})|${INPUT_LOCATION}(?=${COLON_BEFORE_INPUT})`;
 
 /**
@@ -155,7 +164,8 @@ const CUTS_BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     [/^((?:cifs|smb3|ceph): (?:Unknown parameter|Unknown mount option)).*/i, '$1 …'],
   ],
   systemd: [
-    // A transient unit is described by its command line.
+    // A transient unit is described by its command line. The first five cuts are the ways in which systemd names one:
+    // `Started run-u7.service - SECRET`, `Failed to start /usr/bin/tool SECRET`, `Started job.service - tool SECRET`.
     [/(\brun-\S+) - .*/, '$1'],
     [/^((?:Start|Stopp|Finish|Reload|Failed to (?:start|stop|reload)|Dependency|Timed|Condition)[^/]*\/\S*) (?!- \/).*/, '$1 …'],
     [/(\.(?:service|scope) - [a-z/.]\S*) .*/, '$1 …'],
@@ -205,7 +215,7 @@ export function quotablePartOf(family: ProgramFamily, message: string): string {
 }
 
 function applyCut(text: string, [pattern, replacement]: Cut): string {
-  // Each overload of `replace` takes one of the two.
+  // The branches look the same, but TypeScript needs one for each overload of `replace`.
   return typeof replacement === 'string' ? text.replace(pattern, replacement) : text.replace(pattern, replacement);
 }
 

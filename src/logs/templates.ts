@@ -1,6 +1,14 @@
 /**
  * Sorts a journal's entries into templates. Only one entry of each template is redacted and judged, and the number of
  * templates is limited, so that neither a flood nor endless variety costs much.
+ *
+ * Three things are derived from a message:
+ * - its shape: the text without numbers, paths and other variable parts;
+ * - its names: the devices, guests and processes in it. Shape and names together select the template;
+ * - its outline: the text without only its numbers. That is much faster to compute, and is the key of a cache.
+ *
+ * Messages aren't redacted yet, so their text can't be read here. Instead, `SealedText.sorter` gives an id to each different
+ * shape, list of names or outline.
  */
 
 import { SealedText } from '../redact/sealed-text.ts';
@@ -45,11 +53,7 @@ const FAULT_LIMIT_FACTOR = 1.4;
 
 const MAX_CACHE_ENTRIES = 30_000;
 
-/**
- * Returns a function that gives each entry its template. Each `SealedText.sorter` maps a message to a number without
- * redacting it, and equal keys get equal numbers. So comparing with the number of {@link EMPTY} shows whether a key is that
- * of an empty line.
- */
+/** Returns a function that gives each entry its template. */
 export function createTemplateSorter(): (entry: JournalEntry) => Template {
   const outlineIdOf = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();

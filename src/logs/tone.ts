@@ -1,6 +1,9 @@
 /**
- * Judges how a journal line sounds, taken alone. That only helps to rank it: whether it is shown depends on the node's
- * ordinary days.
+ * Judges how a journal line sounds, taken alone: its tone. That only helps to rank it: whether it is shown depends on the
+ * node's ordinary days.
+ *
+ * Start reading at {@link toneOf}. It looks a line up in the lists of known lines, and otherwise goes by its words and its
+ * priority.
  */
 
 import { classifyLogLine, plainWordsOf } from './error-line.ts';
@@ -20,6 +23,7 @@ function anyOf(...patterns: readonly RegExp[]): RegExp {
   return new RegExp(patterns.map(({ source }) => source).join('|'));
 }
 
+/** The routine lines of each family of programs: guests and services that start and stop, log-ins, mounts, sent mail. */
 const ROUTINE: Partial<Record<ProgramFamily, RegExp>> = {
   kernel: anyOf(
     /\b(?:tap|veth|fwbr|fwln|fwpr)\w+(?: \(unregistering)?\)?:? (?:entered|left|renamed|link becomes)|: renamed from veth|^kauditd_printk_skb/,
@@ -48,6 +52,7 @@ const ROUTINE: Partial<Record<ProgramFamily, RegExp>> = {
 /** Programs that log what people do. Their lines are routine, unless they have the priority of an error. */
 const EVERYDAY_PROGRAM = /^(?:sshd.*|login|systemd|\(.*\)|audit|dbus-daemon|pvefw-logger|spiceproxy|pveupdate|fstrim)$/i;
 
+/** Programs that log the commands that they run. */
 const RUNS_COMMANDS = /^(?:cron|sudo|su)$/i;
 
 /** Healthy nodes log these now and then, however they sound. */
@@ -72,6 +77,7 @@ const HARMLESS = anyOf(
  */
 const KILLED_BY_HAND = /terminating on signal \d+ from pid \d+ \((?:\S*\/)?-?(?:p?kill|killall|[a-z]{0,2}sh|[bh]?top|earlyoom)\)/;
 
+/** The inner lines of a long report from the kernel or QEMU. */
 const DETAIL = anyOf(
   // Call traces.
   /^(?:\? )?[\w.]+\+0x[\da-f]+\/0x|^<\/?(?:TASK|IRQ|NMI)>|^(?:Call Trace|Mem-Info|Code|Modules linked in|Hardware name|Tainted):/,
@@ -98,13 +104,14 @@ const WARNING_WORDS = anyOf(
   /\b(?:(?:not |un)successful|unknown reason|giving up|inaccessible|(?:above|below|over) threshold|too (?:quickly|high|low|hot))\b/,
 );
 
-/** States that programs report as values, which are not among a line's words. */
+/** Bad states that programs report as values, such as `status=bounced`. `plainWordsOf` removes most of these. */
 const BAD_STATE = anyOf(
   /code=(?:killed(?!, status=15)|dumped)|=> '(?:unknown|fence)'|to '(?:fence|recovery|error)'|status=(?:bounced|deferred)|HEALTH_(?:WARN|ERR)/,
   /class=(?:checksum|io|data|delay|deadman|\w+_failure)\b|vdev_state=(?!ONLINE)|=> lost_\w+_lock|apparmor="DENIED"/,
   /^DegradedArray |active paths: 0$|^(?:nvme|sd)\w+: detected capacity change from \d+ to 0$|^Disabling IRQ|^eid=\d+ class=.* err=[1-9]/,
 );
 
+/** See {@link isTransient}. */
 const TRANSIENT = anyOf(
   /(?<!SASL )[Aa]uthentication fail|pam_\w+\(|\[preauth\]|kex_exchange|problem with client|'guest-(?:ping|info|\S*get-\S+)' failed|qga command failed - unable to open|\bnot running\b/,
   /_(?:initialize|dispatch) failed|can't initialize service|ipcc_send_rec|^Use of uninitialized value|: reset [\w-]+ USB device/,
@@ -112,7 +119,6 @@ const TRANSIENT = anyOf(
   /RRDC? update error|client closed connection|^connection timed out$|^connect to \S+:25: Network is unreachable/,
 );
 
-/** AppArmor refuses something at every start of most containers. Only some refusals keep a program from working. */
 const APPARMOR_DENIAL = /apparmor="DENIED"/;
 const MOUNTS_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
 /**
@@ -123,6 +129,7 @@ const CONTAINER_PROFILE = /profile="lxc-/;
 /** systemd tries to sandbox its services, and goes on if it can't. Its helpers have their names in brackets. */
 const FROM_SYSTEMD = /comm="(?:\(|systemd)/;
 const FROM_CONTAINER_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
+/** Operations that programs in healthy containers often try. */
 const HARMLESS_OPERATION = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
 /** Operations that only a runtime for nested containers really needs. */
 const NESTING_OPERATION = /operation="(?:u?mount|change_profile)"/;
@@ -133,17 +140,19 @@ const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|resto
 const ABSENCE_WORDS =
   /\b(?:does(?: not|n't) exist|no such|missing|not (?:found|supported|available)|unsupported|unavailable)\b/gi;
 
-/** Many daemons announce themselves with a priority that is sure to be logged. */
+/** Matches a daemon's announcement of its start. Many give it a high priority, so that it is sure to be logged. */
 const START_MESSAGE =
   /(?<!not |n't |be )\b(?:start(?:ed|ing)(?: up)?|ready)[.!]*$|\bversion\b.*\bstart(?:ed|ing)\b|\blistening on\b|\bcopyright\b/i;
 
 /** Before Proxmox VE 9.2.4, a line's priority is known only if its text repeats it, as that of pmxcfs does. */
 const SAYS_CRITICAL = /^\[\w+\] crit: /;
 
+/** Syslog priorities: a lower number is more severe. */
 const ERROR_PRIORITY = 3;
 export const WARNING_PRIORITY = 4;
 const INFO_PRIORITY = 6;
 
+/** @param family undefined for a program that isn't listed in quoted-programs.ts */
 export function toneOf(
   { program, priority }: Pick<JournalEntry, 'program' | 'priority'>,
   family: ProgramFamily | undefined,
@@ -231,6 +240,10 @@ export function isAppArmorDenial(message: string): boolean {
   return APPARMOR_DENIAL.test(message);
 }
 
+/**
+ * Whether a line is an AppArmor denial that breaks nothing. AppArmor denies something at every start of most containers, and
+ * only some denials keep a program from working.
+ */
 function isHarmlessDenial(message: string): boolean {
   if (!isAppArmorDenial(message) || MOUNTS_SHARE.test(message)) return false;
   if (!CONTAINER_PROFILE.test(message) || FROM_SYSTEMD.test(message)) return true;
