@@ -117,7 +117,7 @@ function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefin
     const keepsName = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES;
     const program = keepsName ? entry.program : 'others';
     const key = `rest of ${program} ${family} ${entry.priority} ${severityIdOf(entry.message)}`;
-    return getOrCreate(key, () => withoutNames2(createTemplate({ ...entry, program }, family, key)));
+    return getOrCreate(key, () => withoutNames(createTemplate({ ...entry, program }, family, key)));
   }
 
   return (entry, family, namesId) => {
@@ -133,7 +133,7 @@ function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefin
       if (usedShare >= limitFactorOf(overflow)) return overflow;
     }
 
-    if (count(shape) >= MAX_PER_SHAPE) return getOrCreate(shape, () => withoutNames2(createTemplate(entry, family, shape)));
+    if (count(shape) >= MAX_PER_SHAPE) return getOrCreate(shape, () => withoutNames(createTemplate(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
     counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE));
     return getOrCreate(key, () => createTemplate(entry, family, shape));
@@ -158,7 +158,7 @@ function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, 
 }
 
 /** Removes the devices and guests from a template whose lines are counted together, whatever they are about. */
-function withoutNames2(template: Template): Template {
+function withoutNames(template: Template): Template {
   const fault = template.fault && { kind: template.fault.kind, device: undefined };
   return { ...template, names: [], vmid: undefined, process: undefined, fault };
 }
