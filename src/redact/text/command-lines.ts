@@ -55,12 +55,12 @@ const POSITIONAL = new RegExp(
 );
 
 /** Matches the remainder of a shell command, up to a newline or an unquoted `|`, `;` or `&`. */
-const ONE_COMMAND = '(?:"[^"\\n]*"|\'[^\'\\n]*\'|[^\\n|;&"\']){0,2000}';
+const REST_OF_COMMAND = '(?:"[^"\\n]*"|\'[^\'\\n]*\'|[^\\n|;&"\']){0,2000}';
 
 /** For each program, a pattern that finds its command line, and one that finds the password in that line. */
-const COMMANDS = PROGRAMS.map(([program, lead]) => ({
-  command: new RegExp(`(?<![\\w-])(?:${program})(?:\\.exe)?(?=\\s)${ONE_COMMAND}`, 'g'),
-  password: new RegExp(`(\\s${lead}["']?)(${REST_OF_ARGUMENT})`, 'g'),
+const COMMANDS = PROGRAMS.map(([program, beforePassword]) => ({
+  command: new RegExp(`(?<![\\w-])(?:${program})(?:\\.exe)?(?=\\s)${REST_OF_COMMAND}`, 'g'),
+  password: new RegExp(`(\\s${beforePassword}["']?)(${REST_OF_ARGUMENT})`, 'g'),
 }));
 const ANY_PROGRAM = new RegExp(`(?<![\\w-])(?:${PROGRAMS.map(([program]) => program).join('|')})(?:\\.exe)?\\s`);
 

@@ -67,11 +67,11 @@ const ORDINARY =
 
 const SURROUNDING_PUNCTUATION = /^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g;
 const MIN_PASSWORD_CHARS = 5;
-const LETTER_AFTER_DIGIT_OR_SYMBOL = /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u;
+const SYMBOL_OR_LETTER_AFTER_DIGIT = /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u;
 
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
 export function looksLikePassword(word: string): boolean {
   const bare = word.replace(SURROUNDING_PUNCTUATION, '');
   if (bare.length < MIN_PASSWORD_CHARS || ORDINARY.test(bare)) return false;
-  return LETTER_AFTER_DIGIT_OR_SYMBOL.test(bare) && /\p{L}/u.test(bare);
+  return SYMBOL_OR_LETTER_AFTER_DIGIT.test(bare) && /\p{L}/u.test(bare);
 }
