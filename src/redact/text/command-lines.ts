@@ -4,55 +4,51 @@ import type { Scrubbed } from '../marker.ts';
 import { REST_OF_ARGUMENT } from '../shell-words.ts';
 import { isHarmless } from './harmless.ts';
 
-/** Redacts passwords in command lines, whether they were pasted into notes or logged (by `sudo`, for example). */
-
 /** Matches `--password x` and `-cipassword x`. `scrubNamedValues` handles `--password=x`. */
 const LONG_OPTION = new RegExp(String.raw`((?<!\S)--?[A-Za-z][\w-]{1,60}[ \t]+["']?)(?!-)(${REST_OF_ARGUMENT})`, 'g');
 
-/** Programs that take a password in a short option, each with the pattern that precedes the password. */
-const PROGRAMS: readonly (readonly [string, string])[] = [
+/** Programs that take a password in a way of their own. Both columns are sources of regular expressions. */
+const PROGRAMS: readonly (readonly [programs: string, beforePassword: string])[] = [
   ['ipmitool|ipmiutil|zip|unzip|sqlcmd|mosquitto_(?:pub|sub|rr)', '-P[ =]?'],
   [
     'racadm|sshpass|useradd|usermod|upscmd|upsrw|kopia|pihole|(?:docker|podman|helm)(?: registry)? login|mongo\\w*|rdesktop|ipmi(?:power|-\\w+)',
     '-p[ =]?',
   ],
-  ['mysql\\w*|mariadb[\\w-]*|7z\\w?|rar|unrar', '-p'],
+  ['mysql\\w*|mariadb[\\w-]*|7z\\w?|rar|unrar', '-p'], // mysql -px
   ['ldap(?:search|add|modify|delete|passwd|whoami)', '-w[ =]?'],
   ['redis-cli', '-a[ =]?'],
   ['snmp(?:get|walk|bulkwalk|bulkget|set|table|status|trap)', '-[cAX][ =]?'],
-  ['openssl', '(?:-[kK]|-pass(?:in|out)?) (?:pass:)?'],
+  ['openssl', '(?:-[kK]|-pass(?:in|out)?) (?:pass:)?'], // openssl rsa -passin pass:x
   [
     'smb\\w+|rpcclient|net|winexe|samba-tool|mount(?:\\.cifs)?',
-    '(?:-U ?|--user[ =]|(?:\\S{0,200},)?user(?:name)?=)["\']?[^\\s%"\']{1,128}%',
+    '(?:-U ?|--user[ =]|(?:\\S{0,200},)?user(?:name)?=)["\']?[^\\s%"\']{1,128}%', // smbclient -U bob%x
   ],
-  ['curl|wget', '(?:-u|--user|-U|--proxy-user)[ =]?["\']?[^\\s:"\']{1,128}:'],
-  ['lftp', '-u ?[^\\s,]{1,64},'],
+  ['curl|wget', '(?:-u|--user|-U|--proxy-user)[ =]?["\']?[^\\s:"\']{1,128}:'], // curl -u bob:x
+  ['lftp', '-u ?[^\\s,]{1,64},'], // lftp -u bob,x
   ['xfreerdp\\d?|wlfreerdp', '/p:'],
-  ['smbclient', '(?://|\\\\)\\S+ (?!-)'],
+  ['smbclient', '(?://|\\\\)\\S+ (?!-)'], // smbclient //nas/share x
   ['ssh-keygen', '-[NP] ?'],
   ['sendemail|sendEmail|swaks', '-(?:xp|ap) '],
   ['runitor', '--?uuid[ =]'],
-  ['nsupdate|dig', '-y ?(?:[\\w.-]+:){1,2}'],
-  ['iscsiadm', '(?:-v|--value)[ =](?=\\S+ (?:-n|--name)[ =]\\S*password)'],
+  ['nsupdate|dig', '-y ?(?:[\\w.-]+:){1,2}'], // nsupdate -y hmac-sha256:name:x
+  ['iscsiadm', '(?:-v|--value)[ =](?=\\S+ (?:-n|--name)[ =]\\S*password)'], // iscsiadm -v x -n node.session.auth.password
   ['pveum', '--?keys[ =]'],
-  ['htpasswd', '-\\w*b\\w* (?:-\\w+ )*\\S+ \\S+ '],
-  ['net', '(?:use (?:[A-Z]: )?\\\\\\\\\\S+|user [\\w.-]+) (?!/)'],
+  ['htpasswd', '-\\w*b\\w* (?:-\\w+ )*\\S+ \\S+ '], // htpasswd -b file bob x
+  ['net', '(?:use (?:[A-Z]: )?\\\\\\\\\\S+|user [\\w.-]+) (?!/)'], // net use Z: \\nas\share x
 ];
 
 /** Commands that take a password as a plain argument, each up to that argument. */
-const POSITIONAL = new RegExp(
-  `((?<![\\w-])(?:${[
-    'user set password \\d+',
-    '(?:set_password|change) (?:vnc|spice)(?: password)?',
-    'wpa_passphrase (?:"[^"]{1,32}"|\\S{1,32})',
-    'rclone obscure',
-    'mc (?:alias set|config host add)(?: \\S{1,200}){3}',
-    '(?:ac-user-create|ac-user-set-password|set-login-credentials|samba-tool user (?:create|add)|rabbitmqctl (?:add_user|change_password)) \\S{1,64}',
-    '(?:incoming|outgoing|Incoming|Outgoing)[Uu]ser \\S{1,64}',
-    'IDENTIFIED (?:WITH \\w{1,32} )?BY',
-  ].join('|')}) ["']?)(?!-)(${REST_OF_ARGUMENT})`,
-  'g',
-);
+const BEFORE_POSITIONAL_PASSWORD = [
+  'user set password \\d+', // ipmitool user set password 2 x
+  '(?:set_password|change) (?:vnc|spice)(?: password)?', // set_password vnc x
+  'wpa_passphrase (?:"[^"]{1,32}"|\\S{1,32})', // wpa_passphrase ssid x
+  'rclone obscure',
+  'mc (?:alias set|config host add)(?: \\S{1,200}){3}', // mc alias set name url bob x
+  '(?:ac-user-create|ac-user-set-password|set-login-credentials|samba-tool user (?:create|add)|rabbitmqctl (?:add_user|change_password)) \\S{1,64}',
+  '(?:incoming|outgoing|Incoming|Outgoing)[Uu]ser \\S{1,64}', // IncomingUser bob x
+  'IDENTIFIED (?:WITH \\w{1,32} )?BY', // CREATE USER bob IDENTIFIED BY 'x'
+].join('|');
+const POSITIONAL = new RegExp(`((?<![\\w-])(?:${BEFORE_POSITIONAL_PASSWORD}) ["']?)(?!-)(${REST_OF_ARGUMENT})`, 'g');
 
 /** Matches the remainder of a shell command, up to a newline or an unquoted `|`, `;` or `&`. */
 const REST_OF_COMMAND = '(?:"[^"\\n]*"|\'[^\'\\n]*\'|[^\\n|;&"\']){0,2000}';
@@ -82,23 +78,31 @@ function isSecretOption({ value, rest, before }: Candidate): boolean {
   return isSecretName(option) && !isHarmless(value, rest);
 }
 
+function isPassword({ value }: Candidate): boolean {
+  return !isHarmless(value);
+}
+
 export function scrubCommandLines(text: string): Scrubbed {
-  const isPassword = ({ value }: Candidate): boolean => !isHarmless(value);
-  const generalResult = applyScrubbers(text, [
+  return applyScrubbers(text, [
     (all) => hideAfterPrefix(all, LONG_OPTION, isSecretOption),
     (all) => hideAfterPrefix(all, POSITIONAL, isPassword),
     (all) => (all.includes('|') ? hideAfterPrefix(all, PIPED, isPassword) : { text: all, redacted: 0 }),
     (all) => (all.includes('<<<') ? hideAfterPrefix(all, HERE_STRING, isPassword) : { text: all, redacted: 0 }),
+    scrubKnownPrograms,
   ]);
-  if (!ANY_PROGRAM.test(generalResult.text)) return generalResult;
-  let { redacted } = generalResult;
-  let out = generalResult.text;
+}
+
+/** Applies each row of {@link PROGRAMS} only within that program's command: elsewhere, `-p` means something else. */
+function scrubKnownPrograms(text: string): Scrubbed {
+  if (!ANY_PROGRAM.test(text)) return { text, redacted: 0 };
+  let redacted = 0;
+  let scrubbed = text;
   for (const { command, password } of COMMANDS) {
-    out = out.replace(command, (line) => {
+    scrubbed = scrubbed.replace(command, (line) => {
       const result = hideAfterPrefix(line, password, isPassword);
       redacted += result.redacted;
       return result.text;
     });
   }
-  return { text: out, redacted };
+  return { text: scrubbed, redacted };
 }

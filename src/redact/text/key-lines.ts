@@ -20,6 +20,8 @@ function isKeyMaterial(word: string): boolean {
 }
 
 const MIN_FULL_WIDTH_CHARS = 60;
+/** Room for the padding and punctuation after the base64. */
+const MAX_TRAILING_CHARS = 18;
 /** The word before a public key, such as `ssh-ed25519`. */
 const PUBLIC_KEY_TYPE = /(?:ssh|ecdsa)-\S+$/;
 
@@ -49,7 +51,8 @@ type Lines = readonly (string | undefined)[];
  * except for the punctuation after it.
  */
 function mayShowKey(line: string): boolean {
-  return line.includes('PRIVATE KEY') || (line.length >= 60 && !line.slice(-60, -18).includes(' '));
+  if (line.includes('PRIVATE KEY')) return true;
+  return line.length >= MIN_FULL_WIDTH_CHARS && !line.slice(-MIN_FULL_WIDTH_CHARS, -MAX_TRAILING_CHARS).includes(' ');
 }
 
 /** Hides the word that {@link findPrivateKeyLines} took for a part of a key, and keeps the line's prefix. */

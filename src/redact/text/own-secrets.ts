@@ -46,7 +46,8 @@ function base64Patterns(text: string): string[] {
     const encoded = Buffer.concat([Buffer.alloc(offset), bytes]).toString('base64');
     const first = offset === 0 ? 0 : offset + 1;
     const end = Math.floor(((offset + bytes.length) * 8) / 6);
-    return [...encoded.slice(first, end)].map(base64CharacterPattern).join('(?:\\\\[rn]|[\\r\\n]){0,4}'); // wrapped base64 has line breaks in it
+    // Wrapped base64 has line breaks in it.
+    return [...encoded.slice(first, end)].map(base64CharacterPattern).join('(?:\\\\[rn]|[\\r\\n]){0,4}');
   });
 }
 
