@@ -27,8 +27,8 @@ const SWITCHES = new Set('S s daemonize nodefaults nographic snapshot usb enable
 const NAMED_KEY = /^(?:password|osk|data|value|serial|file|path)=/;
 
 /**
- * Redacts a guest's raw QEMU arguments, except for the parts that can hold no secret: `-spice
- * port=5930,password=[redacted]`.
+ * Redacts a guest's raw QEMU arguments, except for the parts that can hold no secret:
+ * `-spice port=5930,password=[redacted]`.
  */
 export function redactArgs(args: string): Scrubbed {
   return redactOptions(args, (option, word) => redactValue(option, word, isHarmlessPart));

@@ -1,3 +1,8 @@
+/**
+ * Redacts passwords in command lines, whether they were pasted into notes or logged (by `sudo`, for example). In the
+ * examples, `x` is the password. Each pattern for one captures the text before it, and then the password itself.
+ */
+
 import { isSecretName } from '../fields/secret-names.ts';
 import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';

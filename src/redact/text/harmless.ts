@@ -39,7 +39,7 @@ const KEY_FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:k
 
 /** Values longer than this are never considered harmless. */
 const MAX_LENGTH = 256;
-/** How much of a remark is searched for a password. The limit keeps long lines fast, which can hold a remark every few words. */
+/** How much of a remark is searched for a password. A long line can hold a remark every few words, and would be slow. */
 const MAX_REMARK_CHARS = 500;
 
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
