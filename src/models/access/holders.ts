@@ -117,8 +117,8 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
   const grants = principal.asUser === ROOT ? [] : resolution.roles(principal.asUser, path);
   if (privilege !== undefined && !held.has(privilege)) return undefined;
   const relevant = [...held.keys()].filter((name) => isRelevant(name, path) || name === privilege).sort(byText);
-  const hasNoAccess = grants.some((grant) => grant.role === NO_ACCESS);
-  if (relevant.length === 0 && !hasNoAccess) return undefined;
+  const hasNoAccessRole = grants.some((grant) => grant.role === NO_ACCESS);
+  if (relevant.length === 0 && !hasNoAccessRole) return undefined;
   const possible = [...resolution.privileges(ROOT, '/').keys()].filter((name) => isRelevant(name, path));
   const through = describeGrantSource(principal.asUser, grants);
   return {

@@ -39,7 +39,7 @@ export async function resolveAclPath(call: Call, on: string, inventory: Inventor
     ...inventory.guests.filter((guest) => guest.name === name).map((guest) => `/vms/${guest.vmid}`),
     ...inventory.nodes.filter((entry) => entry.node === name).map((entry) => `/nodes/${entry.node}`),
     ...(storages.has(name) ? [`/storage/${name}`] : []),
-    ...inventory.pools.filter((candidate) => candidate === name).map((candidate) => `/pool/${candidate}`),
+    ...inventory.pools.filter((pool) => pool === name).map((pool) => `/pool/${pool}`),
   ];
   const [first, ...others] = candidates;
   if (first !== undefined && others.length === 0) return first;
@@ -98,7 +98,7 @@ export async function readPoolMembership(call: Call, path: string, inventory: In
     poolsOf: new Map([[path, containing]]),
     gaps: mergeGaps(pools, ...members),
     unread: [
-      ...pools.data.slice(MAX_POOLS).map((candidate) => candidate.pool),
+      ...pools.data.slice(MAX_POOLS).map((entry) => entry.pool),
       ...members.filter((result) => result.data === undefined).map((result) => result.pool),
     ],
   };

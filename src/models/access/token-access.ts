@@ -94,13 +94,13 @@ export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, relea
   }
   const reads = areasOf(release).flatMap((area) => area.reads);
   const excess = [...pathsByPrivilege].map(([privilege, paths]): Excess => {
-    const enabledReads = reads.filter((entry) => entry.kind !== 'core' && entry.any.some((candidate) => candidate === privilege));
+    const enabledReads = reads.filter((read) => read.kind !== 'core' && read.any.some((candidate) => candidate === privilege));
     return {
       privilege,
       effect: effectOf(privilege),
       paths: topmost(paths, privilege, permissions),
-      opens: [...new Set(enabledReads.map((entry) => entry.opens))],
-      justified: enabledReads.some((entry) => entry.kind === 'optional'),
+      opens: [...new Set(enabledReads.map((read) => read.opens))],
+      justified: enabledReads.some((read) => read.kind === 'optional'),
     };
   });
   const rank: Readonly<Record<Effect, number>> = { write: 0, use: 1, read: 2 };

@@ -128,7 +128,7 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   if (isOn === undefined)
     return singleStepResult(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
   if (!isOn) return singleStepResult(level, 'firewall option', 'unfiltered', "the node's firewall is off");
-  const implicit = implicitInboundRules(level, facts);
+  const implicit = applyBlacklist(level, facts);
   if (implicit?.outcome === 'drop') return implicit;
   if (rules === undefined || options === undefined)
     return singleStepResult(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
@@ -160,7 +160,7 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   if (side.nicFirewall === false)
     return singleStepResult(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
-  const implicit = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
+  const implicit = direction === 'in' ? applyBlacklist(level, facts) : applyIpFilter(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
   if (direction === 'in' && side.nicFirewall === true && implicit?.outcome === 'drop') return implicit;
   if (options === undefined)
@@ -204,7 +204,7 @@ function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): 
  * Applies the datacenter's `blacklist` IP set, which comes before all rules. Undefined if it lets the packet pass, or lists
  * only a part of the source.
  */
-function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
+function applyBlacklist(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyBlacklisted(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
   const what = 'datacenter blacklist IP set';
@@ -215,7 +215,7 @@ function implicitInboundRules(level: string, facts: PathFacts): LevelResult | un
 }
 
 /** Applies the IP filter, with which a guest can send only from its own addresses. Undefined if the packet passes. */
-function implicitOutboundRules(level: string, side: GuestSide): LevelResult | undefined {
+function applyIpFilter(level: string, side: GuestSide): LevelResult | undefined {
   if (side.ipfilter === 'no')
     return singleStepResult(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
   if (side.ipfilter !== 'unknown') return undefined;

@@ -45,13 +45,13 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
       from && judgeGateway(router, from, packet.dest, packet, sdn),
       to && judgeGateway(router, to, packet.source, packet, sdn),
     ];
-    const routes = isOneNetwork(path) ? 'no' : mostCertain(answers);
+    const routes = isOneNetwork(path) ? 'no' : strongestAnswer(answers);
     const hostsGuest = router.node === from?.node || router.node === to?.node;
     return routes === 'no' && !hostsGuest ? [] : [{ ...router, routes }];
   });
 }
 
-function mostCertain(answers: readonly (RouterSide['routes'] | undefined)[]): RouterSide['routes'] {
+function strongestAnswer(answers: readonly (RouterSide['routes'] | undefined)[]): RouterSide['routes'] {
   if (answers.includes('yes')) return 'yes';
   return answers.includes('maybe') ? 'maybe' : 'no';
 }

@@ -119,7 +119,7 @@ function entrancesOf(
 ): readonly Entrance[] {
   const entrances = interfaces.map(({ name, addresses, method }) => ({
     nic: name,
-    addresses: addresses.map(withoutPrefix).filter((address) => parseIpRange(address)?.family === family),
+    addresses: addresses.map(withoutPrefixLength).filter((address) => parseIpRange(address)?.family === family),
     usesDhcp: family === 4 && method === 'dhcp',
   }));
   if (onlyNic === undefined) {
@@ -139,13 +139,13 @@ function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): r
 /** IPv4, unless both ends are known to have only IPv6. */
 function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Family {
   const hasOnlyIpv6 = (firewall: GuestFirewall): boolean => {
-    const ranges = firewall.network.addresses.flatMap((entry) => parseIpRange(withoutPrefix(entry.address)) ?? []);
+    const ranges = firewall.network.addresses.flatMap((entry) => parseIpRange(withoutPrefixLength(entry.address)) ?? []);
     return ranges.length > 0 && ranges.every((range) => range.family === 6);
   };
   return hasOnlyIpv6(target) && (sender === undefined || hasOnlyIpv6(sender)) ? 6 : 4;
 }
 
-function withoutPrefix(address: string): string {
+function withoutPrefixLength(address: string): string {
   return address.split('/')[0] ?? address;
 }
 
@@ -174,13 +174,14 @@ function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly 
 }
 
 function addressesOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
-  return cidrsOf(firewall, nic, family).map(withoutPrefix);
+  return cidrsOf(firewall, nic, family).map(withoutPrefixLength);
 }
 
 /** The addresses in use on an interface, or else the configured ones, with their prefix length if it is known. */
 function cidrsOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
   const addresses = firewall.network.addresses.filter(
-    (entry) => (nic === undefined || entry.nic === nic.key) && parseIpRange(withoutPrefix(entry.address))?.family === family,
+    (entry) =>
+      (nic === undefined || entry.nic === nic.key) && parseIpRange(withoutPrefixLength(entry.address))?.family === family,
   );
   const live = addresses.filter(({ source }) => source !== 'config');
   return (live.length > 0 ? live : addresses).map((entry) => entry.address);
@@ -198,7 +199,7 @@ function factsFor(
   sender: GuestNic | undefined,
 ): PathFacts {
   const target = toGuestEnd(firewalls.to.firewall, nic, family);
-  const facts = factsBeforeTarget(question, firewalls, family, sender, target.cidrs.map(withoutPrefix), target);
+  const facts = factsBeforeTarget(question, firewalls, family, sender, target.cidrs.map(withoutPrefixLength), target);
   return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, false) };
 }
 
@@ -215,12 +216,13 @@ function factsBeforeTarget(
   destination: readonly string[],
   target: GuestEnd | undefined,
 ): Omit<PathFacts, 'to'> {
-  const ranges = (addresses: readonly string[]): readonly IpRange[] => addresses.flatMap((entry) => parseIpRange(entry) ?? []);
+  const ranges = (addresses: readonly string[]): readonly IpRange[] =>
+    addresses.flatMap((address) => parseIpRange(address) ?? []);
   const { from, datacenterOn, groups, names } = firewalls;
   const origin = from && toGuestEnd(from.firewall, sender, family);
   const packet: Packet = {
     family,
-    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(withoutPrefix) ?? []),
+    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(withoutPrefixLength) ?? []),
     dest: ranges(destination),
     proto: proto === 'icmp' && family === 6 ? 'icmpv6' : proto,
     port,
@@ -263,7 +265,7 @@ function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names:
   const set = names.set('guest', name);
   if (set === 'hidden' || (set === 'missing' && firewall.options === undefined)) return 'unknown';
   if (set === 'missing' && boolOf(firewall.options?.['ipfilter']) !== true) return undefined;
-  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => withoutPrefix(address ?? '')) : [];
+  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => withoutPrefixLength(address ?? '')) : [];
   const configuredEntries = configured
     .filter((cidr) => parseIpRange(cidr) !== undefined)
     .map((cidr) => ({ cidr, nomatch: false }));

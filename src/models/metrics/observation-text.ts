@@ -259,8 +259,8 @@ function withinText({ interval }: Observation): string {
 export function leadClauses(circumstances: Circumstances): readonly string[] {
   const { observation, guests, beganAtStart, target, recurs } = circumstances;
   const task = leadingTask(circumstances);
-  const isShortened = 'series' in observation;
-  const what = observationText(isShortened ? { ...observation, along: [] } : observation);
+  const isChange = 'series' in observation;
+  const what = observationText(isChange ? { ...observation, along: [] } : observation);
   const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
   if (beganAtStart) parts.push(startText(circumstances));

@@ -38,8 +38,8 @@ export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
 export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
   const relationOf = createClassifier(guest, { ...guest, usbPorts: digest.usbPorts });
   const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
-  const { unusual: news, chronic } = linesThatAre('own');
-  const guestLines = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
+  const { unusual, chronic } = linesThatAre('own');
+  const guestLines = unusual.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
     /** The unusual lines about the guest itself, its storages and the devices that it was given, problems first. */
     own: [...new Set([...problemLinesIn(guestLines), ...guestLines])],

@@ -43,7 +43,7 @@ export async function readLinesAbout(
   const lines = pickLines(digests.data, (digest) =>
     topics
       .map((topic) => digest.linesAbout((group) => isAbout(group, topic)))
-      .flatMap(({ unusual: news, chronic }) => [...news, ...chronic]),
+      .flatMap(({ unusual, chronic }) => [...unusual, ...chronic]),
   );
   return withGaps(lines, digests);
 }

@@ -29,14 +29,16 @@ const MIN_KEPT_SHARE = 0.5;
  */
 export function stepsOf(samples: readonly Sample[], minChange: number): readonly Step[] {
   const values = averagesOf(samples);
-  const width = Math.max(MIN_SAMPLES, Math.round(values.length * MIN_LEVEL_SHARE));
-  const stepIndexes = largestChanges(values, width, minChange).filter((at) => isSudden(values, at, width, minChange));
+  const windowSize = Math.max(MIN_SAMPLES, Math.round(values.length * MIN_LEVEL_SHARE));
+  const stepIndexes = findLargestChanges(values, windowSize, minChange).filter((index) =>
+    separatesTwoLevels(values, index, windowSize, minChange),
+  );
   const levels = cutAt(values, stepIndexes).map(median);
-  return stepIndexes.flatMap((at, stepNumber) => {
-    const before = median(values.slice(Math.max(0, at - width), at));
-    const after = median(values.slice(at, at + width));
+  return stepIndexes.flatMap((index, stepNumber) => {
+    const before = median(values.slice(Math.max(0, index - windowSize), index));
+    const after = median(values.slice(index, index + windowSize));
     const keptShare = ((levels[stepNumber + 1] ?? 0) - (levels[stepNumber] ?? 0)) / (after - before);
-    const sample = samples[at];
+    const sample = samples[index];
     return sample === undefined || keptShare < MIN_KEPT_SHARE
       ? []
       : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
@@ -76,7 +78,9 @@ export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined
 export function withRamp(step: Step, samples: readonly Sample[]): Step {
   const progressOf = ({ average }: Sample): number => (average - step.before) / (step.after - step.before);
   const lastOnOldLevel = samples.findLastIndex((sample) => sample.from <= step.from && progressOf(sample) <= ON_LEVEL_SHARE);
-  const firstOnNewLevel = samples.findIndex((sample, at) => at > lastOnOldLevel && progressOf(sample) >= 1 - ON_LEVEL_SHARE);
+  const firstOnNewLevel = samples.findIndex(
+    (sample, index) => index > lastOnOldLevel && progressOf(sample) >= 1 - ON_LEVEL_SHARE,
+  );
   const between = samples.slice(lastOnOldLevel + 1, firstOnNewLevel);
   const middle = between.filter((sample) => progressOf(sample) > UNDER_WAY_SHARE && progressOf(sample) < 1 - UNDER_WAY_SHARE);
   if (lastOnOldLevel < 0 || firstOnNewLevel < 0 || middle.length === 0) return step;
@@ -91,28 +95,30 @@ export function withRamp(step: Step, samples: readonly Sample[]): Step {
 }
 
 /** The places where the mean of what follows differs most from the mean of what went before, in ascending order. */
-function largestChanges(values: readonly number[], width: number, minChange: number): readonly number[] {
+function findLargestChanges(values: readonly number[], windowSize: number, minChange: number): readonly number[] {
   const prefixSums = [0];
   for (const value of values) prefixSums.push((prefixSums.at(-1) ?? 0) + value);
   const mean = (from: number, to: number): number => ((prefixSums[to] ?? 0) - (prefixSums[from] ?? 0)) / (to - from);
   const changes: { at: number; size: number }[] = [];
-  for (let at = MIN_SAMPLES; at <= values.length - MIN_SAMPLES; at += 1) {
-    const size = Math.abs(mean(at, Math.min(values.length, at + width)) - mean(Math.max(0, at - width), at));
-    if (size >= minChange / 2) changes.push({ at, size });
+  for (let index = MIN_SAMPLES; index <= values.length - MIN_SAMPLES; index += 1) {
+    const size = Math.abs(
+      mean(index, Math.min(values.length, index + windowSize)) - mean(Math.max(0, index - windowSize), index),
+    );
+    if (size >= minChange / 2) changes.push({ at: index, size });
   }
   const largest: number[] = [];
-  for (const { at } of changes.sort((a, b) => b.size - a.size))
-    if (largest.every((other) => Math.abs(other - at) >= width)) largest.push(at);
+  for (const { at: index } of changes.sort((a, b) => b.size - a.size))
+    if (largest.every((other) => Math.abs(other - index) >= windowSize)) largest.push(index);
   return largest.sort((a, b) => a - b);
 }
 
 /** Whether the `width` values on either side of an index lie on clearly separate levels. */
-function isSudden(values: readonly number[], at: number, width: number, minChange: number): boolean {
-  const before = values.slice(Math.max(0, at - width), at);
-  const after = values.slice(at, at + width);
+function separatesTwoLevels(values: readonly number[], index: number, windowSize: number, minChange: number): boolean {
+  const before = values.slice(Math.max(0, index - windowSize), index);
+  const after = values.slice(index, index + windowSize);
   const [low, high] = median(before) < median(after) ? [before, after] : [after, before];
   // At either end of the series, a short stretch on the higher level may as well be a peak.
-  if (high.length < width) return false;
+  if (high.length < windowSize) return false;
   const change = median(high) - median(low);
   // On a slope, or in noise, the two sides touch.
   const clearance = quantile(high, 0.1) - quantile(low, 0.9);
