@@ -183,7 +183,9 @@ export function namesOf(datacenter: LoadedNames, guest: LoadedNames | undefined,
     alias(scope, name) {
       const { aliases } = namesIn(scope);
       if (aliases === undefined) return 'hidden';
-      return aliases.get(name) ?? (scope === 'dc' && name === LOCAL_NETWORK ? (nodeNetwork ?? 'hidden') : 'missing');
+      const isLocalNetwork = scope === 'dc' && name === LOCAL_NETWORK;
+      const fallback = isLocalNetwork ? (nodeNetwork ?? 'hidden') : 'missing';
+      return aliases.get(name) ?? fallback;
     },
     set(scope, name) {
       const { sets, contents } = namesIn(scope);

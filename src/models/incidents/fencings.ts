@@ -78,11 +78,12 @@ function groupByFencing(signs: readonly Sign[]): ReadonlyMap<Sign, readonly Sign
 
 /** Returns what the node itself logged in the minutes before it was fenced. */
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
-  const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP_SECONDS <= sign.time && sign.time <= time) ?? [];
-  const isRead =
-    signs.length > 0 || (digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= time - LEAD_UP_SECONDS);
-  const steps = ISOLATION.filter((step) => signs.some((sign) => sign.step === step));
-  return { from: signs[0]?.time ?? time - LEAD_UP_SECONDS, steps: isRead ? steps : undefined };
+  const leadUpStart = time - LEAD_UP_SECONDS;
+  const logged = digest?.cluster.isolation.filter((entry) => leadUpStart <= entry.time && entry.time <= time) ?? [];
+  const reachesBack = digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= leadUpStart;
+  const isRead = logged.length > 0 || reachesBack;
+  const steps = ISOLATION.filter((step) => logged.some((entry) => entry.step === step));
+  return { from: logged[0]?.time ?? leadUpStart, steps: isRead ? steps : undefined };
 }
 
 /** @param when such as `5 min ago` */

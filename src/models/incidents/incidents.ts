@@ -84,6 +84,7 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
   const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
   const events = [...new Set([event, ...traces])];
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
+  // A node that still logged after the fencing went down later, so that boot isn't part of it.
   const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
   return { ...span, grade: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }

@@ -101,8 +101,8 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
 export function withTasks(observed: TargetObservation, taskList: TasksAt | undefined): Explained {
   const matchingTasks = tasksAt(observed.observation, observed.target, taskList?.tasks ?? []);
   const lastMoment = momentsOf(observed.observation).at(-1);
-  const isKnown =
-    matchingTasks.length > 0 || (taskList !== undefined && lastMoment !== undefined && taskList.completeSince <= lastMoment.from);
+  const isListComplete = taskList !== undefined && lastMoment !== undefined && taskList.completeSince <= lastMoment.from;
+  const isKnown = matchingTasks.length > 0 || isListComplete;
   return { ...observed, tasks: isKnown ? matchingTasks : undefined };
 }
 

@@ -30,18 +30,18 @@ const MIN_KEPT_SHARE = 0.5;
 export function stepsOf(samples: readonly Sample[], minChange: number): readonly Step[] {
   const values = averagesOf(samples);
   const windowSize = Math.max(MIN_SAMPLES, Math.round(values.length * MIN_LEVEL_SHARE));
-  const stepIndexes = findLargestChanges(values, windowSize, minChange).filter((index) =>
-    separatesTwoLevels(values, index, windowSize, minChange),
-  );
-  const levels = cutAt(values, stepIndexes).map(median);
+  const candidates = findLargestChanges(values, windowSize, minChange);
+  const stepIndexes = candidates.filter((index) => separatesTwoLevels(values, index, windowSize, minChange));
+  // Step n lies between stretch n and stretch n + 1.
+  const stretchLevels = cutAt(values, stepIndexes).map(median);
   return stepIndexes.flatMap((index, stepNumber) => {
     const before = median(values.slice(Math.max(0, index - windowSize), index));
     const after = median(values.slice(index, index + windowSize));
-    const keptShare = ((levels[stepNumber + 1] ?? 0) - (levels[stepNumber] ?? 0)) / (after - before);
+    const lastingChange = (stretchLevels[stepNumber + 1] ?? 0) - (stretchLevels[stepNumber] ?? 0);
+    const isTemporary = lastingChange / (after - before) < MIN_KEPT_SHARE;
     const sample = samples[index];
-    return sample === undefined || keptShare < MIN_KEPT_SHARE
-      ? []
-      : [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
+    if (sample === undefined || isTemporary) return [];
+    return [{ kind: 'step', from: sample.from, to: sample.to, before, after }];
   });
 }
 
@@ -76,22 +76,36 @@ export function asRise(peak: Peak, samples: readonly Sample[]): Step | undefined
 
 /** Widens a gradual step to the intervals between its two levels. Returns a sudden one unchanged. */
 export function withRamp(step: Step, samples: readonly Sample[]): Step {
+  const ramp = findRamp(step, samples);
+  if (ramp === undefined) return step;
+  // The last sample counts as the new level by definition, so a ramp that ends just before it may still be going on.
+  const lastSampleStart = samples.at(-1)?.from ?? 0;
+  const isOver = ramp.to < lastSampleStart - lengthOf(ramp) * ON_LEVEL_SHARE;
+  return { ...step, from: ramp.from, to: isOver ? ramp.to : periodOf(samples).to, isRamp: true };
+}
+
+/** Returns the period in which the series moves from the old level to the new, or undefined if it has none. */
+function findRamp(step: Step, samples: readonly Sample[]): Period | undefined {
+  // 0 on the old level, and 1 on the new.
   const progressOf = ({ average }: Sample): number => (average - step.before) / (step.after - step.before);
   const lastOnOldLevel = samples.findLastIndex((sample) => sample.from <= step.from && progressOf(sample) <= ON_LEVEL_SHARE);
   const firstOnNewLevel = samples.findIndex(
     (sample, index) => index > lastOnOldLevel && progressOf(sample) >= 1 - ON_LEVEL_SHARE,
   );
-  const between = samples.slice(lastOnOldLevel + 1, firstOnNewLevel);
-  const middle = between.filter((sample) => progressOf(sample) > UNDER_WAY_SHARE && progressOf(sample) < 1 - UNDER_WAY_SHARE);
-  if (lastOnOldLevel < 0 || firstOnNewLevel < 0 || middle.length === 0) return step;
-  // Samples far from the middle part, compared with its length, are drift and not part of the ramp.
-  const moving = during(between, widened(periodOf(middle), lengthOf(periodOf(middle)) / 2));
-  // A jump has one interval in the middle too, but doesn't show on both sides of it.
-  if (middle.length === 1 && moving.length < 3) return step;
-  const ramp = periodOf(moving);
-  // The last interval is the new level by definition, but the ramp may go on.
-  const isOver = ramp.to < (samples.at(-1)?.from ?? 0) - lengthOf(ramp) * ON_LEVEL_SHARE;
-  return { ...step, from: ramp.from, to: isOver ? ramp.to : periodOf(samples).to, isRamp: true };
+  if (lastOnOldLevel < 0 || firstOnNewLevel < 0) return undefined;
+
+  const betweenLevels = samples.slice(lastOnOldLevel + 1, firstOnNewLevel);
+  const midway = betweenLevels.filter(
+    (sample) => progressOf(sample) > UNDER_WAY_SHARE && progressOf(sample) < 1 - UNDER_WAY_SHARE,
+  );
+  if (midway.length === 0) return undefined;
+
+  // The ramp is this middle part, and up to half its length on each side. Anything further out is drift.
+  const middle = periodOf(midway);
+  const rampSamples = during(betweenLevels, widened(middle, lengthOf(middle) / 2));
+  // A jump has one sample midway too, which averages both levels, but lacks a moving sample on each side of it.
+  const isJump = midway.length === 1 && rampSamples.length < 3;
+  return isJump ? undefined : periodOf(rampSamples);
 }
 
 /** The places where the mean of what follows differs most from the mean of what went before, in ascending order. */
@@ -99,17 +113,19 @@ function findLargestChanges(values: readonly number[], windowSize: number, minCh
   const prefixSums = [0];
   for (const value of values) prefixSums.push((prefixSums.at(-1) ?? 0) + value);
   const mean = (from: number, to: number): number => ((prefixSums[to] ?? 0) - (prefixSums[from] ?? 0)) / (to - from);
-  const changes: { at: number; size: number }[] = [];
+  const changes: { index: number; size: number }[] = [];
   for (let index = MIN_SAMPLES; index <= values.length - MIN_SAMPLES; index += 1) {
-    const size = Math.abs(
-      mean(index, Math.min(values.length, index + windowSize)) - mean(Math.max(0, index - windowSize), index),
-    );
-    if (size >= minChange / 2) changes.push({ at: index, size });
+    const meanBefore = mean(Math.max(0, index - windowSize), index);
+    const meanAfter = mean(index, Math.min(values.length, index + windowSize));
+    const size = Math.abs(meanAfter - meanBefore);
+    if (size >= minChange / 2) changes.push({ index, size });
   }
-  const largest: number[] = [];
-  for (const { at: index } of changes.sort((a, b) => b.size - a.size))
-    if (largest.every((other) => Math.abs(other - index) >= windowSize)) largest.push(index);
-  return largest.sort((a, b) => a - b);
+  const picked: number[] = [];
+  for (const { index } of changes.sort((a, b) => b.size - a.size)) {
+    const isClearOfLarger = picked.every((other) => Math.abs(other - index) >= windowSize);
+    if (isClearOfLarger) picked.push(index);
+  }
+  return picked.sort((a, b) => a - b);
 }
 
 /** Whether the `width` values on either side of an index lie on clearly separate levels. */
