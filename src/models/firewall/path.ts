@@ -192,7 +192,10 @@ function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResu
   };
 }
 
-/** Combines the result of the rules with that of an earlier filter which may or may not have dropped the packet. */
+/**
+ * Combines the result of the rules with that of the implicit filter before them (the blacklist or the IP filter), which may
+ * or may not have dropped the packet.
+ */
 function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): LevelResult {
   if (implicit === undefined || (blocks(result) && !result.hasExceptions))
     return { ...result, steps: [...(implicit?.steps ?? []), ...result.steps] };

@@ -73,7 +73,7 @@ export function isWorthComparing(explained: Explained): boolean {
   return isLoad(explained.observation) && (explained.observation.isSevere || !isAccountedFor(explained));
 }
 
-/** Returns each guest that rose once, with the series that best matches the node's, the largest rise first. */
+/** Returns the guests that rose, the largest rise first. Each is listed once, with the series that best matches the node's. */
 export function busyGuestsOf(
   observation: Extract<Observation, Change>,
   histories: readonly GuestHistory[],

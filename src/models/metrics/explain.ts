@@ -98,6 +98,7 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
     .map(({ task }) => task);
 }
 
+/** Adds the tasks that ran at the time. An empty list means that none did, so it is given only if no task is missing. */
 export function withTasks(observed: TargetObservation, taskList: TasksAt | undefined): Explained {
   const matchingTasks = tasksAt(observed.observation, observed.target, taskList?.tasks ?? []);
   const lastMoment = momentsOf(observed.observation).at(-1);

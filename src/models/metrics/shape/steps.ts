@@ -1,3 +1,8 @@
+/**
+ * Finds steps in a metrics series, such as memory that goes from 40% to 70% and stays there. A ramp is a step that takes
+ * several intervals.
+ */
+
 import { DAY } from '../../../util/time/durations.ts';
 import { during, lengthOf, type Period, periodOf, widened } from '../../../util/time/period.ts';
 import type { Peak } from './peaks.ts';
@@ -19,11 +24,12 @@ const ON_LEVEL_SHARE = 0.05;
 /** Further than this share of a change from both levels, a series is really moving: no drift or noise takes it so far. */
 const UNDER_WAY_SHARE = 0.2;
 
-/** The whole stretches on either side of a step must differ by this share of it. */
+/** A step lasts if the medians of the whole stretches before and after it differ by at least this share of its height. */
 const MIN_KEPT_SHARE = 0.5;
 
 /**
- * Finds the steps, oldest first.
+ * Finds the steps, oldest first. Compares a window of values before each sample with one after it, takes the largest
+ * differences, and keeps those where the two levels are clearly apart and last.
  *
  * @param minChange the smallest change that matters
  */
@@ -62,6 +68,7 @@ export function asStep(peak: Peak, samples: readonly Sample[]): Step | undefined
   return { kind: 'step', from: first.from, to: first.to, before: peak.usual, after: peak.held };
 }
 
+/** A peak is still high if its last sample has this share of its height. */
 const STILL_HIGH_SHARE = 0.8;
 
 /** Turns a peak that is still high at the end into a step. For series that keep what they gain, such as used space. */
@@ -108,7 +115,10 @@ function findRamp(step: Step, samples: readonly Sample[]): Period | undefined {
   return isJump ? undefined : periodOf(rampSamples);
 }
 
-/** The places where the mean of what follows differs most from the mean of what went before, in ascending order. */
+/**
+ * Returns the indexes at which the means of the windows before and after differ most. They are in ascending order, and at
+ * least a window apart.
+ */
 function findLargestChanges(values: readonly number[], windowSize: number, minChange: number): readonly number[] {
   const prefixSums = [0];
   for (const value of values) prefixSums.push((prefixSums.at(-1) ?? 0) + value);
@@ -128,7 +138,7 @@ function findLargestChanges(values: readonly number[], windowSize: number, minCh
   return picked.sort((a, b) => a - b);
 }
 
-/** Whether the `width` values on either side of an index lie on clearly separate levels. */
+/** Whether the windows on either side of an index lie on clearly separate levels. */
 function separatesTwoLevels(values: readonly number[], index: number, windowSize: number, minChange: number): boolean {
   const before = values.slice(Math.max(0, index - windowSize), index);
   const after = values.slice(index, index + windowSize);
@@ -136,7 +146,7 @@ function separatesTwoLevels(values: readonly number[], index: number, windowSize
   // At either end of the series, a short stretch on the higher level may as well be a peak.
   if (high.length < windowSize) return false;
   const change = median(high) - median(low);
-  // On a slope, or in noise, the two sides touch.
+  // The distance between the two sides, without their outliers. On a slope, or in noise, they touch.
   const clearance = quantile(high, 0.1) - quantile(low, 0.9);
   return change >= minChange && clearance >= change / 2;
 }
