@@ -397,14 +397,14 @@ function holdersLines(
   selection: UserSelection | undefined,
 ) {
   const activeHolders = holders.filter((holder) => holder.level !== 'locked out' && holder.blocked === undefined);
-  const users = activeHolders.filter((holder) => holder.kind === 'user').length;
+  const userCount = activeHolders.filter((holder) => holder.kind === 'user').length;
   const lockedOutCount = holders.filter((holder) => holder.level === 'locked out').length;
-  const blocked = holders.length - activeHolders.length - lockedOutCount;
+  const blockedCount = holders.length - activeHolders.length - lockedOutCount;
   return firstLines(
     [`${whoCan(activeHolders, privilege, selection)} on ${path}`],
     selection === undefined &&
-      `In all, ${counted(users, 'user')} and ${counted(activeHolders.length - users, 'token')} have ${privilege ?? 'permissions'} there`,
-    blocked > 0 && `${counted(blocked, 'account is', 'accounts are')} disabled or expired`,
+      `In all, ${counted(userCount, 'user')} and ${counted(activeHolders.length - userCount, 'token')} have ${privilege ?? 'permissions'} there`,
+    blockedCount > 0 && `${counted(blockedCount, 'account is', 'accounts are')} disabled or expired`,
     lockedOutCount > 0 && `${counted(lockedOutCount, 'account is', 'accounts are')} locked out by NoAccess`,
   );
 }

@@ -32,8 +32,8 @@ export function reachText(area: AreaAccess): string | undefined {
   const hasCore = area.reads.some((access) => access.read.kind === 'core');
   const words = area.reads.flatMap((access) => {
     // An optional privilege doesn't decide how much of the area is visible, so it is named.
-    const subject = hasCore && access.read.kind !== 'core' ? `${access.read.any[0]} only on` : 'only';
-    if (access.held === 'some') return [`${subject} ${pathsText(access.paths)}`];
+    const prefix = hasCore && access.read.kind !== 'core' ? `${access.read.any[0]} only on` : 'only';
+    if (access.held === 'some') return [`${prefix} ${pathsText(access.paths)}`];
     if (access.held === 'except') return [`no ${access.read.any[0]} on ${pathsText(access.paths)}`];
     return access.held === 'unknown' && access.why !== undefined ? [access.why] : [];
   });

@@ -183,7 +183,7 @@ async function buildAnswer(
       offlineGaps(inventory, new Set(matching.map((guest) => guest.node))),
       truncationGaps(part !== undefined, partialReason, 'verification of the guests on later pages'),
     ),
-    notes: notesOf(report, orphans),
+    notes: buildNotes(report, orphans),
     next: await stepsToFailure(call, shown),
   };
 }
@@ -239,17 +239,17 @@ function totalsText(guests: string, withoutJob: number | undefined): string {
   return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
 }
 
-function notesOf({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
+function buildNotes({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
   const notes: string[] = [];
-  const servers = everywhere.byGuest.map((server) => server.storage).join(', ');
+  const perGuestStorages = everywhere.byGuest.map((server) => server.storage).join(', ');
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
   const switchedOff = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
   if (switchedOff.length > 0)
     notes.push(`${inSentence(switchedOff)} ${switchedOff.length === 1 ? 'is' : 'are'} off now, as usual.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
-  if (servers !== '' && !scan.continued && covered.length > 1)
-    notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
+  if (perGuestStorages !== '' && !scan.continued && covered.length > 1)
+    notes.push(`On ${perGuestStorages}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const hasSharedOrphans = orphans.some((orphan) =>
     everywhere.places.some((place) => place.storage === orphan.storage && place.node === undefined),
   );

@@ -36,7 +36,7 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 /** Returns the first lines about one guest, which answer "Can I restore it?". */
 export function restorabilityLines(coverage: GuestCoverage, now: number) {
   const copy = coverage.best && bestCopyText(coverage.best, now);
-  const concerns = concernsOf(coverage).slice(0, 2).join(', and ');
+  const concerns = listConcerns(coverage).slice(0, 2).join(', and ');
   if (coverage.restorable === 'fresh' && coverage.isRecent && concerns === '')
     return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${copy}.` };
   return { headline: sentences([verdictText(coverage, concerns)]), subline: copy && sentences([capitalise(copy)]) };
@@ -68,7 +68,7 @@ function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
 }
 
 /** Lists what is wrong with a guest's backups, worst first. */
-function concernsOf(coverage: GuestCoverage): readonly string[] {
+function listConcerns(coverage: GuestCoverage): readonly string[] {
   const error = coverage.errors.find(isHarmful);
   const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
   const flaw = isNewestDamaged ? coverage.flaws[0] : undefined;

@@ -93,7 +93,7 @@ export async function readCoveragePage(
     everywhere: { ...withLoggedBackups.data, listing: undefined },
     creationTimes: NO_CREATION_TIMES,
   };
-  const provisionalKeys = () => sortKeysByVmid(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
+  const provisionalKeys = () => buildSortKeys(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
   const { data: snapshots, ...snapshotGaps } = await readPageSnapshots(
     call,
     withLoggedBackups.data,
@@ -116,7 +116,7 @@ export async function readCoveragePage(
     everywhere,
     found: allBackups,
     history,
-    keys: part?.keys ?? sortKeysByVmid(covered, scan),
+    keys: part?.keys ?? buildSortKeys(covered, scan),
     withoutJob: jobs.data && jobCoverage(jobs.data, guests).uncovered.length,
     creationTimes: creationTimes.data,
     definitions: commonFacts.definitions,
@@ -146,7 +146,7 @@ export async function readCoveragePage(
 /** Reads in parallel the jobs, the storages with their lists of backups, and the volumes that the guests' backups leave out. */
 async function readSettingsAndLists(call: Call, inventory: Inventory, guests: readonly Guest[]) {
   const settingsRead = Promise.all([readVisibleJobs(call, inventory), attemptReading(() => readStorageDefinitions(call))]);
-  const [[jobs, definitions], listed, storages, leftOut] = await Promise.all([
+  const [[jobs, definitions], backupLists, storageGaps, leftOut] = await Promise.all([
     settingsRead,
     readClusterBackups(call, inventory),
     storageCoverage(call),
@@ -154,7 +154,7 @@ async function readSettingsAndLists(call: Call, inventory: Inventory, guests: re
     // Fetch the latest logs ahead, because slow lists can use up the time. `withLogs` uses them, and reports their gaps.
     readBackupHistory(call, inventory, { guests }),
   ]);
-  return { jobs, definitions, listed, storages, leftOut };
+  return { jobs, definitions, listed: backupLists, storages: storageGaps, leftOut };
 }
 
 /**
@@ -170,7 +170,7 @@ function recentRunsSearch(guests: readonly Guest[]): Search {
 }
 
 /** Sorts the worst guest first, or by VMID if the scan spans several pages. */
-function sortKeysByVmid(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
+function buildSortKeys(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
   return new Map(
     covered.map((coverage) => [
       coverage.guest.vmid,

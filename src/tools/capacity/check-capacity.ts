@@ -282,21 +282,23 @@ function clusterRecord(nodes: readonly NodeOutlook[]) {
 }
 
 function nodeRow(outlook: NodeOutlook): RowOf<typeof nodeColumns> {
-  const { down } = outlook;
-  const isCounted = outlook.status === 'online' && !outlook.blind;
+  const { down: failover } = outlook;
+  const areGuestsKnown = outlook.status === 'online' && !outlook.blind;
   return {
     ...outlook,
     cpus: outlook.cores,
-    vcpus: isCounted ? outlook.vcpus : undefined,
-    vcpus_per_cpu: isCounted ? shareOf(outlook.vcpus, outlook.cores) : undefined,
+    vcpus: areGuestsKnown ? outlook.vcpus : undefined,
+    vcpus_per_cpu: areGuestsKnown ? shareOf(outlook.vcpus, outlook.cores) : undefined,
     mem: shareOf(outlook.memUsed, outlook.memory),
-    mem_allocated: isCounted ? shareOf(outlook.allocated, outlook.memory) : undefined,
-    active_guests: isCounted ? outlook.active : undefined,
-    without_ha: isCounted ? outlook.withoutHa : undefined,
-    if_node_fails: down?.verdict,
-    no_room: guestList(down?.leftOut ?? [], (guest) => (isManaged(guest.haState) ? `${guest.vmid} (HA)` : String(guest.vmid))),
-    no_room_count: down?.leftOut.length,
-    pinned: guestList(down?.pinned ?? [], (guest) => String(guest.vmid)),
+    mem_allocated: areGuestsKnown ? shareOf(outlook.allocated, outlook.memory) : undefined,
+    active_guests: areGuestsKnown ? outlook.active : undefined,
+    without_ha: areGuestsKnown ? outlook.withoutHa : undefined,
+    if_node_fails: failover?.verdict,
+    no_room: guestList(failover?.leftOut ?? [], (guest) =>
+      isManaged(guest.haState) ? `${guest.vmid} (HA)` : String(guest.vmid),
+    ),
+    no_room_count: failover?.leftOut.length,
+    pinned: guestList(failover?.pinned ?? [], (guest) => String(guest.vmid)),
     quorum_if_node_fails: outlook.quorum === 'kept' || outlook.quorum === 'lost' ? outlook.quorum : undefined,
     ceph_if_node_fails: outlook.ceph && (outlook.ceph.isCertain ? 'stops' : 'may stop'),
   };

@@ -204,7 +204,7 @@ function verdictSentences(
   const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
   return [
     `${guest} fits best on ${best.host.node}${storage}${alternatives}`,
-    isLocal && `On a local disk it can't fail over${sharedText(spaces)}`,
+    isLocal && `On a local disk it can't fail over${sharedStorageClause(spaces)}`,
     best.failover !== undefined &&
       !(isLocal && best.failover === 'fits') &&
       describeFailover(worstFailover(model), best.failover),
@@ -217,7 +217,7 @@ function tiesGuestToNode({ hosts }: Model, space: Space | undefined): boolean {
   return hosts.size > 1 && space?.storage.shared === false;
 }
 
-function sharedText(spaces: readonly Space[]): string {
+function sharedStorageClause(spaces: readonly Space[]): string {
   const shared = spaces.filter(({ storage }) => storage.shared);
   if (shared.length === 0 || shared.some(({ fits }) => fits !== false)) return ' without replication';
   return `, and it does NOT fit on shared storage (${shortList(shared.map(({ storage }) => storage.storage))})`;

@@ -25,7 +25,7 @@ const MAX_GUESTS_PER_PAGE = 150;
 /** A guest with a shorter history is reported as too new to assess. */
 const MIN_HISTORY_DAYS = 3;
 /** First part of the sort key for rows of the right-sizing table. */
-const SIZING = 0;
+const SORT_KEY_PREFIX = 0;
 
 export const sizingColumns = {
   vmid: int(),
@@ -44,7 +44,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const activeGuests = inventory.guests.filter(
     (guest) => isActive(guest) && online.has(guest.node) && (onNode === undefined || guest.node === onNode),
   );
-  const remaining = remainingGuests(activeGuests, page.after, SIZING) ?? [];
+  const remaining = remainingGuests(activeGuests, page.after, SORT_KEY_PREFIX) ?? [];
   const isLaterPage = page.after !== undefined;
   const [scan, guestGaps] = await Promise.all([
     readByGuest(call, remaining, (guest) => readSizing(call, guest), { maxGuests: MAX_GUESTS_PER_PAGE }),
@@ -82,8 +82,8 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
     sections: {
       sizing: {
         rows,
-        key: (row: RowOf<typeof sizingColumns>) => [SIZING, row.vmid ?? 0],
-        unfinished: resumePoint(SIZING, scan.stoppedAfter, 'up to two requests per guest'),
+        key: (row: RowOf<typeof sizingColumns>) => [SORT_KEY_PREFIX, row.vmid ?? 0],
+        unfinished: resumePoint(SORT_KEY_PREFIX, scan.stoppedAfter, 'up to two requests per guest'),
       },
     },
     gaps: mergeGaps(guestGaps, scan.gaps, staleInventoryGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),

@@ -31,14 +31,14 @@ export function haLines(
   isReviewed: boolean,
 ) {
   if (status === undefined) return firstLines(["HA's current state could not be read, only its configuration", ...problems]);
-  const managed = resources.filter((resource) => isManaged(resource.state)).length;
-  const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
-  if (managed === 0) return firstLines([`HA is not in use: no guest is managed${ignored}`, ...problems]);
-  const state = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
-  const healthy = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
+  const managedCount = resources.filter((resource) => isManaged(resource.state)).length;
+  const ignoredClause = resources.length === managedCount ? '' : ` and ${resources.length - managedCount} ignored`;
+  if (managedCount === 0) return firstLines([`HA is not in use: no guest is managed${ignoredClause}`, ...problems]);
+  const stateClause = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
+  const allClear = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
   return firstLines(
-    problems.length === 0 ? [healthy] : problems,
-    `${counted(managed, 'managed resource')}${ignored}${state}`,
+    problems.length === 0 ? [allClear] : problems,
+    `${counted(managedCount, 'managed resource')}${ignoredClause}${stateClause}`,
     status.quorate && 'Quorum is OK',
   );
 }
@@ -62,13 +62,13 @@ export function faultClauses(
     problem === undefined ? [] : `the ${role === 'lrm' ? 'LRM' : role} on ${node}`,
   );
   const faulty = resources.filter(({ problem }) => problem !== undefined);
-  const byState = groupBy(faulty, ({ state = '', problem }) => (STATE_CLAUSES.has(state) ? state : problem));
+  const byStateOrProblem = groupBy(faulty, ({ state = '', problem }) => (STATE_CLAUSES.has(state) ? state : problem));
   const ignoredRuleCount = rules.filter((rule) => ruleStatus(rule) === 'ignored').length;
   const clauses = [...quorum];
   if (status?.armed?.startsWith('disarm') === true) clauses.push('HA is disarmed and recovers nothing');
   if (status !== undefined && !managers.some(({ role }) => role === 'master')) clauses.push('HA has no master');
   if (silentManagers.length > 0) clauses.push(`there is no heartbeat from ${inSentence(silentManagers, 'or')}`);
-  for (const [stateOrProblem = '', group] of byState) {
+  for (const [stateOrProblem = '', group] of byStateOrProblem) {
     const names = listResources(group);
     clauses.push(STATE_CLAUSES.get(stateOrProblem)?.(names) ?? `HA has a problem with ${names}: ${stateOrProblem}`);
   }

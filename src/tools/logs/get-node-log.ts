@@ -62,7 +62,7 @@ export const getNodeLog = defineTool({
     const answer = isJournal(source)
       ? await journalAnswer(call, source, {
           ...range,
-          node: await readableNode(call, args.node),
+          node: await requireReadableNode(call, args.node),
           grep: args.grep,
           service: args.service,
         })
@@ -144,12 +144,12 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     service === undefined ? search.node : `${service} on ${search.node}`,
     isCut ? reach.reached : since,
   );
-  const next = following === undefined ? undefined : stepToOlderLines(search, shown, following);
+  const olderLinesStep = following === undefined ? undefined : stepToOlderLines(search, shown, following);
   const gaps = mergeGaps(
     reach.gaps,
     truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
   );
-  const nextSearch = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
+  const continueSearchStep = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
   return {
     headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && problemText(shown)]),
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
@@ -160,7 +160,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
       ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),
       ...(reach.stop === 'enough' && grep !== undefined ? [`The search stopped after ${found} matches.`] : []),
     ],
-    next: [next ?? nextSearch].filter((step) => step !== undefined),
+    next: [olderLinesStep ?? continueSearchStep].filter((step) => step !== undefined),
   };
 }
 
@@ -197,10 +197,10 @@ async function readPlainLog(
     return readClusterLog(call, { ...query, node: place.node });
   }
   const readLog = source === 'ceph' ? readCephLog : readFirewallLog;
-  return { part: await readLog(call, { ...query, node: await readableNode(call, place.node) }), gaps: NO_GAPS };
+  return { part: await readLog(call, { ...query, node: await requireReadableNode(call, place.node) }), gaps: NO_GAPS };
 }
 
-async function readableNode(call: Call, wanted: string | undefined): Promise<string> {
+async function requireReadableNode(call: Call, wanted: string | undefined): Promise<string> {
   const name = requireOnlineNode(await readInventory(call), await resolveNodeName(call, wanted));
   await requireSyslog(call, name);
   return name;

@@ -25,17 +25,17 @@ export function namedSeries(names: readonly string[] | undefined, target: Metric
   if (names === undefined || names.length === 0) return undefined;
   const known = knownSeries(target);
   if (names.includes('all')) return known;
-  const all = known.map((series) => series.name);
+  const knownNames = known.map((series) => series.name);
   const requestedNames = names.flatMap((name) => nonEmpty(findSeriesCalled(name, known)) ?? name);
   for (const name of requestedNames) {
-    if (all.includes(name)) continue;
-    const suggestion = closest(name, all);
+    if (knownNames.includes(name)) continue;
+    const suggestion = closest(name, knownNames);
     const existsForOtherTargets = Object.values(SERIES)
       .flat()
       .some((series) => series.name === name);
     const fault = existsForOtherTargets ? `is not recorded for a ${kindWord(target)}` : 'is not the name of a series';
     throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} ${fault}.`, {
-      hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Recorded: ${all.join(', ')}.`,
+      hint: `${suggestion === undefined ? '' : `Did you mean ${suggestion}? `}Recorded: ${knownNames.join(', ')}.`,
     });
   }
   return known.filter((series) => requestedNames.includes(series.name));

@@ -73,15 +73,15 @@ export const getSdn = defineTool({
     if (problem !== undefined && parts.every((part) => part === undefined)) throw errorOf(problem, 'SDN');
     const isAllHidden = sdnGaps.hidden.length > 0 && parts.every((part) => (part?.length ?? 0) === 0);
 
-    const complete = sdnGaps.coverage === 'complete';
+    const isComplete = sdnGaps.coverage === 'complete';
     // Offline nodes affect only the zones: each node reports its own zone status, whereas the configuration is cluster-wide.
     const offline = inventory?.data !== undefined && wanted.has('zones') ? offlineGaps(inventory.data) : NO_GAPS;
     return {
-      ...(isAllHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, complete, inventory?.data, leases?.length)),
+      ...(isAllHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, isComplete, inventory?.data, leases?.length)),
       essentialGaps: args.sections === undefined ? undefined : sdnGaps,
       sections: buildSections(sdn, leases, inventory?.data),
       gaps: mergeGaps(sdnGaps, inventory ?? NO_GAPS, offline),
-      notes: [...notesFor(sdn, wanted), ...externalIpamNotes(ipam?.data.foreign ?? [])],
+      notes: [...missingDataNotes(sdn, wanted), ...externalIpamNotes(ipam?.data.foreign ?? [])],
       next: stepToReload(inventory?.data),
     };
   },
@@ -138,8 +138,8 @@ function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
   };
 }
 
-function externalIpamNotes(foreign: readonly string[]): readonly string[] {
-  return foreign.length === 0 ? [] : [externalIpamNote(foreign)];
+function externalIpamNotes(externalIpams: readonly string[]): readonly string[] {
+  return externalIpams.length === 0 ? [] : [externalIpamNote(externalIpams)];
 }
 
 function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {
@@ -252,7 +252,7 @@ function faultSentences(inventory: Inventory): readonly Sentence[] {
   ];
 }
 
-function notesFor(sdn: Sdn, wanted: ReadonlySet<SdnSection>): string[] {
+function missingDataNotes(sdn: Sdn, wanted: ReadonlySet<SdnSection>): string[] {
   return [
     ...(sdn.vnetsLeft === 0 ? [] : [`The subnets of ${sdn.vnetsLeft} more VNets were not read.`]),
     ...(wanted.has('fabrics') && sdn.fabricsKnown === false ? ['Fabrics need Proxmox VE 9.0.'] : []),

@@ -188,7 +188,7 @@ function buildAnswer(
   const rows = storages.map((storage) => toRow(storage, data, selection));
   // The text shows only notable options, unless the caller chose the columns.
   const textRows = rows.map((row) => ({ ...row, options: nonEmpty(notableOptions(row.options)) }));
-  const findings = examinedSections(selection);
+  const findingTables = buildFindingSections(selection);
   const nodesWithLocalStorage = storages.filter(({ shared }) => !shared).flatMap(({ nodes }) => nodes);
   const relevantNodes = new Set(args.node === undefined ? nodesWithLocalStorage : [args.node]);
   return {
@@ -203,8 +203,8 @@ function buildAnswer(
       state: args.state,
       error: journal.data.error,
     }),
-    sections: { storages: { rows, key: sortKey }, ...findings.sections, journal: journal.data.text },
-    inText: { ...(page.fields === undefined && { storages: { rows: textRows, key: sortKey } }), ...findings.inText },
+    sections: { storages: { rows, key: sortKey }, ...findingTables.sections, journal: journal.data.text },
+    inText: { ...(page.fields === undefined && { storages: { rows: textRows, key: sortKey } }), ...findingTables.inText },
     gaps: mergeGaps(definitions, live, staleInventoryGaps(inventory, relevantNodes), selection.gaps, journal),
     next: nextSteps(selection),
     notes: [
@@ -235,14 +235,14 @@ function toRow(storage: Storage, { inventory, definitions }: StorageData, { stat
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
 const STATE_ORDER: readonly string[] = ['inactive', ...WRITE_FAILURE_STATES, 'available', 'unknown', 'disabled'];
 
-interface Sortable {
+interface SortableRow {
   readonly state?: string | null | undefined;
   readonly used?: number | null | undefined;
   readonly storage?: string | null | undefined;
   readonly nodes?: readonly string[] | null | undefined;
 }
 
-function sortKey(row: Sortable): SortKey {
+function sortKey(row: SortableRow): SortKey {
   return [STATE_ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
 }
 
@@ -250,7 +250,7 @@ function sortKey(row: Sortable): SortKey {
  * Builds the `findings` and `depends_on` sections. The main table has each storage's figures, so `depends_on` repeats only an
  * unreachable storage, to say where it is and how it is mounted. Network interfaces are shown only during an outage.
  */
-function examinedSections({ examined, outages }: Selection) {
+function buildFindingSections({ examined, outages }: Selection) {
   const dependencies = examined.dependencies.flatMap((dependency) => {
     if (dependency.kind === 'storage') return outages.includes(dependency) ? [{ ...dependency, figures: undefined }] : [];
     return dependency.kind === 'interface' && outages.length === 0 ? [] : [dependency];

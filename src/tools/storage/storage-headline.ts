@@ -47,10 +47,13 @@ export function storageHeadline(facts: StorageFacts) {
   const opening = outages[0] ?? countText(facts);
   const isFindingFirst = outages.length === 0 && worst !== undefined;
   const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const lead = firstNonEmpty([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
+  const mainClauses = firstNonEmpty([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
   return firstLines(
-    [!isFindingFirst && capitalise(opening), lead],
-    asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...outages.slice(1), caveat], lead),
+    [!isFindingFirst && capitalise(opening), mainClauses],
+    asSentences(
+      [error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...outages.slice(1), caveat],
+      mainClauses,
+    ),
     otherProblems({ ...examined, findings }, [worst]),
     asSentences([...stateClauses('unknown', facts), ...stateClauses('disabled', facts), freeSpaceText(facts)]),
   );
