@@ -57,12 +57,9 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
     if (lastBackupAt >= dayStart) return 'b';
     if (dayEnd === now) return TODAY_LETTERS[today];
     if (dayEnd - lastBackupAt <= maxAge) return 'f';
-    if (
-      historyStart > dayEnd - maxAge ||
-      mayHaveUnreadSnapshot(dayStart, coverage.good) ||
-      madeOn(dayStart, unconfirmed).length > 0
-    )
-      return '?';
+    const isHistoryTooShort = historyStart > dayEnd - maxAge;
+    if (isHistoryTooShort || mayHaveUnreadSnapshot(dayStart, coverage.good)) return '?';
+    if (madeOn(dayStart, unconfirmed).length > 0) return '?';
     if (Number.isFinite(lastBackupAt)) return 'o';
     return mayHaveUnseen(coverage) ? '?' : 'n';
   });

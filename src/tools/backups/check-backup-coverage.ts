@@ -137,7 +137,7 @@ async function readReport(
   const orphans =
     isFiltered || data.scan.continued
       ? []
-      : await labelOrphans(call, findOrphanBackups(data.found, inventory.guests, data.creationTimes), guestGaps);
+      : await labelOrphans(call, findOrphanBackups(data.allBackups, inventory.guests, data.creationTimes), guestGaps);
   return { ...data, maxAge, byDay, orphans, guestGaps, gaps };
 }
 

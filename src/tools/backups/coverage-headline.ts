@@ -42,29 +42,55 @@ export function restorabilityLines(coverage: GuestCoverage, now: number) {
   return { headline: sentences([verdictText(coverage, concerns)]), subline: copy && sentences([capitalise(copy)]) };
 }
 
+/**
+ * Says whether a guest can be restored, and why not. `unseen` means that no backup could be confirmed or ruled out.
+ *
+ * @param concerns the worst of `listConcerns` as one clause; empty if there are none
+ */
 function verdictText(coverage: GuestCoverage, concerns: string): string {
+  if (coverage.state === 'template') return templateVerdict(coverage);
   const guest = labelInSentence(coverage.guest);
-  const because = (reason: string | undefined): string => (reason ? `: ${reason}` : '');
-  const [issue] = listCoverageIssues(coverage);
-  if (coverage.state === 'template' && coverage.restorable === 'unseen')
-    return `Can't tell whether template ${guest} has a backup`;
-  if (coverage.state === 'template')
-    return coverage.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
-  if (isMissingWhereRead(coverage))
-    return `No usable backup of guest ${guest} was found in what could be read${because(concerns || (coverage.isByLogs ? issue : undefined))}`;
-  const hasLostBackups = coverage.vanished !== undefined || (coverage.good.length === 0 && coverage.others.length > 0);
-  const doubt = hasLostBackups || (coverage.state === 'no-job' && coverage.hasUnreadStorage) ? concerns : (issue ?? concerns);
-  if (coverage.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
-  if (coverage.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
-  const where = coverage.hasUnreadStorage ? ' in what could be read' : '';
-  if (coverage.restorable === 'old') return `Guest ${guest} has only an old backup${where}${because(concerns || issue)}`;
-  if (coverage.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
-  return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
+  const [firstIssue] = listCoverageIssues(coverage);
+  switch (coverage.restorable) {
+    case 'unseen':
+      return uncertainVerdict(coverage, concerns, firstIssue);
+    case 'none':
+      return withReason(`No usable backup of guest ${guest} was found`, concerns || firstIssue);
+    case 'old': {
+      const caveat = coverage.hasUnreadStorage ? ' in what could be read' : '';
+      return withReason(`Guest ${guest} has only an old backup${caveat}`, concerns || firstIssue);
+    }
+    case 'fresh':
+      if (coverage.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
+      return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
+  }
 }
 
-/** Whether the guest's job left no usable backup, although a storage that wasn't read may hold one. */
-function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
-  return state === 'no-usable-backup-found' && restorable === 'unseen';
+function templateVerdict({ guest, restorable, best }: GuestCoverage): string {
+  const template = labelInSentence(guest);
+  if (restorable === 'unseen') return `Can't tell whether template ${template} has a backup`;
+  return best ? `Template ${template} has a backup` : `No backup of template ${template} was found`;
+}
+
+/** @param firstIssue the first entry in the `issues` column of the guest's row */
+function uncertainVerdict(coverage: GuestCoverage, concerns: string, firstIssue: string | undefined): string {
+  const guest = labelInSentence(coverage.guest);
+  // The guest's job left no usable backup, although a storage that wasn't read may hold one.
+  if (coverage.state === 'no-usable-backup-found') {
+    const fallback = coverage.isByLogs ? firstIssue : undefined;
+    return withReason(`No usable backup of guest ${guest} was found in what could be read`, concerns || fallback);
+  }
+
+  const verdict = `Can't tell whether guest ${guest} can be restored`;
+  const hasVanishedBackup = coverage.vanished !== undefined;
+  const hasOnlyOtherGuestsBackups = coverage.good.length === 0 && coverage.others.length > 0;
+  const isUnreadAndWithoutJob = coverage.state === 'no-job' && coverage.hasUnreadStorage;
+  if (hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob) return withReason(verdict, concerns);
+  return withReason(verdict, firstIssue ?? concerns);
+}
+
+function withReason(verdict: string, reason: string | undefined): string {
+  return reason ? `${verdict}: ${reason}` : verdict;
 }
 
 /** Lists what is wrong with a guest's backups, worst first. */
@@ -100,18 +126,8 @@ export function coverageSentences(
   noun: string,
   requestedState: CoverageState | undefined,
 ): Sentence[] {
+  if (requestedState === 'template') return templateSentences(covered.filter(({ state }) => state === 'template'));
   const nonTemplates = covered.filter(({ state }) => state !== 'template');
-  const guestsWhere = (test: (coverage: GuestCoverage) => boolean) => covered.filter(test).map(({ guest }) => guest);
-  const matching = guestsWhere(({ state }) => state === requestedState);
-  if (requestedState === 'template') {
-    const withoutBackup = guestsWhere(({ state, restorable }) => state === requestedState && restorable === 'none');
-    const unconfirmed = guestsWhere(({ state, restorable }) => state === requestedState && restorable === 'unseen');
-    return [
-      `Found ${counted(matching.length, 'template')}`,
-      withoutBackup.length > 0 && `No backup was found of ${vmidsText(withoutBackup)}`,
-      unconfirmed.length > 0 && `Can't tell whether there is a backup of ${vmidsText(unconfirmed)}`,
-    ];
-  }
   if (nonTemplates.length === 0) return [`There are no ${noun}s to check`];
   const rows = nonTemplates.map(({ guest, state, restorable, source }) => ({
     vmid: guest.vmid,
@@ -120,15 +136,35 @@ export function coverageSentences(
     source,
   }));
   const freshness = freshnessText(rows, noun);
+  if (requestedState === undefined) return [freshness, ...problemSentences(covered)];
+
+  const matching = guestsWhere(covered, ({ state }) => state === requestedState);
   if (requestedState === 'covered' && matching.length > 1) return [coveredText(nonTemplates, noun)];
-  if (requestedState !== undefined)
-    return [guestsHave(matching, STATE_WORDS[requestedState]) || `Found no guest with ${STATE_WORDS[requestedState]}`, freshness];
-  const failedVerification = guestsWhere(({ copies }) => failedNewest(copies) !== undefined);
-  const withErrors = guestsWhere(({ errors }) => errors.some(isHarmful));
-  const failedLastRun = guestsWhere(({ lastRun }) => lastRun?.ok === false);
-  const withoutSecondCopy = guestsWhere(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
+  const stateWords = STATE_WORDS[requestedState];
+  return [guestsHave(matching, stateWords) || `Found no guest with ${stateWords}`, freshness];
+}
+
+function guestsWhere(verdicts: readonly GuestCoverage[], test: (coverage: GuestCoverage) => boolean) {
+  return verdicts.filter(test).map(({ guest }) => guest);
+}
+
+function templateSentences(templates: readonly GuestCoverage[]): Sentence[] {
+  const withoutBackup = guestsWhere(templates, ({ restorable }) => restorable === 'none');
+  const unconfirmed = guestsWhere(templates, ({ restorable }) => restorable === 'unseen');
   return [
-    freshness,
+    `Found ${counted(templates.length, 'template')}`,
+    withoutBackup.length > 0 && `No backup was found of ${vmidsText(withoutBackup)}`,
+    unconfirmed.length > 0 && `Can't tell whether there is a backup of ${vmidsText(unconfirmed)}`,
+  ];
+}
+
+/** Words the problems that even a guest with a fresh backup can have. */
+function problemSentences(verdicts: readonly GuestCoverage[]): Sentence[] {
+  const failedVerification = guestsWhere(verdicts, ({ copies }) => failedNewest(copies) !== undefined);
+  const withErrors = guestsWhere(verdicts, ({ errors }) => errors.some(isHarmful));
+  const failedLastRun = guestsWhere(verdicts, ({ lastRun }) => lastRun?.ok === false);
+  const withoutSecondCopy = guestsWhere(verdicts, ({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
+  return [
     failedVerification.length > 0 && `The newest backup of ${vmidsText(failedVerification)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,
     failedLastRun.length > 0 && `The last run failed for ${vmidsText(failedLastRun)}`,

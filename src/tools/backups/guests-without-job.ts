@@ -16,7 +16,7 @@ export interface Filters {
 /** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
 export async function guestsWithoutJob(call: Call, guests: readonly Guest[], earlierGaps: Gaps, filters: Filters) {
   const coverage = guestCoverage(call);
-  const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage, unread: earlierGaps });
+  const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage, earlierGaps });
   const { uncovered } = jobCoverage(data.jobs, guests);
   const undecided = selectionGaps(data.jobs, guests);
   return {

@@ -1,6 +1,7 @@
 /** Reads and judges the guests of one page of check_backup_coverage. */
 
 import type { SortKey } from '../../answer/spec.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { interleave } from '../../logs/incidents.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
@@ -16,6 +17,7 @@ import { readLeftOut, readRearrangedGuests } from '../../models/backups/read-lef
 import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
 import { listUnscannedGuests, SCAN_KEY_PREFIX, type ServerScan, scanBackupServers } from '../../models/backups/scan-servers.ts';
 import { readPageSnapshots, type SnapshotPart } from '../../models/backups/servers/read-page-snapshots.ts';
+import type { CoverageOptions } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
@@ -43,8 +45,8 @@ export interface CoveragePage {
   readonly scan: ServerScan;
   /** The backups on the cluster's storages. */
   readonly everywhere: ClusterBackups;
-  /** Every backup that was found. */
-  readonly found: readonly BackupCopy[];
+  /** The backups of `everywhere` and `scan` together. */
+  readonly allBackups: readonly BackupCopy[];
   readonly creationTimes: CreationTimes;
   readonly history: BackupHistory;
   readonly definitions: readonly StorageDefinition[];
@@ -63,84 +65,102 @@ export async function readCoveragePage(
   query: CoverageQuery,
   page: PageRequest,
 ): Promise<Reading<CoveragePage>> {
-  const { guests, maxAge } = query;
-  const options = { now: page.asked, maxAge };
-  const settings = await readSettingsAndLists(call, inventory, listUnscannedGuests(guests, page.after));
-  const { jobs, definitions, listed, storages, leftOut } = settings;
+  const evidence = await readBackupEvidence(call, inventory, query, page);
+  const { pageGuests, scan, settings, logs, facts } = evidence;
+  const options = { now: page.asked, maxAge: query.maxAge };
 
-  // Some backup servers can only be asked guest by guest, and that scan decides which guests this page covers.
-  const scan = await scanBackupServers(call, inventory, guests, listed.data, page.after, page.limit);
-  const pageGuests = guests.filter(({ vmid }) => scan.looksAt(vmid));
-  const withLoggedBackups = await addLoggedBackups(call, inventory, listed.data, scan.server, {
-    guests: pageGuests,
-    maxAge,
-    extraSearches: query.byDay ? [recentRunsSearch(pageGuests)] : [],
-  });
-  const { history, historyGaps } = withLoggedBackups.data;
-  const rearranged = await readRearrangedGuests(call, inventory, pageGuests, history, leftOut.data);
-  const commonFacts = {
-    jobs: jobs.data,
-    server: scan.server,
-    definitions: definitions.data ?? [],
-    allStorages: storages.coverage === 'complete',
-    leftOut: new Map([...leftOut.data, ...rearranged.data]),
-    nodes: inventory.nodes,
-  };
-
-  // The guests must have the same order on every page, so a provisional verdict sorts them before any snapshots are read.
-  const provisionalFacts = {
-    ...commonFacts,
-    everywhere: { ...withLoggedBackups.data, listing: undefined },
-    creationTimes: NO_CREATION_TIMES,
-  };
-  const provisionalKeys = () => buildSortKeys(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
-  const { data: snapshots, ...snapshotGaps } = await readPageSnapshots(
-    call,
-    withLoggedBackups.data,
-    pageGuests,
-    page,
-    scan.byNumber ? undefined : provisionalKeys,
-  );
-  const { everywhere, part } = snapshots;
-
+  const snapshots = await readSnapshots(call, evidence, page, options);
+  const { everywhere, part } = snapshots.data;
   const allBackups = [...everywhere.backups, ...scan.server.backups];
   const creationTimes = await readCreationTimes(call, inventory, pageGuests, allBackups, everywhere.listing);
+
   const undated = undatedAmong(pageGuests, creationTimes);
-  const covered = pageGuests.map(
-    createBackupJudge({ ...commonFacts, everywhere, creationTimes: creationTimes.data, undated }, options),
-  );
-  const data = {
+  const judgeGuest = createBackupJudge({ ...facts, everywhere, creationTimes: creationTimes.data, undated }, options);
+  const covered = pageGuests.map(judgeGuest);
+
+  const coveragePage = {
     covered,
     part,
     scan,
     everywhere,
-    found: allBackups,
-    history,
+    allBackups,
+    history: logs.data.history,
     keys: part?.keys ?? buildSortKeys(covered, scan),
-    withoutJob: jobs.data && jobCoverage(jobs.data, guests).uncovered.length,
+    withoutJob: facts.jobs && jobCoverage(facts.jobs, query.guests).uncovered.length,
     creationTimes: creationTimes.data,
-    definitions: commonFacts.definitions,
+    definitions: facts.definitions,
   };
-
-  const undecided = selectionGaps(jobs.data ?? [], pageGuests);
   const gaps = [
-    jobs,
-    leftOut,
-    rearranged,
+    settings.jobs,
+    settings.leftOut,
+    evidence.rearranged,
     creationTimes,
-    withLoggedBackups,
-    listed,
-    snapshotGaps,
-    definitions,
-    storages,
+    logs,
+    settings.backupLists,
+    snapshots,
+    settings.definitions,
+    settings.storageGaps,
     scan.server.gaps,
-    undecided,
+    selectionGaps(facts.jobs ?? [], pageGuests),
   ];
-  const { listing } = everywhere;
-  const [onlyGuest] = covered;
+  return attachGaps(call, query, coveragePage, gaps, logs.data.historyGaps);
+}
+
+type Evidence = Awaited<ReturnType<typeof readBackupEvidence>>;
+
+/** Chooses the guests of this page, and reads what the jobs, the storages and the task logs say about their backups. */
+async function readBackupEvidence(call: Call, inventory: Inventory, { guests, maxAge, byDay }: CoverageQuery, page: PageRequest) {
+  const settings = await readSettingsAndLists(call, inventory, listUnscannedGuests(guests, page.after));
+  const { jobs, definitions, backupLists, storageGaps, leftOut } = settings;
+
+  // Some backup servers can only be asked guest by guest, and that scan decides which guests this page covers.
+  const scan = await scanBackupServers(call, inventory, guests, backupLists.data, page.after, page.limit);
+  const pageGuests = guests.filter(({ vmid }) => scan.looksAt(vmid));
+
+  // The task logs add the backups on storages that can't be listed.
+  const logs = await addLoggedBackups(call, inventory, backupLists.data, scan.server, {
+    guests: pageGuests,
+    maxAge,
+    extraSearches: byDay ? [recentRunsSearch(pageGuests)] : [],
+  });
+  // If a VM's disk has changed its bus since the last backup, the VM's configuration decides which volumes are left out.
+  const rearranged = await readRearrangedGuests(call, inventory, pageGuests, logs.data.history, leftOut.data);
+
+  const facts = {
+    jobs: jobs.data,
+    server: scan.server,
+    definitions: definitions.data ?? [],
+    allStorages: storageGaps.coverage === 'complete',
+    leftOut: new Map([...leftOut.data, ...rearranged.data]),
+    nodes: inventory.nodes,
+  };
+  return { pageGuests, scan, settings, logs, rearranged, facts };
+}
+
+/**
+ * Reads the guests' snapshots from the configured backup servers, which can take several pages. The guests must have the same
+ * order on each, so they are sorted by a provisional verdict that needs no snapshots, unless the scan sorts them by VMID.
+ */
+function readSnapshots(call: Call, { pageGuests, scan, logs, facts }: Evidence, page: PageRequest, options: CoverageOptions) {
+  const provisionalFacts = { ...facts, everywhere: { ...logs.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
+  const provisionalKeys = () => buildSortKeys(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
+  return readPageSnapshots(call, logs.data, pageGuests, page, scan.byNumber ? undefined : provisionalKeys);
+}
+
+/** Adds the gaps to the page. An answer about one guest gets only those that could affect its verdict. */
+async function attachGaps(
+  call: Call,
+  { guests }: CoverageQuery,
+  coveragePage: CoveragePage,
+  gaps: readonly Gaps[],
+  historyGaps: Gaps,
+): Promise<Reading<CoveragePage>> {
+  const { listing } = coveragePage.everywhere;
+  const [onlyGuest] = coveragePage.covered;
   if (onlyGuest !== undefined && guests.length === 1)
-    return withGaps(data, await backupGapsForGuest(call, onlyGuest, listing, [...gaps, historyGaps]));
-  return withGaps(data, ...gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, allBackups), historyGaps);
+    return withGaps(coveragePage, await backupGapsForGuest(call, onlyGuest, listing, [...gaps, historyGaps]));
+  const detailGaps = await hiddenDetails(call, coveragePage.allBackups);
+  return withGaps(coveragePage, ...gaps, listing?.gaps ?? NO_GAPS, detailGaps, historyGaps);
 }
 
 /** Reads in parallel the jobs, the storages with their lists of backups, and the volumes that the guests' backups leave out. */
@@ -154,7 +174,7 @@ async function readSettingsAndLists(call: Call, inventory: Inventory, guests: re
     // Fetch the latest logs ahead, because slow lists can use up the time. `withLogs` uses them, and reports their gaps.
     readBackupHistory(call, inventory, { guests }),
   ]);
-  return { jobs, definitions, listed: backupLists, storages: storageGaps, leftOut };
+  return { jobs, definitions, backupLists, storageGaps, leftOut };
 }
 
 /**

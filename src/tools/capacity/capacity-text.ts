@@ -57,13 +57,17 @@ export function capacitySentences(
   forecasts: readonly StorageForecast[],
   visible: string,
 ): readonly Sentence[] {
-  const urgent = urgentAmong(forecasts).map((entry) => storageSentence(entry));
+  const urgentStorages = urgentAmong(forecasts).map((entry) => storageSentence(entry));
   const nodeLoss = nodeLossSentences(nodes, onNode, visible).filter(Boolean);
-  const isFragile = nodes.some(lossStopsCluster) || nodes.every(({ status }) => status !== 'online');
-  if (urgent.length > 0) return isFragile ? [...nodeLoss.slice(0, 1), ...urgent, ...nodeLoss.slice(1)] : [...urgent, ...nodeLoss];
+  if (urgentStorages.length > 0) {
+    const leadsWithNodes = nodes.some(lossStopsCluster) || nodes.every(({ status }) => status !== 'online');
+    if (leadsWithNodes) return [...nodeLoss.slice(0, 1), ...urgentStorages, ...nodeLoss.slice(1)];
+    return [...urgentStorages, ...nodeLoss];
+  }
   const [fullest] = fullestFirst(forecasts.filter(({ storage }) => storage.total !== undefined));
   const fullestSentence = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
-  return nodes.length === 1 && onNode === undefined ? [fullestSentence, ...nodeLoss] : [...nodeLoss, fullestSentence];
+  const isStandalone = nodes.length === 1 && onNode === undefined;
+  return isStandalone ? [fullestSentence, ...nodeLoss] : [...nodeLoss, fullestSentence];
 }
 
 function lossStopsCluster({ quorum, ceph }: NodeOutlook): boolean {

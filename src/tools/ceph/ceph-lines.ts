@@ -33,8 +33,8 @@ export async function readLastErrors(call: Call, daemons: readonly DeadDaemon[])
 }
 
 export function lastErrorsOf(digest: Digest, daemon: Pick<DeadDaemon, 'kind' | 'name'>): readonly LineGroup[] {
-  const { unusual: news, chronic } = digest.linesAbout((group) => isErrorOf(group, daemon));
-  return [...news, ...chronic].sort((a, b) => a.last - b.last).slice(-LINES_PER_DAEMON);
+  const { unusual, chronic } = digest.linesAbout((group) => isErrorOf(group, daemon));
+  return [...unusual, ...chronic].sort((a, b) => a.last - b.last).slice(-LINES_PER_DAEMON);
 }
 
 /** Captures the id from an OSD's name (`osd.3`) or from its directory (`/var/lib/ceph/osd/ceph-3`). */

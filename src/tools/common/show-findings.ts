@@ -48,20 +48,29 @@ export function urgentFault({ findings, subject }: Findings): RankedFinding | un
   return faults.find((ranked) => ranked.severity === 'critical' || hinders(ranked));
 }
 
-/** Returns a row for each dependency that has a fault or is missing, for an answer without a table of findings. */
+/**
+ * Returns a row for each dependency that has a fault or is missing, for an answer without a table of findings. A fault here is
+ * a finding that something is broken, rather than unprotected.
+ */
 export function faultRows({ dependencies, findings, subject }: Examined, subjectNode?: string) {
-  const background = findings.filter((ranked) => isFault(ranked) && isBackground(ranked, subject));
-  const others = findings.filter((ranked) => isFault(ranked) && !background.includes(ranked));
+  const backgroundFaults = findings.filter((ranked) => isFault(ranked) && isBackground(ranked, subject));
+  const otherFaults = findings.filter((ranked) => isFault(ranked) && !backgroundFaults.includes(ranked));
   const rows = dependencies.flatMap((dependency) => {
+    const faults = otherFaults.filter((ranked) => isAbout(ranked, dependency));
     const isAllOfCeph = dependency.kind === 'Ceph' && dependency.storage === undefined;
-    const faults = [...others.filter((ranked) => isAbout(ranked, dependency)), ...(isAllOfCeph ? background : [])];
+    if (isAllOfCeph) faults.push(...backgroundFaults);
+
     const [worst, ...lesserFindings] = faults;
     if (worst === undefined)
       return dependency.isMissing === true ? [dependencyRow(dependency, subjectNode, dependency.figures)] : [];
-    const state = `${worst.severity}: ${whatHappened(worst)} (${worst.finding.evidence})${alsoText(worst, lesserFindings)}`;
+    const state = `${worst.severity}: ${titleWithEvidence(worst)}${alsoText(worst, lesserFindings)}`;
     return [dependencyRow(dependency, subjectNode, state)];
   });
   return nonEmpty(rows);
+}
+
+function titleWithEvidence(ranked: RankedFinding): string {
+  return `${whatHappened(ranked)} (${ranked.finding.evidence})`;
 }
 
 const MAX_TITLES_PER_CELL = 8;
@@ -77,57 +86,78 @@ function alsoText(
   return lesserFindings.length === 0 ? '' : `; and ${lesserFindings.length} more`;
 }
 
-/**
- * Builds the `findings` and `depends_on` sections. The structured form is complete. The text says each thing once, and shows
- * a dependency only if it is busy or something is wrong.
- */
+/** Builds the `findings` and `depends_on` sections: complete for structured output, and shortened for the text. */
 export function findingSections(examined: Examined) {
-  const { dependencies, findings, isWrong } = examined;
-  const subjectNode = examined.subject.needs.node;
-  const findingsOn = (dependency: Dependency) => findings.filter((ranked) => isNotable(ranked) && isAbout(ranked, dependency));
-  const dataRows = dependencies.map((dependency) => {
-    const descriptions = findingsOn(dependency).map((ranked) => `${whatHappened(ranked)} (${ranked.finding.evidence})`);
-    return dependencyRow(dependency, subjectNode, descriptions.length === 0 ? dependency.figures : descriptions.join('; '));
-  });
-  const inText = dependencies
-    .filter(({ isBusy }) => isWrong || isBusy === true)
-    .map((dependency) => {
-      const showsFigures = findingsOn(dependency).length === 0 || dependency.isBusy;
-      return dependencyRow(dependency, subjectNode, showsFigures ? dependency.figures : undefined);
-    })
-    .filter(({ current_state }) => current_state !== undefined);
-  const textFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
   return {
-    sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(dataRows) },
-    inText: { findings: rowsInText(textFindings, examined), depends_on: nonEmpty(inText) },
+    sections: { findings: findingRows(examined.findings, examined), depends_on: dependencyRows(examined) },
+    inText: { findings: findingRowsForText(examined), depends_on: dependencyRowsForText(examined) },
   };
 }
 
-/** Orders the findings for the text: the subject's own, then its dependencies', then one row for all that don't affect it. */
-function rowsInText(findings: readonly RankedFinding[], { subject, symptoms = [] }: Examined) {
-  const rowsOf = (group: readonly RankedFinding[]) => mergeSimilarRows(findingRows(group, { subject })) ?? [];
-  const ownFindings = findings.filter((ranked) => isOwn(ranked, subject));
-  // Warnings count as incidental only for a healthy guest: otherwise any of them may be the cause of its problem.
-  const isHealthyGuest =
-    subject.guest !== undefined && !symptoms.some((symptom) => symptom === 'unexplained' || symptom === 'infrastructure');
-  const isIncidental = (ranked: RankedFinding): boolean =>
-    isBackground(ranked, subject) || (isHealthyGuest && ranked.severity === 'warning' && !isPressing(ranked, subject));
-  const others = findings.filter((ranked) => !ownFindings.includes(ranked));
-  const dependencyFindings = others.filter((ranked) => !isIncidental(ranked));
-  const [worst, ...lesserFindings] = others.filter(isIncidental);
-  const nameOf = (ranked: RankedFinding): string => (isBackground(ranked, subject) ? whatHappened(ranked) : sentenceOf([ranked]));
-  const incidentalRows =
-    worst === undefined
-      ? []
-      : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, lesserFindings, nameOf) }));
-  return nonEmpty([...rowsOf(ownFindings), ...rowsOf(dependencyFindings), ...incidentalRows]);
+/** Lists every dependency with its findings or, if it has none, with its figures. */
+function dependencyRows({ dependencies, findings, subject }: Examined) {
+  const rows = dependencies.map((dependency) => {
+    const descriptions = notableFindingsAbout(dependency, findings).map(titleWithEvidence);
+    const state = descriptions.length === 0 ? dependency.figures : descriptions.join('; ');
+    return dependencyRow(dependency, subject.needs.node, state);
+  });
+  return nonEmpty(rows);
+}
+
+/** Lists the busy dependencies, or all if something is wrong. Leaves out what the table of findings already says. */
+function dependencyRowsForText({ dependencies, findings, subject, isWrong }: Examined) {
+  const relevantDependencies = dependencies.filter(({ isBusy }) => isWrong || isBusy === true);
+  const rows = relevantDependencies.map((dependency) => {
+    const showsFigures = notableFindingsAbout(dependency, findings).length === 0 || dependency.isBusy;
+    return dependencyRow(dependency, subject.needs.node, showsFigures ? dependency.figures : undefined);
+  });
+  return nonEmpty(rows.filter(({ current_state }) => current_state !== undefined));
+}
+
+function notableFindingsAbout(dependency: Dependency, findings: readonly RankedFinding[]): readonly RankedFinding[] {
+  return findings.filter((ranked) => isNotable(ranked) && isAbout(ranked, dependency));
+}
+
+/** Lists the subject's own findings, then those of its dependencies, then one row for all the incidental ones. */
+function findingRowsForText(examined: Examined) {
+  const { findings, subject } = examined;
+  const shownFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
+  const ownFindings = shownFindings.filter((ranked) => isOwn(ranked, subject));
+  const dependencyFindings = shownFindings.filter((ranked) => !ownFindings.includes(ranked));
+  const relevantFindings = dependencyFindings.filter((ranked) => !isIncidental(ranked, examined));
+  const incidentalFindings = dependencyFindings.filter((ranked) => isIncidental(ranked, examined));
+  return nonEmpty([
+    ...mergedFindingRows(ownFindings, examined),
+    ...mergedFindingRows(relevantFindings, examined),
+    ...summariseInOneRow(incidentalFindings, examined),
+  ]);
+}
+
+/**
+ * Whether a finding about a dependency leaves the subject unaffected. Apart from background findings, that is assumed only
+ * for a healthy guest: otherwise any warning may be the cause of its problem.
+ */
+function isIncidental(ranked: RankedFinding, { subject, symptoms = [] }: Examined): boolean {
+  if (isBackground(ranked, subject)) return true;
+  const isHealthyGuest = subject.guest !== undefined && !symptoms.includes('unexplained') && !symptoms.includes('infrastructure');
+  return isHealthyGuest && ranked.severity === 'warning' && !isPressing(ranked, subject);
+}
+
+/** Returns the worst finding's row, with the titles of the others added to its evidence. */
+function summariseInOneRow([worst, ...lesserFindings]: readonly RankedFinding[], examined: Examined) {
+  if (worst === undefined) return [];
+  const nameOf = (ranked: RankedFinding): string =>
+    isBackground(ranked, examined.subject) ? whatHappened(ranked) : sentenceOf([ranked]);
+  const otherTitles = alsoText(worst, lesserFindings, nameOf);
+  return mergedFindingRows([worst], examined).map((row) => ({ ...row, evidence: row.evidence + otherTitles }));
 }
 
 /** More objects than this share one row if their evidence is the same, as that of a dead node's OSDs is. */
 const MAX_UNMERGED_OBJECTS = 3;
 
-function mergeSimilarRows(rows: ReturnType<typeof findingRows>) {
-  return rows?.flatMap((row) => {
+function mergedFindingRows(findings: readonly RankedFinding[], examined: Examined) {
+  const rows = findingRows(findings, examined) ?? [];
+  return rows.flatMap((row) => {
     const similarRows = rows.filter(
       ({ severity, id, evidence }) => severity === row.severity && id === row.id && evidence === row.evidence,
     );
@@ -157,7 +187,8 @@ function dependencyRow({ kind, name, node, settings }: Dependency, subjectNode: 
 
 /** One row for each check and object, however many faults it has. */
 export function findingRows(findings: readonly RankedFinding[], { subject }: Pick<Examined, 'subject'>) {
-  const subjectName = subject.guest === undefined ? subject.isNode && subject.needs.node : String(subject.guest.vmid);
+  const nodeName = subject.isNode ? subject.needs.node : undefined;
+  const subjectName = subject.guest === undefined ? nodeName : String(subject.guest.vmid);
   const rows = groupsOf(findings).flatMap(({ severity, check, members }) =>
     evidenceByObject(members.map(({ finding }) => finding)).map(({ on, evidence }) => ({
       severity,
@@ -187,8 +218,9 @@ export function findingClauses(ranked: RankedFinding | undefined, { subject }: P
   const title = isAboutSubject
     ? withPronoun(headlineOf(ranked, titleOf(on)) ?? whatHappened(ranked), titleOf(on))
     : sentenceOf([ranked]);
-  // Evidence with a colon of its own begins with the part or the state that the title has named.
-  return subject.isNode === true && evidence.includes(': ') ? [title] : [`${title}: ${evidence}`, title];
+  // A node's evidence of the form `x: y` begins with the part or the state that the title has already named.
+  const repeatsTitle = subject.isNode === true && evidence.includes(': ');
+  return repeatsTitle ? [title] : [`${title}: ${evidence}`, title];
 }
 
 /** Replaces the subject's name with a pronoun: `It has a stale lock`, `Its newest backup failed verification`. */
@@ -214,17 +246,17 @@ function restates({ finding, causes }: RankedFinding, other: RankedFinding | und
  * count of the rest.
  */
 export function otherProblems({ findings, subject }: Findings, headlineFindings: readonly (RankedFinding | undefined)[]): string {
-  const problems = findings.filter(
-    (ranked) =>
-      ranked.severity !== 'info' && !headlineFindings.some((mentioned) => mentioned === ranked || restates(ranked, mentioned)),
-  );
+  const isInHeadline = (ranked: RankedFinding): boolean =>
+    headlineFindings.some((mentioned) => mentioned === ranked || restates(ranked, mentioned));
+  const problems = findings.filter((ranked) => ranked.severity !== 'info' && !isInHeadline(ranked));
   const ownFindings = problems.filter((ranked) => isOwn(ranked, subject));
   const dependencyFindings = problems.filter((ranked) => !ownFindings.includes(ranked));
   const mostRelevant =
     dependencyFindings.find(hinders) ??
     dependencyFindings.find((ranked) => !isBackground(ranked, subject)) ??
     dependencyFindings[0];
-  const clauses = [ownFindings[0], mostRelevant].flatMap((ranked) => findingClauses(ranked, { subject }).slice(-1));
+  const shortestWording = (ranked: RankedFinding | undefined) => findingClauses(ranked, { subject }).slice(-1);
+  const clauses = [...shortestWording(ownFindings[0]), ...shortestWording(mostRelevant)];
   const remainingCount = problems.length - clauses.length;
   return sentences([...clauses, remainingCount > 0 && counted(remainingCount, 'more finding follows', 'more findings follow')]);
 }

@@ -123,13 +123,14 @@ async function readStorages(call: Call, { node, content, state }: Args): Promise
   const nodeStorages = node === undefined ? allStorages : storagesOf(node, allStorages);
   const storages = nodeStorages.filter((storage) => content === undefined || storage.content.includes(content));
 
-  // A search for unavailable storages needs no free space, and verifies only shared ones: local ones cost a request per node.
+  // If the caller wants only unavailable storages, skip the free space. Verify only the shared storages then, because the
+  // local ones would cost a request per node.
   const needsFreeSpace = state === undefined || toInventoryState(state) === 'available';
   const sharedStorages = storages.filter(({ shared }) => shared);
-  const freeSpace = needsFreeSpace ? await readFreeSpace(call, storages, inventory) : undefined;
-  const live = freeSpace ?? (await readVerifiedState(call, sharedStorages, inventory));
+  const liveWithSpace = needsFreeSpace ? await readFreeSpace(call, storages, inventory) : undefined;
+  const live = liveWithSpace ?? (await readVerifiedState(call, sharedStorages, inventory));
   const candidates = storages.map((storage) => withLiveState(storage, live.data.silent));
-  return { inventory, definitions, allStorages, candidates, live, cephMap: freeSpace?.data.map };
+  return { inventory, definitions, allStorages, candidates, live, cephMap: liveWithSpace?.data.map };
 }
 
 /** Returns the inventory's name for a state. The inventory calls a storage available even if writes to it fail. */
@@ -159,11 +160,12 @@ async function selectAndExamine(call: Call, args: Args, { inventory, candidates,
   const toExamine = { ...live.data, storages: preselected, node: args.node };
   const { data: examined, ...gaps } = await examineStorages(call, inventory, toExamine, 'causes');
 
-  const assess = (storage: Storage) => stateAndRoom(storage, examined.stops, live.data.free.get(storage));
-  const stateOf = (storage: Storage): string => assess(storage).state;
+  const stateAndFreeBytes = (storage: Storage) => stateAndRoom(storage, examined.stops, live.data.free.get(storage));
+  const stateOf = (storage: Storage): string => stateAndFreeBytes(storage).state;
   const storages =
     inventoryState === 'available' ? preselected.filter((storage) => stateOf(storage) === args.state) : preselected;
-  const freeBytes = new Map(storages.map((storage) => [storage, assess(storage).free]));
+  const freeBytes = new Map(storages.map((storage) => [storage, stateAndFreeBytes(storage).free]));
+
   const unreachable = storages.filter((storage) => hasState(storage, 'inactive'));
   const outages = examined.dependencies.filter(
     ({ kind, name }) => kind === 'storage' && unreachable.some(({ storage }) => storage === name),
@@ -186,11 +188,10 @@ function buildAnswer(
   const { inventory, definitions, live } = data;
   const { storages, examined } = selection;
   const rows = storages.map((storage) => toRow(storage, data, selection));
-  // The text shows only notable options, unless the caller chose the columns.
+  // `inText` overrides `sections` in the text. It shows only the notable options, unless the caller chose the columns.
   const textRows = rows.map((row) => ({ ...row, options: nonEmpty(notableOptions(row.options)) }));
+  const textOverride = page.fields === undefined ? { storages: { rows: textRows, key: sortKey } } : {};
   const findingTables = buildFindingSections(selection);
-  const nodesWithLocalStorage = storages.filter(({ shared }) => !shared).flatMap(({ nodes }) => nodes);
-  const relevantNodes = new Set(args.node === undefined ? nodesWithLocalStorage : [args.node]);
   return {
     ...storageHeadline({
       storages,
@@ -204,8 +205,8 @@ function buildAnswer(
       error: journal.data.error,
     }),
     sections: { storages: { rows, key: sortKey }, ...findingTables.sections, journal: journal.data.text },
-    inText: { ...(page.fields === undefined && { storages: { rows: textRows, key: sortKey } }), ...findingTables.inText },
-    gaps: mergeGaps(definitions, live, staleInventoryGaps(inventory, relevantNodes), selection.gaps, journal),
+    inText: { ...textOverride, ...findingTables.inText },
+    gaps: mergeGaps(definitions, live, nodeGaps(args, storages, inventory), selection.gaps, journal),
     next: nextSteps(selection),
     notes: [
       ...cephNotes(data),
@@ -216,14 +217,22 @@ function buildAnswer(
   };
 }
 
+/** Reports missing or stale data of the requested node, or else of the nodes whose local storages are listed. */
+function nodeGaps({ node }: Args, storages: readonly Storage[], inventory: Inventory): Gaps {
+  if (node !== undefined) return staleInventoryGaps(inventory, new Set([node]));
+  const localStorages = storages.filter(({ shared }) => !shared);
+  return staleInventoryGaps(inventory, new Set(localStorages.flatMap(({ nodes }) => nodes)));
+}
+
 function toRow(storage: Storage, { inventory, definitions }: StorageData, { stateOf, freeBytes }: Selection) {
   const { nodes, place, namespace } = storage;
   const definition = definitions.data.find((candidate) => candidate.storage === storage.storage);
+  const isSharedByAllNodes = storage.shared && nodes.length === inventory.nodes.length;
   return {
     ...storage,
     type: storage.plugin,
     state: stateOf(storage),
-    nodes: storage.shared && nodes.length === inventory.nodes.length ? ['shared'] : nodes,
+    nodes: isSharedByAllNodes ? ['shared'] : nodes,
     used: shareOf(storage.used, storage.total),
     free: freeBytes.get(storage),
     location: namespace === undefined ? place : `${place ?? ''} namespace ${namespace}`.trim(),

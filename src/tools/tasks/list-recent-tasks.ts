@@ -268,10 +268,10 @@ function unmatchedFilterNotes(
 ): readonly string[] {
   const { tasks } = reading.data;
   const filters = [
-    ['task of type', type, { type }, tasks.map((task) => task.type)],
-    ['task started by', user, { user }, tasks.flatMap((task) => task.user ?? [])],
-  ] as const;
-  return filters.flatMap(([label, value, filter, knownValues]) => {
+    { label: 'task of type', value: type, filter: { type }, knownValues: tasks.map((task) => task.type) },
+    { label: 'task started by', value: user, filter: { user }, knownValues: tasks.flatMap((task) => task.user ?? []) },
+  ];
+  return filters.flatMap(({ label, value, filter, knownValues }) => {
     if (value === undefined || tasks.some(taskMatcher(filter))) return [];
     const { message, hint } = noSuch(label, value, knownValues, reading);
     return [textFor(missing, phrase`${message} ${hint ?? ''}`)];
