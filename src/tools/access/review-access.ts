@@ -239,8 +239,8 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
 }
 
 /**
- * Lists the holders' custom roles with their privileges. A custom role's name says nothing certain, and a word such as
- * `view` doesn't show which privilege it lacks.
+ * Lists the holders' custom roles with their exact privileges, which neither a role's name nor a summary such as `view` in
+ * the `can` column reveals.
  */
 function customRoles(holders: readonly Holder[], { roles }: AccessFacts) {
   const held = new Set(holders.flatMap((holder) => holder.roles));

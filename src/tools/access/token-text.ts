@@ -31,7 +31,7 @@ const MAX_NAMED_PATHS = 4;
 export function reachText(area: AreaAccess): string | undefined {
   const hasCore = area.reads.some((access) => access.read.kind === 'core');
   const words = area.reads.flatMap((access) => {
-    // An optional privilege doesn't decide how much of the area is visible, so it is named.
+    // Name the privilege if it is optional, because a bare "only" would suggest that the whole area is limited.
     const prefix = hasCore && access.read.kind !== 'core' ? `${access.read.any[0]} only on` : 'only';
     if (access.held === 'some') return [`${prefix} ${pathsText(access.paths)}`];
     if (access.held === 'except') return [`no ${access.read.any[0]} on ${pathsText(access.paths)}`];

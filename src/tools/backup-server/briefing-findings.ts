@@ -49,7 +49,7 @@ export async function judgeReports(
   });
 }
 
-/** Beyond this many findings of one check and severity, those that add no other reason share a row. */
+/** If one check and severity has more objects than this, some of them share a row. */
 const MAX_ROWS_PER_CHECK = 6;
 const MAX_NAMES = 30;
 
@@ -60,6 +60,7 @@ export function byObject(problems: readonly Problem[]): readonly ObjectProblems[
   return [...groupBy(problems, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
 }
 
+/** Returns a key that is equal for objects with the same reason, and with causes and consequences from the same checks. */
 function reasonKey([{ finding, cause, consequences }]: ObjectProblems): string {
   const related = new Set([cause, ...consequences].map((other) => other?.check.id));
   return `${finding.reason} ${[...related]}`;

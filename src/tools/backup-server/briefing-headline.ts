@@ -23,7 +23,7 @@ const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
 
 export function briefingLines(serverData: Reports, findings: readonly Problem[], acceptedCount: number) {
   const { survey, reports, unread, gaps } = serverData;
-  // A server that stops partway has shown some datastores.
+  // A server that stopped responding partway may already have listed some datastores.
   const isPartlyRead = (name: string): boolean =>
     reports.some((report) => report.survey.server === name && report.datastores.length > 0);
   const unreadTexts = unread.map(
@@ -67,6 +67,7 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
 function listUncheckedParts({ gaps }: Reports): readonly string[] {
   const incompleteParts = PART_NAMES.filter(([part]) => {
     const { coverage, problems, hidden, why, whyAt } = gaps[part];
+    // `why` explains a gap in words, and `whyAt` lists the datastores that it is about.
     const concernsOnlyNamedDatastores =
       problems.every(({ where, kind }) => where.datastore !== undefined && kind !== 'forbidden') &&
       (why === undefined || whyAt !== undefined);

@@ -37,7 +37,7 @@ export interface BackupFilters {
 }
 
 export interface FoundBackups extends Verdicts {
-  /** Undefined if only groups were asked for. */
+  /** The matching snapshots, each with its group's verdict. Undefined if only groups were asked for. */
   readonly matches: readonly { readonly verdict: GroupVerdict; readonly snapshot: Snapshot }[] | undefined;
   /** Where the next page resumes, if groups are left to read. */
   readonly unfinished: Paged<unknown>['unfinished'];
@@ -47,7 +47,7 @@ export interface FoundBackups extends Verdicts {
 
 const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
   failed: (snapshot) => damageOf(snapshot) !== undefined,
-  // This also matches a snapshot with a damaged manifest.
+  // For compatibility, this also matches a snapshot with a damaged manifest.
   unfinished: (snapshot) => !snapshot.finished,
   unverified: (snapshot, { verified }) =>
     snapshot.finished && verified.get(snapshot) !== 'ok' && verified.get(snapshot) !== 'failed',
@@ -70,7 +70,11 @@ export function isOneGuest({ vmid, name }: BackupFilters): boolean {
   return vmid !== undefined || name !== undefined;
 }
 
-/** @param namesakes the clusters' guests that have exactly the wanted name */
+/**
+ * Reads the snapshots of as many groups after the cursor as one page allows, and applies the filters.
+ * ¶ @param claimsOn returns the clusters that back up into a group, each with its guest's name
+ * @param namesakes the clusters' guests that have exactly the wanted name
+ */
 export async function findBackups(
   survey: Survey,
   wanted: BackupFilters,
@@ -151,10 +155,10 @@ function selectByName(
       (text) => text?.toLowerCase() ?? [],
     );
     const isMentioned = texts.some((text) => text.includes(searchTerm));
-    // Once a guest has the name, a comment with it may be from before another guest was renamed.
+    // If a guest has this name now, a comment is no exact match: it may be the former name of another guest.
     const labels = [group.id, groupName(group), ...guests, ...(namesakes.length === 0 ? texts : [])];
     const hasName = labels.some((label) => label !== undefined && names.includes(label.toLowerCase()));
-    // The VMID alone may be another cluster's.
+    // The VMID alone isn't enough, because another cluster may use it too.
     const isOfNamesake = isMentioned && namesakes.some(({ vmid }) => String(vmid) === group.id);
     return { verdict, isMentioned, isExact: hasName || isOfNamesake };
   });

@@ -74,7 +74,7 @@ async function readDurations(
   const durations = verdicts.flatMap(({ group, snapshots = [] }) =>
     snapshots.flatMap((snapshot) => {
       const groupTasks = tasks.get(`${group.datastore} ${groupName(group)} ${group.owner}`) ?? [];
-      // A task names no namespace, so two that fit leave it open which is this snapshot's.
+      // A task names no namespace, so if two match, it is unknown which of them made this snapshot.
       const [task, secondMatch] = groupTasks.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN_SECONDS);
       return task?.end === undefined || secondMatch !== undefined ? [] : [[snapshot, task.end - task.start] as const];
     }),

@@ -220,6 +220,7 @@ function placesWithSnapshot(
   { time: snapshotTime }: Snapshot,
   context: RowContext,
 ): readonly string[] {
+  // The origin has no sync state. Treat it as `unseen`, so that it is listed even if its group isn't visible.
   const relatives = [...synced, ...(origin === undefined ? [] : [{ ...origin, state: 'unseen' }])];
   const places = relatives.flatMap(({ place, group: otherGroup, state }) => {
     const where = endText(place, group.server);

@@ -115,7 +115,7 @@ function madeOn(dayStart: number, copies: readonly BackupCopy[]): readonly Backu
   return copies.filter(({ time = 0 }) => time >= dayStart && time < dayStart + DAY);
 }
 
-/** Whether a group whose snapshots weren't read may have one of this day. */
+/** Whether a backup server may hold a snapshot of this day in a group of which only the newest time was read. */
 function mayHaveUnreadSnapshot(dayStart: number, copies: readonly BackupCopy[]): boolean {
   return copies.some(({ source, time }) => source === 'group' && (time === undefined || time >= dayStart));
 }
@@ -138,7 +138,7 @@ function whyNotFresh(coverage: GuestCoverage): string | undefined {
   }
   if (coverage.targets?.length === 0) return 'not in any job';
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
-  // A damaged backup says more about why there is no fresh one than what all backups lack.
+  // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
   const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
   const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
   if (issue !== undefined) return issue;

@@ -114,8 +114,9 @@ async function selectGuests(
 
 interface CoverageReport extends CoveragePage {
   readonly maxAge: number | undefined;
+  /** True if one of `BY_DAY_FIELDS` was requested. */
   readonly byDay: boolean;
-  /** The backups without a guest. Empty if the caller gave a filter. */
+  /** The backups without a guest. Empty if the caller gave a filter, or if this page continues a scan. */
   readonly orphans: readonly LabelledOrphan[];
   /** Says whether guests may be hidden from the token. */
   readonly guestGaps: Gaps;
@@ -149,7 +150,7 @@ async function buildAnswer(
 ): Promise<Answer<typeof output>> {
   const { args, inventory, matching } = selection;
   const { covered, scan, part, keys, orphans } = report;
-  // A guest's row waits for the page that reads its snapshots.
+  // If this page read the snapshots of only some guests (`part`), the others get their rows on other pages.
   const pageGuests = part && new Set(part.guests);
   const shown = covered
     .filter(({ state }) => args.state === undefined || state === args.state)

@@ -25,6 +25,7 @@ export const backupColumns = {
   source: detail(text(SOURCE_DESCRIPTION)),
 };
 
+/** Returns a row for each storage that has backups of the guest, and for each place that they are synced to (a mirror). */
 export function backupRows(backups: GuestBackups | undefined, nowMs: number): readonly RowOf<typeof backupColumns>[] | undefined {
   if (backups === undefined) return undefined;
   const mirrors = new Map(backups.safety?.mirrors.map(({ label, copies }) => [label, copies]));
@@ -70,7 +71,7 @@ export function ownershipClauses({ storages, others, otherName }: GuestBackups):
   return clauses.filter((clause) => clause !== undefined);
 }
 
-/** Whether the newest backup can be trusted and, if not, which to restore from. */
+/** Says whether the newest backup can be trusted or, if the storages have no usable one, which copy to restore from. */
 function describeTrust({ storages, safety, best }: GuestBackups, now: number): string | undefined {
   const newest = storages[0]?.newest;
   if (best === undefined) return undefined;
@@ -121,6 +122,7 @@ function placeLabel({ storage, node }: StorageBackups): string {
   return node === undefined ? storage : `${storage} (${node})`;
 }
 
+/** Notes that the answer relies on task logs, if it does so for a storage that can't be listed. */
 export function backupSourceNotes(backups: GuestBackups | undefined): readonly string[] {
   const isByLogs = backups?.storages.some((place) => place.isByLogs && (place.count > 0 || backups.best === undefined));
   return isByLogs ? [BY_LOGS_NOTE] : [];
@@ -138,7 +140,7 @@ export function backupNotes(backups: GuestBackups | undefined, areAllStoragesAsk
   return hasNoBackup(backups) && backups.notAsked.length > 0 ? [...flaws, 'sections=backups checks all storages.'] : flaws;
 }
 
-/** Whether all storages that were read, by their listings or by the logs, show none. */
+/** Whether neither the listings nor the logs show a backup on any storage that was read. */
 export function hasNoBackup({ storages }: GuestBackups): boolean {
   return storages.length > 0 && storages.every(({ count, newest }) => count === 0 && newest === undefined);
 }

@@ -42,11 +42,13 @@ export interface CoveragePage {
   readonly withoutJob: number | undefined;
   /** The guests whose snapshots this page read. Set only if there are too many snapshots for one answer. */
   readonly part: SnapshotPart | undefined;
+  /** The results from the backup servers that can only be asked guest by guest. */
   readonly scan: ServerScan;
   /** The backups on the cluster's storages. */
   readonly everywhere: ClusterBackups;
   /** The backups of `everywhere` and `scan` together. */
   readonly allBackups: readonly BackupCopy[];
+  /** When the guests were created, which tells their backups from those of earlier guests with the same VMID. */
   readonly creationTimes: CreationTimes;
   readonly history: BackupHistory;
   readonly definitions: readonly StorageDefinition[];
@@ -54,6 +56,7 @@ export interface CoveragePage {
 
 export interface CoverageQuery {
   readonly guests: readonly Guest[];
+  /** The greatest age of a fresh backup, in seconds. If undefined, the jobs' schedules decide. */
   readonly maxAge: number | undefined;
   /** Whether to read enough backup logs for the day-by-day history. */
   readonly byDay: boolean;
@@ -171,7 +174,8 @@ async function readSettingsAndLists(call: Call, inventory: Inventory, guests: re
     readClusterBackups(call, inventory),
     storageCoverage(call),
     settingsRead.then(([jobs, definitions]) => readLeftOut(call, inventory, guests, jobs.data, definitions.data ?? [])),
-    // Fetch the latest logs ahead, because slow lists can use up the time. `withLogs` uses them, and reports their gaps.
+    // Prefetch the latest logs, because slow lists can use up the time. `addLoggedBackups` uses them, and reports their
+    // gaps.
     readBackupHistory(call, inventory, { guests }),
   ]);
   return { jobs, definitions, backupLists, storageGaps, leftOut };
@@ -189,7 +193,7 @@ function recentRunsSearch(guests: readonly Guest[]): Search {
   };
 }
 
-/** Sorts the worst guest first, or by VMID if the scan spans several pages. */
+/** Maps each VMID to its row's sort key. The worst guest comes first, or the lowest VMID if the scan spans several pages. */
 function buildSortKeys(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
   return new Map(
     covered.map((coverage) => [

@@ -92,6 +92,7 @@ export async function newGuestAnswer(
   });
   const { model } = data;
   const { free, silent } = data.live;
+  // Only the storages on which the disk fits, or may just fit (`isTight`), are checked for failing writes.
   const withRoom = rankStoragesForDisk(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
@@ -217,12 +218,14 @@ function tiesGuestToNode({ hosts }: Model, space: Space | undefined): boolean {
   return hosts.size > 1 && space?.storage.shared === false;
 }
 
+/** Completes "On a local disk it can't fail over", and says so if no shared storage has room. */
 function sharedStorageClause(spaces: readonly Space[]): string {
   const shared = spaces.filter(({ storage }) => storage.shared);
   if (shared.length === 0 || shared.some(({ fits }) => fits !== false)) return ' without replication';
   return `, and it does NOT fit on shared storage (${shortList(shared.map(({ storage }) => storage.storage))})`;
 }
 
+/** Compares the worst node's failover verdict without the new guest (`before`) and with it (`after`). */
 function describeFailover(before: FailoverVerdict | undefined, after: FailoverVerdict): string {
   if (after === 'no-other-node') return 'There is no other node to fail over to';
   if (after === 'unknown') return "Can't tell whether failover still fits";

@@ -24,7 +24,6 @@ import { gridOf } from '../metrics/metrics-digest.ts';
 const MAX_GUESTS_PER_PAGE = 150;
 /** A guest with a shorter history is reported as too new to assess. */
 const MIN_HISTORY_DAYS = 3;
-/** First part of the sort key for rows of the right-sizing table. */
 const SORT_KEY_PREFIX = 0;
 
 export const sizingColumns = {

@@ -16,7 +16,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { describeOsds } from './osd-states.ts';
 
 const MAX_NAMES = 3;
-/** The second line counts the problems beyond these. */
+/** The subline names this many problems, and only counts the rest. */
 const MAX_SUBLINE_PROBLEMS = 4;
 
 interface Problem extends CodeAdvice {

@@ -115,7 +115,7 @@ function stepsForDownOsd(osds: readonly CephOsd[], online: readonly string[]): r
   return [serviceStep(osd.host, `ceph-osd@${osd.id}`), suggestCall('list_node_disks', `node=${osd.host} shows its disks.`)];
 }
 
-/** Device details are only available from the OSD's host. */
+/** Reads an OSD's devices from its host, which is the only node that knows them. */
 async function readDetail(
   call: Call,
   osd: CephOsd | undefined,

@@ -26,7 +26,7 @@ export function detailsCallFor({ check, finding }: Pick<RankedFinding, 'check' |
   return STEPS[check.area]?.(on);
 }
 
-/** The default tool to suggest for each area. An area is absent if no default tool adds to its findings. */
+/** For each area, a call to a tool that is on by default. An area is absent if no such tool adds to its findings. */
 const STEPS: Partial<Record<Area, (on: FindingTarget) => Words | undefined>> = {
   cluster: nodeStep,
   nodes: nodeStep,

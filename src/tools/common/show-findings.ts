@@ -28,7 +28,7 @@ export const findingsTable = table(
 
 export const dependencyColumns = { what: text(), current_state: text() };
 
-/** Whether a finding gets a row in the text. An info finding does only if it can be why something doesn't work. */
+/** Whether a finding gets a row in the text: every warning or worse, and an info finding that can affect a running guest. */
 export function isNotable({ severity, check }: RankedFinding): boolean {
   return severity !== 'info' || check.affectsRunningGuest === true;
 }
@@ -163,6 +163,7 @@ function mergedFindingRows(findings: readonly RankedFinding[], examined: Examine
     );
     const names = similarRows.flatMap(({ on }) => on ?? []);
     if (row.on === undefined || names.length <= MAX_UNMERGED_OBJECTS) return [row];
+    // The first of the similar rows stands for them all.
     return row.on === names[0] ? [{ ...row, on: shortList(names) }] : [];
   });
 }
@@ -209,7 +210,10 @@ export function infoNotes({ findings, subject }: Examined): readonly string[] {
 
 const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
 
-/** Words a finding for a headline, with its evidence and then without: `Storage fast is running out of space: 99% of 96 GiB`. */
+/**
+ * Returns the wordings of a finding for a headline, longest first. For example, `Storage fast is running out of space: 99%
+ * of 96 GiB`, and then the same without its evidence.
+ */
 export function findingClauses(ranked: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (ranked === undefined) return [];
   const { on, evidence } = ranked.finding;

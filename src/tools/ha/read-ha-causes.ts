@@ -39,9 +39,9 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
 }
 
 /**
- * Quotes for the headline the first new error that says more than what became of a guest.
- *
- * @param lines oldest first
+ * Quotes, for the headline, the first error that may be a cause. Skips everyday errors, and lines that only report what
+ * happened to a guest.
+ * ¶ @param lines oldest first
  * @param failingGuests only these guests' tasks can explain the problem
  */
 export function reasonClause(lines: readonly PickedLine[], failingGuests: readonly Guest[], nowMs: number): readonly string[] {

@@ -240,7 +240,7 @@ interface Corosync {
   }[];
 }
 
-/** A standalone node has no corosync configuration, so don't report that as a problem. */
+/** Reads the corosync configuration. A standalone node has none, which is returned as `standalone` rather than as a gap. */
 async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone' | undefined>> {
   let isStandalone = false;
   const reading = await attempt({}, async () => {

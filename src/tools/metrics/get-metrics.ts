@@ -281,7 +281,10 @@ function nextSteps(call: Call, { target, range }: TargetHistory, analysis: Analy
   return steps;
 }
 
-/** Returns the first severe observation and the first of all, which are often the same. The headline counts gaps separately. */
+/**
+ * Picks the observations for the headline: the first severe one, then the first in the list. They differ if the severe one
+ * recurs daily and the first is mild. Gaps are left out, because the headline counts them separately.
+ */
 function headlineObservations(observed: readonly Circumstances[]): readonly Circumstances[] {
   const changes = observed.filter(({ observation }) => !isGap(observation));
   const severe = changes.find(({ observation }) => observation.isSevere);

@@ -62,14 +62,15 @@ export async function resolvePeriod(call: Call, target: MetricsTarget, args: Per
 }
 
 /**
- * Returns the timeframe that `since=` stands for, if any, for callers who use it in place of `timeframe=`. On its own, `1m`
- * is a month, `12m` a year and `today` the past day.
+ * Returns the timeframe that `since=` stands for, if any. This keeps calls from earlier releases working, in which it was an
+ * alias of `timeframe=`: on its own, `1m` is a month, `12m` a year and `today` the past day.
  */
 function sinceAsTimeframe({ since, until, timeframe }: PeriodArguments): Timeframe | undefined {
   if (since === undefined) return undefined;
   const name = resolveValue(since, TIMEFRAMES);
   const impliedTimeframe = TIMEFRAMES.find((candidate) => candidate === name);
   if (impliedTimeframe === undefined || impliedTimeframe === since.trim().toLowerCase()) return impliedTimeframe;
+  // An age that equals its timeframe, such as `24h`, is still treated as an ordinary period.
   const isAlone = until === undefined && timeframe === undefined;
   return isAlone && secondsIn(since) !== TIMEFRAME_SECONDS[impliedTimeframe] ? impliedTimeframe : undefined;
 }

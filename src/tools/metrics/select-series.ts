@@ -41,7 +41,7 @@ export function namedSeries(names: readonly string[] | undefined, target: Metric
   return known.filter((series) => requestedNames.includes(series.name));
 }
 
-/** A word can stand for several series, as `network` does. */
+/** Returns the names of the series that a word stands for. There can be several, as for `network`. */
 function findSeriesCalled(word: string, known: readonly SeriesSpec[]): readonly string[] {
   return known.flatMap(({ name }) => resolveValue(word, [name]) ?? []);
 }

@@ -145,7 +145,8 @@ async function listOneStorage(
   const { storage, node } = location;
   const reading = await readVolumes(call, location, args, inventory);
   const { gaps, orphans, ...volumes } = await readVolumeTable(call, reading.data, inventory, storage.shared ? undefined : node);
-  // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
+  // Auditors could list backups guest by guest until an update within 9.2. The release number doesn't show whether a node
+  // has that update, so only earlier releases get the suggestion.
   const suggestsOneGuest = args.vmid === undefined && !atLeast(await call.release(), '9.2');
   const guestSteps = suggestsOneGuest ? stepToGuestBackups(storage, reading, inventory) : [];
 
@@ -155,7 +156,7 @@ async function listOneStorage(
   const warning = isEmpty ? unmountedWarning(storage, allStorages, queriedNodes) : undefined;
   const where = storage.shared ? storage.storage : `${storage.storage} (${node})`;
   const [backupSummary] = backupsByGuestNote(reading.data);
-  // Without sizes, a row for each of many backups says little more than their number.
+  // If the backups' sizes are hidden, the text has one row per guest: a row per backup would add little.
   const isCondensed =
     args.canGroupBackups && !isFiltered && backupSummary !== undefined && reading.data.every(isBackupWithoutDetails);
   return {
@@ -271,6 +272,7 @@ function emptyNotes(results: readonly StorageVolumes[]): readonly string[] {
   return empty.length === 0 ? [] : [`No matching volumes on ${inSentence(empty, 'or', 8)}.`];
 }
 
+/** Returns a storage's totals for each kind of content. */
 function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): readonly RowOf<typeof kindColumns>[] {
   return [...new Set(volumes.map((volume) => volume.content))].map((content) => {
     const sameKind = volumes.filter((volume) => volume.content === content);

@@ -1,3 +1,9 @@
+/**
+ * The tool list_storage: each storage's state and free space, with the health checks' findings. For an unreachable storage,
+ * it adds what the nodes have logged.
+ * ¶ A `Storage` is one row: a shared storage appears once, and a local one once for each node.
+ */
+
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
@@ -46,13 +52,13 @@ import { cephRedundancyNotes } from './storage-on-ceph.ts';
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 /** The states shown instead of `available` if all writes to a storage fail (`unwritable`), or some do (`impaired`). */
 const WRITE_FAILURE_STATES = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
-/** From this usage on, a note warns that a storage shares its node's root file system. */
+/** If a storage on its node's root file system is at least this full, a note warns that it could fill that too. */
 const MIN_USAGE_FOR_ROOT_NOTE = 0.5;
 
-// Each `meta` lists fewer values to the client than the parameter accepts.
+// `meta` sets the values that clients are shown. The other values are accepted, but not advertised.
 const params = {
   node: node.optional(),
-  // `none` is what an iSCSI storage holds if only LVM uses it: accepted, but too rare to list.
+  // An iSCSI storage has the content `none` if only LVM uses it, which is too rare to advertise.
   content: z
     .enum([...CONTENT_KINDS, 'none'])
     .meta({ enum: [...CONTENT_KINDS] })
@@ -105,14 +111,16 @@ export const listStorage = defineTool({
 type Args = ArgsOf<typeof params>;
 
 interface StorageData {
+  /** The cluster's list of nodes, guests and storages, with their last reported state and usage. */
   readonly inventory: Inventory;
+  /** The storages' configuration. */
   readonly definitions: Reading<readonly StorageDefinition[]>;
   readonly allStorages: readonly Storage[];
   /** The storages that match `node` and `content`, whatever their state. */
   readonly candidates: readonly Storage[];
   /** What the nodes report now. The inventory can be minutes behind. */
   readonly live: Reading<LiveState>;
-  /** Undefined if Ceph wasn't read. */
+  /** Ceph's pools and OSDs. Undefined if they weren't read. */
   readonly cephMap: CephMap | undefined;
 }
 
@@ -148,16 +156,20 @@ interface Selection {
   readonly examined: Examined;
   /** The storages that at least one node can't reach. */
   readonly unreachable: readonly Storage[];
-  /** The entries of `examined.dependencies` for the unreachable storages. */
+  /** The unreachable storages as the checks examined them, each with a node. These are entries of `examined.dependencies`. */
   readonly outages: readonly Dependency[];
   readonly gaps: Gaps;
 }
 
-/** Runs the health checks and applies the `state` filter. The two go together, because only the checks detect failing writes. */
+/**
+ * Runs the health checks and applies the `state` filter. It filters twice: by the inventory's state before the checks, and
+ * by the exact state after them, because only the checks detect failing writes.
+ */
 async function selectAndExamine(call: Call, args: Args, { inventory, candidates, live }: StorageData): Promise<Selection> {
   const inventoryState = toInventoryState(args.state);
   const preselected = candidates.filter((storage) => inventoryState === undefined || hasState(storage, inventoryState));
   const toExamine = { ...live.data, storages: preselected, node: args.node };
+  // With `causes`, the checks also examine the pools, disks and links under each storage that has a finding.
   const { data: examined, ...gaps } = await examineStorages(call, inventory, toExamine, 'causes');
 
   const stateAndFreeBytes = (storage: Storage) => stateAndRoom(storage, examined.stops, live.data.free.get(storage));
@@ -267,9 +279,10 @@ function buildFindingSections({ examined, outages }: Selection) {
   return findingSections({ ...examined, dependencies });
 }
 
+/** Returns the calls that the answer suggests making next. */
 function nextSteps({ examined, outages }: Selection): readonly Words[] {
   const worst = worstFinding(examined);
-  // The outage of an unused storage has no row among the findings in the text, but its advice says what is missing.
+  // An unused storage's outage is only `info`, so the text omits its finding. Its advice still says what is missing.
   const minorOutage = examined.findings.find((finding) => isStorageOutage(finding) && !isNotable(finding));
   return [
     ...stepToDetails(worst, 'list_storage'),
@@ -295,6 +308,7 @@ function cephNotes({ cephMap, definitions, candidates }: StorageData): readonly 
   );
 }
 
+/** Points out the storages that share their space with each other, or with a node's root file system. */
 function fileSystemNotes(storages: readonly Storage[], { nodes }: Inventory): readonly string[] {
   const notes: string[] = [];
   const groups = byFileSystem(storages)

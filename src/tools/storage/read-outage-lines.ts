@@ -45,7 +45,7 @@ export async function readOutageLines(
   return withGaps({ text: pickedText(lines.data, call.now()), error }, lines);
 }
 
-/** Returns the pools, disks and links under the storages that are missing or have a finding. */
+/** Returns those of the storages' pools, disks and links that are missing or have a finding. */
 function faultyParts({ dependencies, findings, subject }: Examined): readonly Dependency[] {
   const relevantFindings = findings.filter((finding) => !isBackground(finding, subject));
   return dependencies

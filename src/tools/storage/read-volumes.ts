@@ -86,9 +86,7 @@ function toWhere({ storage, shared, nodes: [node] }: Storage): Where {
   return shared || node === undefined ? { storage } : { storage, node };
 }
 
-/**
- * A missing privilege on /vms hides guest volumes on every storage, so in that case don't name a particular storage in the message.
- */
+/** Rewords what is hidden so that it names no storage, if the privilege is missing on /vms: that affects every storage. */
 function withoutStorageName(hidden: Hidden): Hidden {
   if (hidden.path !== '/vms') return hidden;
   return { ...hidden, what: hidden.privilege === 'VM.Backup' ? 'backups' : 'guest disks' };

@@ -17,6 +17,7 @@ interface StorageFacts {
   readonly storages: readonly Storage[];
   readonly allStorages: readonly Storage[];
   stateOf(storage: Storage): string;
+  /** Each storage's free bytes. */
   readonly free: ReadonlyMap<Storage, number | undefined>;
   readonly examined: Examined;
   /**
@@ -24,6 +25,7 @@ interface StorageFacts {
    * after it has stopped answering.
    */
   readonly isConfirmed: boolean;
+  /** The gaps in the storages' configuration, which say whether storages may be hidden from the token. */
   readonly definitions: Gaps;
   /** The state that was asked for. */
   readonly state: string | undefined;
@@ -64,7 +66,7 @@ export function isStorageOutage({ check }: RankedFinding): boolean {
   return check.id === 'PVE-S01' || check.id === 'PVE-S02';
 }
 
-/** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */
+/** Counts distinct names. Local storages with the same name on several nodes are one storage in the configuration. */
 export function countByName(storages: readonly Storage[]): number {
   return new Set(storages.map(({ storage }) => storage)).size;
 }

@@ -44,7 +44,7 @@ import { BULK_TYPES_IGNORING_RESULTS, taskHeadline } from './task-headline.ts';
 import { readTaskLogView, type TaskLogView, taskLogNotes } from './task-log-view.ts';
 import { outcomeSteps, subjectSteps } from './task-next.ts';
 
-/** A task that has run for this long may be waiting for something that it needs, in seconds. */
+/** A task that has run for this long may be waiting for something that it needs. */
 const SLOW_TASK_S = 300;
 
 const output = {
@@ -257,6 +257,7 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
     ...opening,
     ...pageWith(log.lines),
     gaps: mergeGaps(...[log.fullLog, log.logPart].filter((reading) => reading !== undefined), ...diagnosis.gaps),
+    /** Yields versions with ever fewer log lines, for when the answer exceeds the length limit. */
     *shorter() {
       if (showsHead) return;
       for (const tail of shorterTails(log.lines)) yield pageWith(tail);
@@ -299,7 +300,7 @@ function backupRows({ inventory, status, log, allLines, outcomes }: TaskDetails)
   const figures = backupFigures(allLines);
   return outcomes.map((outcome) => ({
     ...outcome,
-    // In a task that succeeded, the line that ends the guest's part wasn't read or understood.
+    // If the task succeeded, `unfinished` only means that the guest's closing line wasn't read or understood.
     result: outcome.result === 'unfinished' && hasSucceeded(status) ? 'unknown' : outcome.result,
     ...figureCells(figures.get(outcome.vmid)),
     name: inventory.guests.find(({ vmid }) => vmid === outcome.vmid)?.name,

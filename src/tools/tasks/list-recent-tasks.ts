@@ -162,7 +162,10 @@ interface Diagnosis extends TaskListFacts {
   readonly gaps: readonly Gaps[];
 }
 
-/** Reads why the tasks on this page failed, and examines the newest failure unless a later run succeeded. */
+/**
+ * Reads why the tasks on this page failed. Except in an overview, also runs the health checks for the quoted task, if it
+ * failed and no later run succeeded.
+ */
 async function diagnose(
   call: Call,
   selection: TaskSelection,
@@ -331,7 +334,7 @@ interface Sortable {
   readonly upid?: string | null | undefined;
 }
 
-/** What people did comes first, then routine that went wrong, then routine that succeeded. */
+/** Sorts one-off tasks first, then recurring tasks that went wrong, then those that succeeded; each kind newest first. */
 function sortKey({ isRoutine, state, start, upid }: Sortable): SortKey {
   const routineRank = state === 'ok' ? 2 : 1;
   const rank = isRoutine ? routineRank : 0;

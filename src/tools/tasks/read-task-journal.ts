@@ -42,7 +42,7 @@ export async function readTaskJournal(
   // Most failures are explained without the journal, so a missing privilege isn't reported as a gap.
   if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
 
-  // Only the list of tasks says when one ended.
+  // A task's end time is only in the node's task list, not in its status.
   const task = nodeTasks?.tasks.find((each) => each.upid === upid);
   if (nodeTasks === undefined || task?.end === undefined)
     return withGaps(

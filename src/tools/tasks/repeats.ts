@@ -14,12 +14,12 @@ import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 const MIN_REPEATS = 5;
 /** Runs are regular if this share of their intervals is within a quarter of the median. */
 const MIN_REGULAR_SHARE = 0.75;
-/** A guest that is started more rarely may only be following a nightly backup, or its user's day. */
+/** Starts that are further apart than this may only be due to a nightly backup, or to a user's working day. */
 const MAX_RESTART_INTERVAL_S = 2 * HOUR;
 
 type Run = Pick<Task, 'start'>;
 
-/** Newest first. */
+/** The runs of one task, newest first. */
 export type Repeats = readonly [Task, ...Task[]];
 
 /**
@@ -97,6 +97,7 @@ export function findStartLoop(
  */
 function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): boolean {
   if (isRegular(starts)) return false;
+  // If the list of tasks was cut, count only the starts in the time that it covers.
   const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : Math.min(...sortedStartTimes(tasks));
   const knownStarts = sortedStartTimes(starts).filter((time) => time >= knownSince);
   const stops = tasks.filter((task) => isTaskType(task, 'stop', 'shutdown', 'reboot'));
@@ -104,7 +105,7 @@ function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): bool
   return knownStarts.length - Math.max(stops.length, manualStarts.length) < MIN_REPEATS;
 }
 
-/** Whether a user is neither root, as HA and cron are, nor an API token (`user@realm!name`), as a monitor is. */
+/** Whether a user is probably a person. HA and cron run as root, and monitoring uses an API token (`user@realm!name`). */
 function isPerson(user: string | undefined): boolean {
   return user !== undefined && user !== 'root@pam' && !user.includes('!');
 }

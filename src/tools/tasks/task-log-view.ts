@@ -36,6 +36,7 @@ export interface TaskLogView {
   readonly survived: readonly SurvivedError[];
   /** The same errors, but only if the task succeeded. */
   readonly errorsDespiteSuccess: readonly SurvivedError[];
+  /** True if the task failed, warned, or succeeded with errors in its log. */
   readonly wentWrong: boolean;
   readonly excerpt: readonly LogLine[] | undefined;
   readonly search: Matches | undefined;
@@ -70,7 +71,7 @@ export async function readTaskLogView(
   const lineCount = args.lines ?? DEFAULT_LINES;
   const isLogRequested = [args.log, args.lines, args.grep].some((option) => option !== undefined);
   const isTailOmitted = !isLogRequested && (excerpt !== undefined || !allowsExcerpt);
-  // Thin out progress lines, which would push what the task was set to do out of the default tail.
+  // Thin out progress lines, so that they don't push the task's opening lines out of the default tail.
   const source =
     fullLog?.data && !isLogRequested && allLines.length > lineCount
       ? { ...fullLog, data: { ...fullLog.data, lines: withoutLongRuns(allLines) } }
