@@ -72,7 +72,8 @@ export function isOneGuest({ vmid, name }: BackupFilters): boolean {
 
 /**
  * Reads the snapshots of as many groups after the cursor as one page allows, and applies the filters.
- * ¶ @param claimsOn returns the clusters that back up into a group, each with its guest's name
+ *
+ * @param claimsOn returns the clusters that back up into a group, each with its guest's name
  * @param namesakes the clusters' guests that have exactly the wanted name
  */
 export async function findBackups(

@@ -85,8 +85,8 @@ export async function newGuestAnswer(
 ) {
   const { disk } = guestSize;
   const { data, ...gaps } = await gather({
-    figures: nodeCoverage(call, inventory),
-    guests: guestCoverage(call),
+    nodeGaps: nodeCoverage(call, inventory),
+    guestGaps: guestCoverage(call),
     model: readPlacement(call, inventory),
     live: readFreeSpace(call, disk === undefined ? [] : storages, inventory),
   });

@@ -26,7 +26,7 @@ const MIN_USAGE_FOR_NOTE = 0.75;
 
 interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
   /** True if no storage or guest is hidden or unread. */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /**
@@ -39,10 +39,10 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
     const withProblems = (map.pools ?? []).filter((pool) => poolProblems(map, pool).length > 0);
     const seesAll = definitionGaps.coverage === 'complete' && !hasExternalMonitors(definitions);
     if (storagesOnPools(definitions, withProblems).length === 0)
-      return withGaps({ definitions, configs: [], isWhole: seesAll }, definitionGaps);
+      return withGaps({ definitions, configs: [], isComplete: seesAll }, definitionGaps);
     const [{ data: configs, ...gaps }, guestGaps] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
-    const isWhole = seesAll && guestGaps.coverage === 'complete' && gaps.coverage === 'complete';
-    return withGaps({ definitions, configs, isWhole }, definitionGaps, gaps, guestGaps);
+    const isComplete = seesAll && guestGaps.coverage === 'complete' && gaps.coverage === 'complete';
+    return withGaps({ definitions, configs, isComplete }, definitionGaps, gaps, guestGaps);
   });
 }
 
@@ -64,7 +64,7 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
     const isStopped = stoppagesOf(map, { kind: 'rbd', pool: pool.name, dataPool: pool.name }).some(({ isCertain }) => isCertain);
     const storages = storagesOnPools(users?.definitions ?? [], [pool]);
     const vmids = users === undefined ? [] : guestsOnStorages(users, storages).map(({ guest }) => guest.vmid);
-    const noGuestsText = users?.isWhole === true ? 'none' : undefined;
+    const noGuestsText = users?.isComplete === true ? 'none' : undefined;
     return {
       ...pool,
       pool: pool.name,

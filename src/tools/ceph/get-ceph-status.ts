@@ -202,6 +202,7 @@ async function diagnose(call: Call, { inventory, health }: Basics, map: CephMap 
   const [users, errors, badCopies, clock] = await Promise.all([
     map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
     readLastErrors(call, downDaemons),
+    // A scrub error calls the bad copy a "shard".
     readLinesAbout(call, ceph === undefined ? [] : scrubbingNodes(ceph), { names: ['shard'] }),
     ceph === undefined ? NOT_ASKED : readClockNotes(call, ceph),
   ]);

@@ -41,7 +41,8 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
 /**
  * Quotes, for the headline, the first error that may be a cause. Skips everyday errors, and lines that only report what
  * happened to a guest.
- * ¶ @param lines oldest first
+ *
+ * @param lines oldest first
  * @param failingGuests only these guests' tasks can explain the problem
  */
 export function reasonClause(lines: readonly PickedLine[], failingGuests: readonly Guest[], nowMs: number): readonly string[] {

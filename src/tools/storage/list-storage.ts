@@ -1,7 +1,8 @@
 /**
  * The tool list_storage: each storage's state and free space, with the health checks' findings. For an unreachable storage,
  * it adds what the nodes have logged.
- * ¶ A `Storage` is one row: a shared storage appears once, and a local one once for each node.
+ *
+ * A `Storage` is one row: a shared storage appears once, and a local one once for each node.
  */
 
 import { z } from 'zod';
