@@ -91,7 +91,7 @@ function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: read
 async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly string[]): Promise<GuestAnswer> {
   const { review, migration, gaps } = data;
   const { guest, inventory } = review;
-  const { headline, subline, clausesInHeadline: statedClauses } = guestHeadline(review, migration, gaps);
+  const { headline, subline, clausesInHeadline } = guestHeadline(review, migration, gaps);
   const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);
@@ -108,7 +108,7 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
       condition: conditionOf(review),
     },
     sections,
-    inText: shortenedForText(sections, review, statedClauses),
+    inText: shortenedForText(sections, review, clausesInHeadline),
     inExport: guestSections(call, review, migration, WHOLE_LISTS),
     gaps,
     essentialGaps: settingsGaps,
@@ -116,7 +116,7 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
     notes: [
       ...argumentNotes,
       ...(migration === undefined ? [] : migrationNotes(migration)),
-      ...guestNotes(review, statedClauses, call.session.health.thresholds),
+      ...guestNotes(review, clausesInHeadline, call.session.health.thresholds),
       ...limiter.notes(),
     ],
     next: [...(await readServerSideSteps(call, [...review.failed, ...failedBackupJobs])), ...guestNext(review)],

@@ -84,7 +84,7 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const whyNotRunning = guest.status === 'running' ? undefined : change;
   const fallbacks = lacksBackup ? [whyNotRunning, backups, verdict] : [whyNotRunning, verdict, backups];
   const lead = problem ?? firstNonEmpty(fallbacks.map(toClauses));
-  const leadFindings = examination?.findings.filter((found) => describeFinding(found, review)[0] === problem?.[0]) ?? [];
+  const leadFindings = examination?.findings.filter((result) => describeFinding(result, review)[0] === problem?.[0]) ?? [];
 
   // The subline has the circumstances, the remaining findings and the closing remarks, without what the headline says.
   const circumstances = [
@@ -127,7 +127,7 @@ function describeRemainingFindings(review: GuestReview, lead: Clauses, leadFindi
   if (examination === undefined) return undefined;
   const leadsWithWriteStop = writeStopClauses(review).includes(lead[0] ?? '');
   const writeStopCause = leadsWithWriteStop ? worstDependencyFault(review) : undefined;
-  const impliedFindings = examination.findings.filter((found) => isImpliedByState(found, review));
+  const impliedFindings = examination.findings.filter((result) => isImpliedByState(result, review));
   return otherProblems(examination, [writeStopCause, ...leadFindings, ...impliedFindings]);
 }
 
@@ -145,10 +145,10 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
  */
 function listProblemCandidates(review: GuestReview): readonly Clauses[] {
   const { examination, figures, history, journal } = review;
-  const describe = (found: RankedFinding | undefined): Clauses => describeFinding(found, review);
-  const allGuestFindings = examination?.findings.filter((found) => isOwn(found, examination.subject)) ?? [];
-  const guestFindings = allGuestFindings.filter((found) => !isImpliedByState(found, review));
-  const causesOfState = allGuestFindings.filter((found) => !guestFindings.includes(found)).flatMap((found) => found.causes);
+  const describe = (result: RankedFinding | undefined): Clauses => describeFinding(result, review);
+  const allGuestFindings = examination?.findings.filter((result) => isOwn(result, examination.subject)) ?? [];
+  const guestFindings = allGuestFindings.filter((result) => !isImpliedByState(result, review));
+  const causesOfState = allGuestFindings.filter((result) => !guestFindings.includes(result)).flatMap((result) => result.causes);
   const severeObservations = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
   const ongoing = severeObservations.find(({ observation }) => observation.isOngoing);
   const guestLine = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
@@ -156,7 +156,7 @@ function listProblemCandidates(review: GuestReview): readonly Clauses[] {
     startClauses(review),
     crashClauses(review),
     writeStopClauses(review),
-    describe(examination?.findings.find((found) => causesOfState.some((cause) => cause.finding === found.finding))),
+    describe(examination?.findings.find((result) => causesOfState.some((cause) => cause.finding === result.finding))),
     describe(guestFindings.find(isFault)),
     toClauses(startLoopText(review)),
     unexpectedStopClauses(review),
@@ -172,12 +172,12 @@ function listProblemCandidates(review: GuestReview): readonly Clauses[] {
     toClauses(
       severeObservations[0] && review.guest.status === 'running' ? observationText(severeObservations[0].observation) : undefined,
     ),
-    ...minorFailures(review),
+    ...minorFailureClauses(review),
   ];
 }
 
 /** Failures that raise no alarm, such as a nightly one. The answer quotes them, so it can't give an all-clear. */
-function minorFailures(review: GuestReview): readonly Clauses[] {
+function minorFailureClauses(review: GuestReview): readonly Clauses[] {
   return [
     ...openFailureLines(review).map((group) =>
       withJournalQuote(
@@ -189,10 +189,10 @@ function minorFailures(review: GuestReview): readonly Clauses[] {
   ];
 }
 
-function describeFinding(found: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
+function describeFinding(result: RankedFinding | undefined, { examination, isBrief }: GuestReview): Clauses {
   // The opening sentence already says that the VM is not responding.
-  if (found !== undefined && deadVmChecks.some(({ id }) => id === found.check.id)) return [found.finding.evidence];
-  const clauses = examination === undefined ? [] : findingClauses(found, examination);
+  if (result !== undefined && deadVmChecks.some(({ id }) => id === result.check.id)) return [result.finding.evidence];
+  const clauses = examination === undefined ? [] : findingClauses(result, examination);
   // With several guests, the shortest wording is enough, because their table has the evidence.
   return isBrief ? clauses.slice(-1) : clauses;
 }
@@ -247,7 +247,7 @@ function unexpectedStopClauses(review: GuestReview): Clauses {
 
 /** Returns the worst fault in the guest's dependencies that stops or slows it. A busy node slows only running guests. */
 function worstDependencyFault({ guest, examination }: GuestReview): RankedFinding | undefined {
-  const faults = examination?.findings.filter((found) => hinders(found) && !isOwn(found, examination.subject));
+  const faults = examination?.findings.filter((result) => hinders(result) && !isOwn(result, examination.subject));
   return faults?.find(({ check }) => isActive(guest) || check.affectsRunningGuest !== true);
 }
 
@@ -255,7 +255,7 @@ function worstDependencyFault({ guest, examination }: GuestReview): RankedFindin
 export function worstFault(review: GuestReview): RankedFinding | undefined {
   const { examination } = review;
   return (
-    examination?.findings.find((found) => isFault(found) && isOwn(found, examination.subject)) ?? worstDependencyFault(review)
+    examination?.findings.find((result) => isFault(result) && isOwn(result, examination.subject)) ?? worstDependencyFault(review)
   );
 }
 
@@ -265,7 +265,7 @@ export function backupsText({ details: { backups }, nowMs }: GuestReview): strin
 }
 
 export function hasBackupFinding({ examination }: GuestReview): boolean {
-  return examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
+  return examination?.findings.some((result) => isNotable(result) && result.check.area === 'backups') === true;
 }
 
 /**

@@ -36,13 +36,13 @@ interface GapSummary {
  * Returns one sentence for all unexpected gaps that no outage explains. The answer's `Problem` and `Hidden` lines have the
  * details.
  */
-export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, hasNamedChecks = false): GapSummary {
+export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, hasEssentialGaps = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};
   const lostNodes = nodesLostTo(outages);
   const isCoveredByOutage = ({ broken, nodes }: CheckGap): boolean =>
     broken !== undefined || nodes?.every((node) => lostNodes.has(node)) === true;
   const unexpectedGaps = verdict.checkGaps.filter(
-    (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasNamedChecks) && !isCoveredByOutage(gap),
+    (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasEssentialGaps) && !isCoveredByOutage(gap),
   );
   const hiddenData = [...gaps.hidden, ...unexpectedGaps.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
   // Only the first few are named, so data that is missing altogether leads.

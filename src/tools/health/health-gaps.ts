@@ -18,10 +18,10 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { nameMissingData, type Outcome } from './gap-sentences.ts';
 
-/** @param hasNamedChecks true if the call named its checks. A table then says what each of them lacked. */
-export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedChecks = false): Gaps {
+/** @param hasEssentialGaps true if the call named its checks. A table then says what each of them lacked. */
+export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasEssentialGaps = false): Gaps {
   const reportedGaps = mergeGaps(gaps, summariseCheckGaps(checkGaps, hiddenDataText, gaps.hidden));
-  if (hasNamedChecks) return reportedGaps;
+  if (hasEssentialGaps) return reportedGaps;
   const unexplained = checkGaps.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
   const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, group]) => {
     const names = inSentence(nameMissingData(group), 'and', 3);
@@ -37,10 +37,16 @@ export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasNamedCh
  */
 export function healthGapFields(
   gaps: Gaps,
-  hasNamedChecks = false,
+  hasEssentialGaps = false,
 ): Pick<Answer, 'gaps' | 'gapsInHeadline' | 'essentialGaps' | 'incidentalGaps' | 'outages'> {
   const hidden = { ...NO_GAPS, hidden: gaps.hidden };
-  return { gaps, gapsInHeadline: gaps, essentialGaps: hasNamedChecks ? hidden : undefined, incidentalGaps: hidden, outages: [] };
+  return {
+    gaps,
+    gapsInHeadline: gaps,
+    essentialGaps: hasEssentialGaps ? hidden : undefined,
+    incidentalGaps: hidden,
+    outages: [],
+  };
 }
 
 function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly ExpectedGap[] {

@@ -175,7 +175,7 @@ function diagnosisSections({ examination, past, loads, running, waitsForDisks }:
 function memoryText(
   name: string,
   status: NodeStatus | undefined,
-  state: NodeDiagnosis | undefined,
+  diagnosis: NodeDiagnosis | undefined,
   { guests, storages }: Inventory,
   guestVisibility: Gaps,
 ): string | undefined {
@@ -183,6 +183,6 @@ function memoryText(
   if (used === undefined) return undefined;
   const seesAllGuests = guestVisibility.coverage === 'complete';
   return describeMemoryUse(
-    memoryUse({ node: name, used, cache: state?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
+    memoryUse({ node: name, used, cache: diagnosis?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
   );
 }

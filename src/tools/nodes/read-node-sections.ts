@@ -77,7 +77,7 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
   const fault = clock && clockFault(clock, (name) => thresholdOf(call.session.health.thresholds, name));
   const lacksPressure = wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0;
   // With the status, the health checks judge the services and the clock, so those need no summary.
-  const isUnchecked = !wants('status');
+  const lacksHealthChecks = !wants('status');
   return {
     status,
     services,
@@ -101,8 +101,8 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
       ...(versions === undefined ? [] : versionClauses(versions)),
       subscription?.status && describeSubscription(subscription.status),
       dns && describeNameServers(dns.servers),
-      ...(isUnchecked && services !== undefined ? serviceClauses(services) : []),
-      isUnchecked && fault === undefined && describeCorrectClock(clock?.ahead),
+      ...(lacksHealthChecks && services !== undefined ? serviceClauses(services) : []),
+      lacksHealthChecks && fault === undefined && describeCorrectClock(clock?.ahead),
       lacksPressure && 'it has no pressure samples, which only release 9.0 and later record',
     ].filter((clause) => typeof clause === 'string'),
     gaps,

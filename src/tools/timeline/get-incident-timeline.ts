@@ -210,7 +210,7 @@ function collectEvents(data: TimelineSources, inventory: Inventory, query: Timel
     .filter((boot) => guest === undefined || bootConcernsGuest(boot, data))
     .map((boot) => withTasksBefore(boot, tasks));
   const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
-  const others = [
+  const otherEvents = [
     ...taskEvents(tasks, query, data.causes, data.origins),
     ...(query.guest ? jobBackupEvents(data.backups, query.guest.vmid, query) : []),
     ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt, [
@@ -222,7 +222,7 @@ function collectEvents(data: TimelineSources, inventory: Inventory, query: Timel
     ...replicationEvents(data.replication ?? [], query),
     ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
   ];
-  const eventsInScope = others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
+  const eventsInScope = otherEvents.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
   return mergeEvents(
     query,
     eventsInScope,
@@ -270,7 +270,7 @@ function taskStep(incident: Incident | undefined): readonly Words[] {
 /** Suggests how to read the full text of a line that is shown cut or unquoted. */
 function wholeLinesStep(shown: readonly TimelineEvent[], { digests }: TimelineSources): readonly Words[] {
   const isShown = (group: LineGroup): boolean => shown.some(({ lines }) => lines === group);
-  return digests.flatMap(({ node, unusual: news }) => unquotedStep(node, news.filter(isShown))).slice(0, 1);
+  return digests.flatMap(({ node, unusual }) => unquotedStep(node, unusual.filter(isShown))).slice(0, 1);
 }
 
 function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery): readonly Words[] {
@@ -300,7 +300,7 @@ function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly st
 function journalNotes({ digests }: TimelineSources): readonly string[] {
   const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasBaseline ? digest.chronic : []))));
   const nodesWithoutBaseline = digests
-    .filter(({ unusual: news, hasBaseline }) => news.length > 0 && !hasBaseline)
+    .filter(({ unusual, hasBaseline }) => unusual.length > 0 && !hasBaseline)
     .map(({ node }) => node);
   return [
     ...(nodesWithoutBaseline.length === 0

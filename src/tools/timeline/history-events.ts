@@ -90,8 +90,8 @@ function eventStart(observation: Observation, span: Period): number {
 }
 
 function earlierText({ kind, from, isFirst }: Observation): string {
-  const isDatedWithinPeriod = kind === 'rhythm' || (kind === 'gap' && isFirst);
-  return isDatedWithinPeriod ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
+  const needsNoStartTime = kind === 'rhythm' || (kind === 'gap' && isFirst);
+  return needsNoStartTime ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
 }
 
 interface PeakToCompare {

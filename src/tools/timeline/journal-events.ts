@@ -69,7 +69,7 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
     unusualGroups.some(
       (group) =>
         beginAlike(group, lastLine) ||
-        (lastLine.isOld === true && lastLine.level !== 'info' && shapeOf(group) === shapeOf(lastLine)),
+        (lastLine.isOld === true && lastLine.level !== 'info' && messageShape(group) === messageShape(lastLine)),
     );
   const allLastLines = digest.boots.flatMap((boot) => boot.lastLines);
   const isRepeat = (lastLine: LineGroup): boolean =>
@@ -124,10 +124,10 @@ export function narrowDigestToGuest(
     ...linesByRelation.own,
     ...unknownVmLines,
   ];
-  const keptGroups = groupBy(candidates.filter(concernsGuestsStay), keyOf);
+  const keptGroups = groupBy(candidates.filter(concernsGuestsStay), groupKey);
   const news = [...keptGroups.values()].map(([first]) => first);
   const otherProblems = problemLinesIn(linesByRelation.ofNode).filter(
-    (group) => !keptGroups.has(keyOf(group)) && group.family !== 'mail' && concernsGuestsStay(group),
+    (group) => !keptGroups.has(groupKey(group)) && group.family !== 'mail' && concernsGuestsStay(group),
   );
   return { ...digest, vmid: guest.vmid, boots, unusual: news, chronic: linesByRelation.chronic, otherProblems };
 }
@@ -146,17 +146,17 @@ function canHitAnyGuest({ fault, vmids }: LineGroup): boolean {
 }
 
 /** Identifies a group by its content, because each query of a digest creates new group objects. */
-function keyOf({ program, example, first }: LineGroup): string {
+function groupKey({ program, example, first }: LineGroup): string {
   return `${first} ${program} ${example}`;
 }
 
-function shapeOf({ program, names, example = '' }: LineGroup): string {
+function messageShape({ program, names, example = '' }: LineGroup): string {
   return `${program} ${names} ${journalShapeOf(example)}`;
 }
 
 /** Merges the chronic errors that several nodes share, and sorts them by frequency. */
 export function chronicLines(groups: readonly LineGroup[]): readonly LineGroup[] {
-  const byShape = [...groupBy(groups, shapeOf).values()];
+  const byShape = [...groupBy(groups, messageShape).values()];
   return byShape
     .map((sameShape) => ({ ...sameShape[0], count: sum(sameShape.map(({ count }) => count)) }))
     .sort((a, b) => b.count - a.count);
