@@ -49,7 +49,7 @@ export async function scanGuests<T>(
   }
   const callWithProgress: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
   const { results, gaps, stoppedAfter } = await readByGuest(callWithProgress, guests, readOne, {
-    maxGuests: maxGuests,
+    maxGuests,
     chunk: GUESTS_PER_BATCH,
     keepsOrder: true,
   });

@@ -86,13 +86,10 @@ export function lastChangeSummary(review: GuestReview): string | undefined {
   const wasOnFencedNode = recovered !== undefined && startedAt !== undefined && recovered.fencing.time > startedAt;
   const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
-  return [
-    crash && `node ${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
-    describeLastChange(lastChange, guest, inventory.readAt, isExplained),
-    staysOff && ", and it isn't set to start at boot",
-  ]
-    .filter(Boolean)
-    .join('');
+  const crashPrefix =
+    crash === undefined ? '' : `node ${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `;
+  const change = describeLastChange(lastChange, guest, inventory.readAt, isExplained);
+  return [crashPrefix, change, staysOff ? ", and it isn't set to start at boot" : ''].join('');
 }
 
 /** If the guest stopped without a task, and its node crashed after the guest had started there, returns the node's next boot. */

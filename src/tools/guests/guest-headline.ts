@@ -139,41 +139,56 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
   return examination?.findings.some(saysItHangs) === true ? 'not responding' : undefined;
 }
 
-/**
- * Lists the candidates for the headline, most important first: what explains the guest's state, its own faults, faults in
- * what it depends on, and only then risks such as a missing backup.
- */
+/** Lists the candidates for the headline, most important first. */
 function listProblemCandidates(review: GuestReview): readonly Clauses[] {
-  const { examination, figures, history, journal } = review;
+  const { guest, examination, figures, history, journal } = review;
   const describe = (result: RankedFinding | undefined): Clauses => describeFinding(result, review);
+  const quote = (lines: LineGroup | undefined): Clauses => withJournalQuote('its node logged a problem', lines);
   const allGuestFindings = examination?.findings.filter((result) => isOwn(result, examination.subject)) ?? [];
   const guestFindings = allGuestFindings.filter((result) => !isImpliedByState(result, review));
-  const causesOfState = allGuestFindings.filter((result) => !guestFindings.includes(result)).flatMap((result) => result.causes);
-  const severeObservations = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
-  const ongoing = severeObservations.find(({ observation }) => observation.isOngoing);
-  const guestLine = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
+  const stateFindings = allGuestFindings.filter((result) => !guestFindings.includes(result));
+
+  const metricAnomalies = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
+  const ongoingAnomaly = metricAnomalies.find(({ observation }) => observation.isOngoing);
+  const pastAnomaly = guest.status === 'running' ? metricAnomalies[0] : undefined;
+  const severeFigure = figures.find(({ isSlight }) => !isSlight);
+  const slightFigure = figures.find(({ symptom }) => symptom !== 'clock');
+  const guestLines = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
+  const dependencyLines = journal?.below.find(isSymptom);
   return [
+    // What explains the guest's state.
     startClauses(review),
     crashClauses(review),
     writeStopClauses(review),
-    describe(examination?.findings.find((result) => causesOfState.some((cause) => cause.finding === result.finding))),
+    describe(findWorstCause(stateFindings, review)),
+
+    // Its own faults and tasks, and then faults in what it depends on.
     describe(guestFindings.find(isFault)),
     toClauses(startLoopText(review)),
     unexpectedStopClauses(review),
     ...taskClauses(review),
     describe(worstDependencyFault(review)),
-    toClauses(figures.find(({ isSlight }) => isSlight !== true)?.text),
-    toClauses(ongoing && observationText(ongoing.observation)),
-    withJournalQuote('its node logged a problem', guestLine),
+
+    // Symptoms in its live figures, its metrics and the journal.
+    toClauses(severeFigure?.text),
+    toClauses(ongoingAnomaly && observationText(ongoingAnomaly.observation)),
+    quote(guestLines),
+
+    // Findings of something that isn't broken, such as a missing backup.
     describe(guestFindings.find(({ check }) => check.affectsRunningGuest)),
     describe(guestFindings.find(isNotable)),
-    toClauses(figures.find(({ symptom }) => symptom !== 'clock')?.text),
-    withJournalQuote('its node logged a problem', journal?.below.find(isSymptom)),
-    toClauses(
-      severeObservations[0] && review.guest.status === 'running' ? observationText(severeObservations[0].observation) : undefined,
-    ),
+
+    // Lesser symptoms.
+    toClauses(slightFigure?.text),
+    quote(dependencyLines),
+    toClauses(pastAnomaly && observationText(pastAnomaly.observation)),
     ...minorFailureClauses(review),
   ];
+}
+
+function findWorstCause(effects: readonly RankedFinding[], { examination }: GuestReview): RankedFinding | undefined {
+  const causes = effects.flatMap((effect) => effect.causes);
+  return examination?.findings.find(({ finding }) => causes.some((cause) => cause.finding === finding));
 }
 
 /** Failures that raise no alarm, such as a nightly one. The answer quotes them, so it can't give an all-clear. */

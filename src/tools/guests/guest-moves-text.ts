@@ -112,13 +112,9 @@ function replicaText({ recovered, details: { config, replication = [] }, invento
  */
 function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
   const move = tasks.find((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
-  if (
-    move === undefined ||
-    !isManaged(guest.haState) ||
-    !mayBeRunByHa(move) ||
-    !wasActiveAfter(move, nowMs / 1000 - RECENT_TASK_S)
-  )
-    return undefined;
+  if (move === undefined || !isManaged(guest.haState)) return undefined;
+  const mayBeRecentHaMove = mayBeRunByHa(move) && wasActiveAfter(move, nowMs / 1000 - RECENT_TASK_S);
+  if (!mayBeRecentHaMove) return undefined;
   const { start: movedAt = 0 } = move;
   const precedingStart = tasks
     .slice(tasks.indexOf(move) + 1)

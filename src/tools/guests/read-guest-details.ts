@@ -70,6 +70,7 @@ export interface GuestQuestion {
 }
 
 type LiveGuest = Pick<GuestQuestion, 'guest' | 'inventory'> & Pick<GuestDetails, 'live'>;
+type DetailsQuestion = LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief' | 'skip'>;
 
 /** Maximum number of storages that are searched for backups. */
 const MAX_STORAGES = 20;
@@ -96,6 +97,11 @@ export function wantsGuestSection(
   return sections === undefined || sections.includes(section);
 }
 
+/** Whether `sections=` names this section. */
+function isRequested({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
+  return sections?.includes(section) ?? false;
+}
+
 /**
  * Updates a guest with its live status. The inventory is only pvestatd's cache, so the guest's live status decides its state
  * in every part of the answer.
@@ -112,10 +118,8 @@ export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInvent
   const problems = stale.problems.map((problem) =>
     live.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
   );
-  return withGaps({ guest, inventory: { ...cachedInventory, guests: liveInventory.guests }, live: live.data }, live, {
-    ...stale,
-    problems,
-  });
+  const inventory = { ...cachedInventory, guests: liveInventory.guests };
+  return withGaps({ guest, inventory, live: live.data }, live, { ...stale, problems });
 }
 
 /**
@@ -124,80 +128,87 @@ export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInvent
  * By default, other nodes' local storages aren't searched for backups, and the agent isn't queried for users, time zone or CPUs.
  * Explicitly requested sections are read in full.
  */
-export async function readGuestDetails(
-  call: Call,
-  question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief' | 'skip'>,
-): Promise<Reading<GuestDetails>> {
-  const { guest, inventory, live, sections, isBrief } = question;
-  const isWanted = (section: GuestSection): boolean => wantsGuestSection(question, section);
-  const isRequested = (section: GuestSection): boolean => sections?.includes(section) ?? false;
+export async function readGuestDetails(call: Call, question: DetailsQuestion): Promise<Reading<GuestDetails>> {
+  const { guest, inventory, live, sections } = question;
   if (!isOnline(inventory.nodes, guest.node)) return readOfflineDetails(call, guest, inventory, question);
-
-  const where = { node: guest.node, vmid: guest.vmid };
-  const readIf = <T>(wanted: boolean, read: () => Promise<T>) => (wanted ? attempt(where, read) : NOT_ASKED);
-  const isContainer = guest.type === 'lxc';
-  const isClustered = inventory.nodes.length > 1;
-
-  // Start the reads that don't depend on the configuration.
-  const snapshots = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
-  const features = isRequested('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
-  const replication = readIf(isRequested('replication') || (isWanted('replication') && isClustered), () =>
-    readGuestReplication(call, guest),
-  );
-  // In HA's error state, the tasks show whether HA has moved the guest away from its disks, which bears on every section.
-  const tasks = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
-  const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
+  const { snapshots, features, replication, tasks, containerAddresses } = startReadsWithoutConfig(call, question);
 
   // The list of pending changes includes the running configuration.
-  const pending = await readIf(sections === undefined || SECTIONS_NEEDING_CONFIG.some(isRequested), () =>
-    readPending(call, guest),
-  );
-  const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);
-  const { data: config, ...backupJobGaps } = parsed === undefined ? NOT_ASKED : await readSkippedVolumes(call, parsed, guest);
-  // The pending configuration lacks a container's raw lxc.* lines.
-  const needsRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
-  const rawRead = readIf(needsRawLines, () => readGuestConfig(call, guest, { current: true }));
+  const needsConfig = sections === undefined || SECTIONS_NEEDING_CONFIG.some((section) => isRequested(question, section));
+  const pending = await readIf(needsConfig, guest, () => readPending(call, guest));
+  const runningConfig = pending.data && parseGuestConfig(pending.data.running, guest.type);
+  const { data: config, ...backupJobGaps } =
+    runningConfig === undefined ? NOT_ASKED : await readSkippedVolumes(call, runningConfig, guest);
 
-  // Start the reads that depend on the configuration.
-  const mayUseFirewall = config === undefined ? isContainer : config.nics.some((nic) => nic.firewall);
-  const firewall = readIf(isWanted('firewall') && mayUseFirewall, () =>
-    readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
-  );
-  const cloudInit = readIf(isRequested('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
-    readCloudInitNetwork(call, guest),
-  );
-  const backups = isWanted('backups')
-    ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: isRequested('backups'), config })
-    : NOT_ASKED;
-  const selfReportRead = isContainer
-    ? containerRead.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
-    : queryAgent(call, guest, config, {
-        network: isWanted('network'),
-        agent: isWanted('agent'),
-        everything: isRequested('agent'),
-      });
-
+  const { rawConfigRead, firewall, cloudInit, backups } = startReadsWithConfig(call, question, config);
+  // What the guest reports about itself: a container only its addresses, and a VM whatever its agent knows.
+  const selfReportRead =
+    guest.type === 'lxc'
+      ? containerAddresses.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
+      : queryAgent(call, guest, config, agentOptions(question));
   const [sectionReads, selfReport, rawConfig] = await Promise.all([
     gather({ snapshots, features, cloudInit, replication, tasks, firewall, backups }),
     selfReportRead,
-    rawRead,
+    rawConfigRead,
   ]);
+
   const details = {
     ...sectionReads.data,
     config: config && { ...config, rawLines: rawConfig.data?.rawLines ?? [] },
     pending: pending.data,
-    network: isWanted('network') ? assembleNetwork(config?.nics, selfReport.live) : undefined,
+    network: wantsGuestSection(question, 'network') ? assembleNetwork(config?.nics, selfReport.live) : undefined,
     agent: selfReport.agent,
     live,
   };
-  return withGaps(
-    details,
-    pending,
-    backupJobGaps,
-    sectionReads,
-    selfReportGaps(selfReport.gaps, guest, isRequested('network')),
-    rawConfig,
-  );
+  const reportGaps = selfReportGaps(selfReport.gaps, guest, isRequested(question, 'network'));
+  return withGaps(details, pending, backupJobGaps, sectionReads, reportGaps, rawConfig);
+}
+
+/** Starts the reads that needn't wait for the guest's configuration, and returns their promises. */
+function startReadsWithoutConfig(call: Call, question: DetailsQuestion) {
+  const { guest, inventory, isBrief } = question;
+  const isClustered = inventory.nodes.length > 1;
+  const needsReplication = isRequested(question, 'replication') || (wantsGuestSection(question, 'replication') && isClustered);
+  // In HA's error state, the tasks show whether HA has moved the guest away from its disks, which bears on every section.
+  const needsTasks = wantsGuestSection(question, 'tasks') || guest.haState === 'error';
+  const needsAddresses = guest.type === 'lxc' && wantsGuestSection(question, 'network');
+  return {
+    snapshots: readIf(wantsGuestSection(question, 'snapshots'), guest, () => readSnapshots(call, guest)),
+    features: isRequested(question, 'snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED,
+    replication: readIf(needsReplication, guest, () => readGuestReplication(call, guest)),
+    tasks: needsTasks ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED,
+    containerAddresses: needsAddresses ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED),
+  };
+}
+
+/** Starts the reads that depend on the guest's configuration, and returns their promises. */
+function startReadsWithConfig(call: Call, question: DetailsQuestion, config: GuestConfig | undefined) {
+  const { guest, inventory, sections, isBrief } = question;
+  const { node, vmid, type } = guest;
+  // The pending configuration lacks a container's raw lxc.* lines.
+  const needsRawLines = type === 'lxc' && config !== undefined && sections === undefined && !isBrief;
+  const mayUseFirewall = config === undefined ? type === 'lxc' : config.nics.some((nic) => nic.firewall);
+  const needsFirewall = wantsGuestSection(question, 'firewall') && mayUseFirewall;
+  const needsCloudInit = isRequested(question, 'cloudinit') && config !== undefined && hasCloudInit(guest, config);
+  const backupQuery = { limit: MAX_STORAGES, thorough: isRequested(question, 'backups'), config };
+  return {
+    rawConfigRead: readIf(needsRawLines, guest, () => readGuestConfig(call, guest, { current: true })),
+    firewall: readIf(needsFirewall, guest, () => readFirewallOptions(call, { scope: 'guest', node, vmid, type })),
+    cloudInit: readIf(needsCloudInit, guest, () => readCloudInitNetwork(call, guest)),
+    backups: wantsGuestSection(question, 'backups') ? readGuestBackups(call, guest, inventory, backupQuery) : NOT_ASKED,
+  };
+}
+
+function readIf<T>(isNeeded: boolean, { node, vmid }: Guest, read: () => Promise<T>) {
+  return isNeeded ? attempt({ node, vmid }, read) : NOT_ASKED;
+}
+
+function agentOptions(question: DetailsQuestion) {
+  return {
+    network: wantsGuestSection(question, 'network'),
+    agent: wantsGuestSection(question, 'agent'),
+    everything: isRequested(question, 'agent'),
+  };
 }
 
 /** Returns the gaps in what a guest reports about itself. That it can't be asked for its addresses matters only if they were requested. */
@@ -231,7 +242,7 @@ async function readOfflineDetails(
   inventory: Inventory,
   question: Pick<GuestQuestion, 'sections' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
-  const thorough = question.sections?.includes('backups') ?? false;
+  const thorough = isRequested(question, 'backups');
   const wantsJobs = wantsGuestSection(question, 'replication') || question.sections?.includes('migration') === true;
   const { data, ...gaps } = await gather({
     backups: wantsGuestSection(question, 'backups')

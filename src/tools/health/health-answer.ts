@@ -116,7 +116,9 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
   const summary = summarise(result, problems, options);
   const hasEssentialGaps = areGapsEssential(verdict, options);
   const gaps = mergeGaps(healthGaps(result, hasEssentialGaps), options.gaps ?? NO_GAPS);
-  const counts = `${options.isPart ? 'On this page: ' : ''}${describeFindingCounts(foldsIntoCauses ? problems : groups, verdict)}`;
+  const findingCounts = describeFindingCounts(foldsIntoCauses ? problems : groups, verdict);
+  const counts = options.isPart ? `On this page: ${findingCounts}` : findingCounts;
+  const splitsByObject = isDetailed && !picksColumns;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailedOutput : undefined,
@@ -131,10 +133,9 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
       ...comparisonSections(verdict),
       ignored: options.ignored === true ? acceptedRows(verdict) : undefined,
     },
-    // The Hidden lines name what a missing privilege hides, so the text needn't repeat it.
     inText: {
-      ...(isDetailed &&
-        !picksColumns && { findings: paged(explainedRows(splitGroupsByObject(groups), context, titleOf), options) }),
+      ...(splitsByObject && { findings: paged(explainedRows(splitGroupsByObject(groups), context, titleOf), options) }),
+      // The Hidden lines name what a missing privilege hides, so this table needn't repeat it.
       incomplete_checks: hasEssentialGaps
         ? uncheckedRows(incompleteChecks.filter(({ needs }) => needs === undefined))
         : undefined,

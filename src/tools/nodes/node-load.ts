@@ -14,11 +14,8 @@ export interface Load {
 }
 
 const MAX_GUESTS = 3;
-/**
- * A guest is named only if it uses this much: a quarter of a CPU, 256 MiB of memory, 128 KiB/s of disk or 10 MiB/s of
- * network.
- */
-const MIN_GUEST_USE = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
+/** A guest is named as a user of a resource only if it uses at least this much. */
+const MIN_GUEST_USE = { cores: 0.25, bytes: 256 * 2 ** 20, bytesPerSecond: 128 * 2 ** 10, traffic: 10 * 2 ** 20 };
 /** A node is busy from this share of its CPUs. */
 const BUSY_CPU_SHARE = 0.5;
 /** This lower share is enough if the node's history shows a lasting rise. */

@@ -31,7 +31,24 @@ const MAX_NAMES = 6;
 const SUMMARY_LINE = /\b(?:Health detail:|overall) HEALTH_|\bjob (?:finished with )?errors$/;
 
 interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
+  /** The events that have a row. */
   readonly shown: readonly TimelineEvent[];
+}
+
+/** A timeline before it is shortened. */
+interface FullTimeline {
+  readonly answer: Timeline;
+  readonly events: readonly TimelineEvent[];
+  readonly incidents: readonly Incident[];
+  /** The events that may get a row, highest priority first. */
+  readonly candidates: readonly TimelineEvent[];
+  readonly nowMs: number;
+}
+
+interface TextLimits {
+  readonly maxChars: number;
+  readonly minRows: number;
+  readonly maxRows: number;
 }
 
 /**
@@ -45,35 +62,45 @@ export function shortenTimeline(
   incidents: readonly Incident[],
   nowMs: number,
 ): Brief {
-  const order = prioritiseEvents(events, incidents).slice(0, MAX_ROWS);
+  const candidates = prioritiseEvents(events, incidents).slice(0, MAX_ROWS);
+  const timeline = { answer, events, incidents, candidates, nowMs };
+  const rowsWithinTarget = countRowsThatFit(timeline, { maxChars: TARGET_CHARS, minRows: MIN_ROWS, maxRows: candidates.length });
 
-  function withRows(count: number): Brief {
-    const keptEvents = new Set(order.slice(0, count));
-    const shown = events.filter((event) => keptEvents.has(event));
-    const incidentByMainEvent = new Map(incidents.map((incident) => [mainEventOf(incident), incident]));
-    const rows = foldNodes(shown.map((event) => toRow(event, incidentByMainEvent.get(event), keptEvents)));
-    const leftOut = leftOutNote(
-      events.filter((event) => !keptEvents.has(event)),
-      incidents.filter((incident) => !keptEvents.has(mainEventOf(incident))),
-    );
-    return { shown, inText: { events: pagedEvents(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
-  }
-
-  function countRowsThatFit(maxChars: number, maxRows: number, minRows: number): number {
-    // Each form has one row fewer than the one before.
-    const shorterForms = order
-      .slice(minRows, maxRows)
-      .map((_, index) => ({ sections: answer.sections, ...withRows(maxRows - index - 1) }));
-    const { inText } = shortenedTo(maxChars, output, { ...answer, ...withRows(maxRows), shorter: () => shorterForms }, nowMs);
-    const droppedRows = shorterForms.findIndex((form) => form.inText === inText) + 1;
-    return maxRows - droppedRows;
-  }
-
-  const rowsWithinTarget = countRowsThatFit(TARGET_CHARS, order.length, MIN_ROWS);
   const essentialEvents = new Set([...incidents.map(mainEventOf), ...findErrorsNeedingRows(incidents)]);
-  const essentialRows = Math.min(essentialEvents.size, order.length);
-  if (rowsWithinTarget >= essentialRows) return withRows(rowsWithinTarget);
-  return withRows(countRowsThatFit(MAX_CHARS, essentialRows, rowsWithinTarget));
+  const essentialRows = Math.min(essentialEvents.size, candidates.length);
+  if (rowsWithinTarget >= essentialRows) return keepTopRows(timeline, rowsWithinTarget);
+
+  const rowsWithinMax = countRowsThatFit(timeline, { maxChars: MAX_CHARS, minRows: rowsWithinTarget, maxRows: essentialRows });
+  return keepTopRows(timeline, rowsWithinMax);
+}
+
+/** Builds the text's rows, in time order, from the first `count` candidates. */
+function keepTopRows({ answer, events, incidents, candidates }: FullTimeline, count: number): Brief {
+  const keptEvents = new Set(candidates.slice(0, count));
+  const shown = events.filter((event) => keptEvents.has(event));
+  const incidentByMainEvent = new Map(incidents.map((incident) => [mainEventOf(incident), incident]));
+  const rows = shown.map((event) => {
+    const incident = incidentByMainEvent.get(event);
+    return incident === undefined ? event : toIncidentRow(event, incident, keptEvents);
+  });
+  const leftOut = leftOutNote(
+    events.filter((event) => !keptEvents.has(event)),
+    incidents.filter((incident) => !keptEvents.has(mainEventOf(incident))),
+  );
+  return { shown, inText: { events: pagedEvents(foldNodes(rows)) }, notes: [...leftOut, ...(answer.notes ?? [])] };
+}
+
+/** Starts with `maxRows`, and drops one row at a time until the rendered text fits or only `minRows` are left. */
+function countRowsThatFit(timeline: FullTimeline, { maxChars, minRows, maxRows }: TextLimits): number {
+  const { answer, nowMs } = timeline;
+  const shorterForms: (Brief & Pick<Timeline, 'sections'>)[] = [];
+  for (let count = maxRows - 1; count >= minRows; count -= 1)
+    shorterForms.push({ sections: answer.sections, ...keepTopRows(timeline, count) });
+  const longestForm = { ...answer, ...keepTopRows(timeline, maxRows), shorter: () => shorterForms };
+  const chosenForm = shortenedTo(maxChars, output, longestForm, nowMs);
+  // The index is -1 if the longest form fits.
+  const droppedRows = shorterForms.findIndex((form) => form.inText === chosenForm.inText) + 1;
+  return maxRows - droppedRows;
 }
 
 function mainEventOf({ boot, lead }: Incident): TimelineEvent {
@@ -89,80 +116,96 @@ function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
  * with a boot or a fencing are skipped, because the loss of a node explains the errors around it.
  */
 function findErrorsNeedingRows(incidents: readonly Incident[]): readonly TimelineEvent[] {
-  const rows = incidents.map(({ lead }) => lead);
-  const unexplained = incidents.filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined);
-  const errors = unexplained.map(({ events }) =>
-    events.filter(({ grade }) => grade === 'error').map((event) => ({ event, events })),
-  );
-  for (const { event, events } of interleave(errors)) {
+  const leads = incidents.map(({ lead }) => lead);
+  const errorsByIncident = incidents
+    .filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined)
+    .map((incident) => incident.events.filter(({ grade }) => grade === 'error').map((error) => ({ error, incident })));
+  const rows = [...leads];
+  for (const { error, incident } of interleave(errorsByIncident)) {
     if (rows.length >= MAX_ROWS) break;
-    const nearbyRows = rows.filter((row) => Math.abs(row.time - event.time) <= SAME_INCIDENT_S || events.includes(row));
-    if (!nearbyRows.some((row) => coversEvent(row, event))) rows.push(event);
+    const nearbyRows = rows.filter((row) => Math.abs(row.time - error.time) <= SAME_INCIDENT_S || incident.events.includes(row));
+    if (!nearbyRows.some((row) => coversEvent(row, error))) rows.push(error);
   }
-  return rows.slice(incidents.length);
+  return rows.slice(leads.length);
 }
 
 /** Whether a row makes the event's own row unnecessary, because it is about the same guest or the same problem. */
 function coversEvent(row: TimelineEvent, event: TimelineEvent): boolean {
   if (row.vmid !== undefined && row.vmid === event.vmid) return true;
   if (eventKindName(row) !== eventKindName(event)) return false;
+  // Only events from the journal have `lines`.
   if (row.lines === undefined) return row.reason === event.reason;
-  if (row.lines.example === event.lines?.example || SUMMARY_LINE.test(event.lines?.example ?? '')) return true;
-  const isOneReport = Math.abs(row.time - event.time) <= REPORT_SECONDS;
-  return row.node === event.node && (isOneReport || row.lines.fault !== undefined);
+  const eventLine = event.lines?.example;
+  if (row.lines.example === eventLine || SUMMARY_LINE.test(eventLine ?? '')) return true;
+  const wereLoggedTogether = Math.abs(row.time - event.time) <= REPORT_SECONDS;
+  const isKnownFault = row.lines.fault !== undefined;
+  return row.node === event.node && (wereLoggedTogether || isKnownFault);
 }
 
 /** Orders the events by their claim to a row: each incident's main event, other errors, context, and routine events last. */
 function prioritiseEvents(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
   const newestFirst = incidents.toSorted((a, b) => b.to - a.to);
-  const boots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, RECENT_INCIDENT_ROWS);
-  const leading = incidents.slice(0, 1);
-  // If not all fit, the sources take turns, so that a noisy one can't push out the others.
-  const byRank = newestFirst.toSorted((a, b) => a.rank - b.rank);
-  const bySource = [...groupBy(byRank, ({ lead }) => lead.source).values()];
-  const orderedIncidents = [...leading, ...newestFirst.slice(0, RECENT_INCIDENT_ROWS), ...boots, ...interleave(bySource)];
+  const topIncident = incidents.slice(0, 1);
+  const latestIncidents = newestFirst.slice(0, RECENT_INCIDENT_ROWS);
+  const latestBoots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, RECENT_INCIDENT_ROWS);
+  const orderedIncidents = [...topIncident, ...latestIncidents, ...latestBoots, ...alternateSources(newestFirst)];
 
   const infos = events.filter(({ grade }) => grade === 'info').reverse();
-  const incidentOf = incidentByEvent(infos, incidents);
-  const context = interleave([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
+  const incidentByInfo = incidentByEvent(infos, incidents);
+  const infosOf = (incident: Incident) => infos.filter((info) => incidentByInfo.get(info) === incident);
+  const context = interleave([...topIncident, ...latestBoots].map(infosOf));
+  // Only events from the journal have a `place`: their rank among their node's lines.
   const journalInfos = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
   const otherInfos = infos.filter(({ place }) => place === undefined);
-  const updates = infos.filter(({ source }) => source === 'update');
+  const packageUpdates = infos.filter(({ source }) => source === 'update');
+
+  // An event that is in several of these lists keeps its first position.
   const order = new Set([
     ...orderedIncidents.map(mainEventOf),
     ...findErrorsNeedingRows(incidents),
-    ...interleave([...incidents.map(otherEventsOf), journalInfos.filter(isStriking), context, updates]),
+    ...interleave([...incidents.map(otherEventsOf), journalInfos.filter(isStriking), context, packageUpdates]),
     ...interleave([journalInfos, otherInfos]).filter(({ isRoutine }) => !isRoutine),
     ...infos,
   ]);
   return [...order];
 }
 
-/**
- * Adds to an incident's main event when the incident came back, and a summary of its events that have no row.
- *
- * @param incident undefined for any other event, which is returned unchanged
- */
-function toRow(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
-  if (incident === undefined) return event;
-  const { lead, events, episodes, grade } = incident;
-  const what = withGuestName(incidentText(incident), event);
-  const leftOut = events.filter((other) => other !== lead && !shown.has(other));
-  const guests = guestsIn(leftOut).filter((vmid) => vmid !== event.vmid);
-  const kinds = unique(leftOut.flatMap((other) => eventKindName(other) ?? [])).filter((kind) => kind !== eventKindName(lead));
-  const names = [...kinds, ...guests.map((vmid) => `guest ${vmid}`), ...devicesIn(leftOut)].filter(
-    (name) => !what.includes(name),
-  );
-  const nameList = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
-  // Recurrences are added only to journal lines: the text of a task already says when it last ran.
-  const recurrences = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
+/** Takes each source's most important incident, then each one's second, and so on, so that no noisy source crowds out the rest. */
+function alternateSources(incidents: readonly Incident[]): readonly Incident[] {
+  const byRank = incidents.toSorted((a, b) => a.rank - b.rank);
+  return interleave([...groupBy(byRank, ({ lead }) => lead.source).values()]);
+}
+
+/** Rewords a main event to stand for its whole incident, with remarks such as `[came back at …; 3 more events: guest 100]`. */
+function toIncidentRow(mainEvent: TimelineEvent, incident: Incident, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
+  const { lead, events, grade } = incident;
+  const row = { ...mainEvent, what: withGuestName(incidentText(incident), mainEvent) };
+  const leftOut = events.filter((event) => event !== lead && !shown.has(event));
+  const remarks = [...recurrenceRemark(incident), ...leftOutRemark(leftOut, row, lead)];
+  const what = remarks.length === 0 ? row.what : `${row.what} [${remarks.join('; ')}]`;
+  return { ...row, what, grade: leftOut.length === 0 ? row.grade : grade };
+}
+
+/** Says when an incident from the journal came back. The text of a task already says when it last ran. */
+function recurrenceRemark({ lead, episodes }: Incident): readonly string[] {
+  if (lead.lines === undefined) return [];
+  const recurrences = episodes.slice(1);
+  const latest = recurrences.at(-1);
+  if (latest === undefined) return [];
   const howOften = recurrences.length > 1 ? `${recurrences.length} times, last ` : '';
-  const remarks = [
-    ...recurrences.slice(-1).map((last) => `came back ${howOften}at ${minuteOf(last)}`),
-    ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more event')}${nameList}`]),
-  ];
-  const text = remarks.length === 0 ? what : `${what} [${remarks.join('; ')}]`;
-  return { ...event, what: text, grade: leftOut.length === 0 ? event.grade : grade };
+  return [`came back ${howOften}at ${minuteOf(latest.from)}`];
+}
+
+/** Counts an incident's events that have no row, and names their kinds, guests and devices unless its row already does. */
+function leftOutRemark(leftOut: readonly TimelineEvent[], row: TimelineEvent, lead: TimelineEvent): readonly string[] {
+  if (leftOut.length === 0) return [];
+  const kinds = unique(leftOut.flatMap((event) => eventKindName(event) ?? [])).filter((kind) => kind !== eventKindName(lead));
+  const guests = guestsIn(leftOut)
+    .filter((vmid) => vmid !== row.vmid)
+    .map((vmid) => `guest ${vmid}`);
+  const names = [...kinds, ...guests, ...devicesIn(leftOut)].filter((name) => !row.what.includes(name));
+  const nameList = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
+  return [`${counted(leftOut.length, 'more event')}${nameList}`];
 }
 
 function withGuestName(what: string, { guestName }: TimelineEvent): string {

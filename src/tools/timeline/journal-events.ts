@@ -50,37 +50,49 @@ export interface FocusedDigest extends NodeDigest {
 
 /** Returns an event for each unusual group, and for the last lines before each crash. */
 export function journalEvents(digest: FocusedDigest, span: Period): readonly TimelineEvent[] {
-  const toEvent = (lines: LineGroup, place: number, prefix = ''): TimelineEvent => ({
+  const unusualGroups = digest.unusual.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
+  const unusualEvents = unusualGroups.map((lines, place) => toEvent(lines, place, digest, span));
+
+  const allLastLines = digest.boots.flatMap((boot) => boot.lastLines);
+  const eventsBeforeCrashes = digest.boots.flatMap((boot) =>
+    boot.lastLines
+      .filter((lines) => !isAmongUnusual(lines, unusualGroups) && !isRepeatedInfo(lines, allLastLines))
+      .map((lines, index) => toEvent(lines, unusualGroups.length + index, digest, span))
+      .map((event) => ({ ...event, what: `before the node went down: ${event.what}` })),
+  );
+  return [...unusualEvents, ...eventsBeforeCrashes];
+}
+
+/** @param place the group's rank among those of its node: 0 is the most significant */
+function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: Period): TimelineEvent {
+  const isHarmlessClientRequest = lines.isProvoked && complaintsIn([lines]).length === 0;
+  return {
     // The lines before a crash can predate the period in which the node booted again.
     time: Math.max(lines.first, span.from),
     source: lines.program === 'kernel' ? 'kernel' : 'journal',
     grade: lines.level,
     node: digest.node,
     vmid: lines.vmids.length === 1 ? lines.vmids[0] : lines.vmids.find((vmid) => vmid === digest.vmid),
-    what: `${prefix}${groupText(lines)}`,
+    what: groupText(lines),
     lines,
     episodes: lines.episodes,
     place,
-    isRoutine: isLogIn(lines) || (lines.isProvoked && complaintsIn([lines]).length === 0),
-  });
-  const unusualGroups = digest.unusual.filter(({ level }, place) => level !== 'info' || place < MAX_GROUPS);
-  // A long-standing problem already has a row at the time when it began.
-  const isAmongUnusual = (lastLine: LineGroup): boolean =>
-    unusualGroups.some(
-      (group) =>
-        beginAlike(group, lastLine) ||
-        (lastLine.isOld === true && lastLine.level !== 'info' && messageShape(group) === messageShape(lastLine)),
-    );
-  const allLastLines = digest.boots.flatMap((boot) => boot.lastLines);
-  const isRepeat = (lastLine: LineGroup): boolean =>
-    lastLine.level === 'info' &&
-    allLastLines.find(({ program, example }) => program === lastLine.program && example === lastLine.example) !== lastLine;
-  const lastLines = digest.boots.flatMap((boot) =>
-    boot.lastLines
-      .filter((last) => !isAmongUnusual(last) && !isRepeat(last))
-      .map((last, at) => toEvent(last, unusualGroups.length + at, 'before the node went down: ')),
-  );
-  return [...unusualGroups.map((lines, place) => toEvent(lines, place)), ...lastLines];
+    isRoutine: isLogIn(lines) || isHarmlessClientRequest,
+  };
+}
+
+/** Whether lines from just before a crash already have an event. A long-standing problem has it at the time when it began. */
+function isAmongUnusual(lines: LineGroup, unusualGroups: readonly LineGroup[]): boolean {
+  if (unusualGroups.some((group) => beginAlike(group, lines))) return true;
+  const isLongStandingProblem = lines.isOld === true && lines.level !== 'info';
+  return isLongStandingProblem && unusualGroups.some((group) => messageShape(group) === messageShape(lines));
+}
+
+/** Whether the lines report no problem, and an earlier one of `groups` has the same message. */
+function isRepeatedInfo(lines: LineGroup, groups: readonly LineGroup[]): boolean {
+  if (lines.level !== 'info') return false;
+  const firstOccurrence = groups.find(({ program, example }) => program === lines.program && example === lines.example);
+  return firstOccurrence !== lines;
 }
 
 /**
@@ -95,41 +107,46 @@ function isLogIn({ program, level, example = '' }: LineGroup): boolean {
  * Narrows a digest to one guest. Keeps all that get_guest would show, the node's faults that aren't another guest's, and the
  * guest's lines that are merely unusual.
  */
-export function narrowDigestToGuest(
-  digest: NodeDigest,
-  { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus,
-): FocusedDigest {
+export function narrowDigestToGuest(digest: NodeDigest, focus: GuestInFocus): FocusedDigest {
+  const { guest, subject, wasThere } = focus;
   const linesByRelation = linesAboutGuest(digest, subject);
-  const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
-  const errors = linesByRelation.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const problemTimes = [...failures, ...errors].map(({ from, to }) => ({ from: from - GUEST_ERROR_LOOKBACK_S, to }));
-  const stopTime = digest.guestStops.get(guest.vmid) ?? 0;
-  // No task was running when the guest stopped.
-  const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stopTime && stopTime <= to);
-  const past = { guest, since: 0, tasks, problemTimes, isUnasked, isDueAtBoot };
-  const { own, below, ofBoot, nearby } = guestJournalIn(digest, linesByRelation, past);
-  const faults = problemLinesIn(linesByRelation.ofNode).filter(canHitAnyGuest);
-  const unknownVmLines = guest.type === 'qemu' ? linesByRelation.ofNode.filter(isOfUnknownVm) : [];
-  const boots = digest.boots.filter(({ time, lastSeen = time }) => wasThere(lastSeen));
-  const linesBeforeCrashes = boots.flatMap((boot) => problemsBeforeCrash(boot, linesByRelation.ofNode));
-  const concernsGuestsStay = ({ vmids, first, last }: LineGroup): boolean =>
-    vmids.includes(guest.vmid) || wasThere(first) || wasThere(last);
+  const { own: guestLines, ofNode: nodeLines, chronic } = linesByRelation;
+  const guestJournal = guestJournalIn(digest, linesByRelation, buildGuestPast(digest, focus, guestLines));
+  const { own: guestProblems, below: dependencyProblems, ofBoot: bootProblems, nearby: coincidingLines } = guestJournal;
+  const nodeProblems = problemLinesIn(nodeLines);
+  // A boot counts if the guest was there when the node went down, which `lastSeen` dates if it is known.
+  const boots = digest.boots.filter(({ time, lastSeen }) => wasThere(lastSeen ?? time));
+
+  // Most significant first. A group can be in several of these lists.
   const candidates = [
-    ...own,
-    ...below,
-    ...ofBoot,
-    ...linesBeforeCrashes,
-    ...nearby,
-    ...faults,
-    ...linesByRelation.own,
-    ...unknownVmLines,
+    ...guestProblems,
+    ...dependencyProblems,
+    ...bootProblems,
+    ...boots.flatMap((boot) => problemsBeforeCrash(boot, nodeLines)),
+    ...coincidingLines,
+    ...nodeProblems.filter(canHitAnyGuest),
+    ...guestLines,
+    ...(guest.type === 'qemu' ? nodeLines.filter(isOfUnknownVm) : []),
   ];
-  const keptGroups = groupBy(candidates.filter(concernsGuestsStay), groupKey);
-  const news = [...keptGroups.values()].map(([first]) => first);
-  const otherProblems = problemLinesIn(linesByRelation.ofNode).filter(
-    (group) => !keptGroups.has(groupKey(group)) && group.family !== 'mail' && concernsGuestsStay(group),
+  const mayConcernGuest = ({ vmids, first, last }: LineGroup): boolean =>
+    vmids.includes(guest.vmid) || wasThere(first) || wasThere(last);
+  const keptByKey = groupBy(candidates.filter(mayConcernGuest), groupKey);
+  const unusual = [...keptByKey.values()].map(([group]) => group);
+  const otherProblems = nodeProblems.filter(
+    (group) => !keptByKey.has(groupKey(group)) && group.family !== 'mail' && mayConcernGuest(group),
   );
-  return { ...digest, vmid: guest.vmid, boots, unusual: news, chronic: linesByRelation.chronic, otherProblems };
+  return { ...digest, vmid: guest.vmid, boots, unusual, chronic, otherProblems };
+}
+
+/** Works out when the guest had problems, and whether it stopped while none of its tasks was running. */
+function buildGuestPast(digest: NodeDigest, focus: GuestInFocus, guestLines: readonly LineGroup[]): GuestPast {
+  const { guest, tasks, isDueAtBoot } = focus;
+  const failureTimes = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
+  const errorTimes = guestLines.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
+  const problemTimes = [...failureTimes, ...errorTimes].map(({ from, to }) => ({ from: from - GUEST_ERROR_LOOKBACK_S, to }));
+  const stopTime = digest.guestStops.get(guest.vmid) ?? 0;
+  const stoppedDuringTask = tasks.map(timeOfTask).some(({ from, to }) => from <= stopTime && stopTime <= to);
+  return { guest, since: 0, tasks, problemTimes, isUnasked: !stoppedDuringTask, isDueAtBoot };
 }
 
 /** Returns the problems that may have crashed the node. They concern all its guests, although they name none. */
