@@ -202,10 +202,7 @@ function settingOf(config: GuestConfig, name: string): string | undefined {
   return values.get(name) ?? (lines.sort().join('; ') || undefined);
 }
 
-/**
- * Returns the card's VLAN tag, or its VNet's. A VNet tags the traffic of its network cards, which then have no tag of their
- * own.
- */
+/** Returns the card's VLAN tag or its VNet's: a VNet tags the traffic of its cards, which then have no tag of their own. */
 export function vlanOf({ vlan, bridge }: GuestNic, { vnets }: GuestFacts): number | undefined {
   return vlan ?? vnets?.find(({ vnet }) => vnet === bridge)?.vlan;
 }
@@ -279,8 +276,8 @@ function diskText({ key, storage, volume, size }: GuestDisk): string {
 }
 
 /**
- * Sums the sizes of the disks in use. Undefined if a disk in use has no size, as a sum without it would pass for the whole.
- * Unused disks never have one.
+ * Sums the sizes of the disks in use. Undefined if one of them has no size, because a partial sum would pass for the total.
+ * Unused disks never have a size.
  */
 function totalSize(disks: readonly GuestDisk[]): number | undefined {
   const inUse = disks.filter((disk) => holdsData(disk) && disk.kind !== 'unused' && disk.kind !== 'state');

@@ -11,8 +11,8 @@ import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-i
 /** The most guests that one call reads, which is more than a page has room for. */
 export const MAX_GUESTS = 1_000;
 /**
- * The lower limit if running guests are queried themselves. Such a page has fewer rows, and no guest should be queried in
- * vain.
+ * The most guests that one call reads if it queries the running guests themselves. A page with addresses has room for fewer
+ * rows, and guests shouldn't be queried for rows that aren't shown.
  */
 export const MAX_LIVE_QUERIED_GUESTS = 300;
 /** Each batch ends with idle connections, so batches are large. */

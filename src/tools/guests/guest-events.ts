@@ -66,8 +66,8 @@ export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineG
 }
 
 /**
- * Like {@link lastChangeSummary}, but undefined for an ordinary start that is old or by nobody known: the uptime says as
- * much.
+ * Like {@link lastChangeSummary}, but undefined for an ordinary start that is over a day old or has no known initiator. That
+ * would add nothing to the uptime.
  */
 export function lastChangeText(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory } = review;
@@ -114,7 +114,7 @@ export function startLoopText({ loop, nowMs }: GuestReview): string | undefined 
   return `within ${span}, it has ${loop.hasFailed ? 'failed to start' : 'been started'} ${timesText(loop.starts)}${stops}`;
 }
 
-/** Names the task that held the lock on which another task failed, unless it is the one that is still running. */
+/** If a task failed on a lock, names the task that was running then, unless that is the guest's current task. */
 function lockText({ lockHolder, open }: GuestReview): string | undefined {
   if (lockHolder === undefined || lockHolder.task.upid === open.find(isAtWork)?.upid) return undefined;
   return `when its ${actionName(lockHolder.failed)} began, ${lockHolderText(lockHolder.task, lockHolder.failed)}`;

@@ -44,7 +44,7 @@ export interface Figure {
   readonly text: string;
   /** Where the cause can lie, which decides what the health checks read. */
   readonly symptom: SuspectedCause;
-  /** True if guests that work well have it too, so that it leads only if nothing else does. */
+  /** True if healthy guests can show this too, so it takes the headline only if there is nothing worse. */
   readonly isSlight?: boolean;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Words the headline and subline of get_guest. The headline gives the guest's state, and then its most important problem.
  *
- * Each `…Clauses` function returns one candidate statement: its full wording first, then any shorter one. An empty list
- * means that it has nothing to say.
+ * A `Clauses` value is one candidate statement: its full wording first, then any shorter ones. An empty list means that
+ * there is nothing to say.
  */
 
 import type { Subject } from '../../answer/answer.ts';
@@ -223,6 +223,7 @@ function obstaclesOf({ start }: GuestReview): readonly StartObstacle[] {
   return start === undefined ? [] : startObstacles(start);
 }
 
+/** Says why a stopped guest can't start: its disks are stranded on another node, or something else is in the way. */
 function startClauses(review: GuestReview): Clauses {
   const { start, nowMs } = review;
   const stranded = strandedClauses(review);
@@ -311,7 +312,7 @@ function withJournalQuote(lead: string, group: LineGroup | undefined): Clauses {
   return group === undefined ? [] : withQuote(lead, 'the journal says', groupText(group));
 }
 
-/** Returns three candidates: a running task, the newest unresolved failure, and a failure that only a task's log shows. */
+/** Returns the candidates from tasks: a running one, the newest unresolved failure, and a problem that only a log shows. */
 function taskClauses(review: GuestReview): readonly Clauses[] {
   const { open, failed, logged, nowMs } = review;
   const runningTask = open.find(isAtWork);

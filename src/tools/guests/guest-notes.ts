@@ -59,8 +59,8 @@ export function guestNotes(
 }
 
 /**
- * Says what rules out snapshots. No failed task need show that, because the web interface doesn't offer an impossible
- * snapshot.
+ * Says what rules out snapshots. There may be no failed task to show it, because the web interface doesn't offer a snapshot
+ * that would be refused.
  */
 function snapshotText({ guest, inventory, details: { config, snapshots, features } }: GuestReview): string | undefined {
   if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;

@@ -30,7 +30,7 @@ export const migrationOutput = {
   }),
 };
 
-/** Works out where a guest can move: first from the configuration, and then with the health checks of the possible targets. */
+/** Works out where a guest can move: first from the configuration, and then by checking the possible targets' local storages. */
 export async function readMigration(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<Migration>> {
   // For a template, all VMs of its node are read: only their own configurations show which are its linked clones.
   const isVmTemplate = guest.template && guest.type === 'qemu';

@@ -56,6 +56,7 @@ export interface GuestDetails {
   readonly live?: GuestStatus | undefined;
 }
 
+/** What was asked about a guest, with the details that were read for it. */
 export interface GuestQuestion {
   /** The guest, here and in `inventory`, as its live status shows it. */
   readonly guest: Guest;

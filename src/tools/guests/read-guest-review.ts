@@ -42,9 +42,11 @@ import { readSkippedOnGuest, skippedOnNode } from './skipped-checks.ts';
 /** What is known of a guest besides the health checks' findings. */
 interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
   readonly nowMs: number;
+  /** The settings of its node, storages and datacenter that apply to the guest. */
   readonly inherited: Inherited;
   /** Its live figures that stand out. */
   readonly figures: readonly Figure[];
+  /** Who or what last started or stopped the guest. */
   readonly lastChange: LastChange | undefined;
   /** Set if HA has lately recovered the guest from a fenced node. */
   readonly recovered: Recovered | undefined;
@@ -55,7 +57,12 @@ interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
 }
 
 export interface GuestReview extends GuestEvidence {
-  /** Undefined if the journal wasn't read. */
+  /**
+   * The journal lines that bear on the guest. Undefined if the journal wasn't read.
+   * - `own`: about the guest, its storages and its devices
+   * - `below`: about the pools, disks and links under those
+   * - `ofBoot`, `nearby`: what its node logged at its boot, or while the guest had a problem
+   */
   readonly journal: GuestJournal | undefined;
   /** The result of the health checks. Only the default answer has one. */
   readonly examination: SubjectExamination | undefined;

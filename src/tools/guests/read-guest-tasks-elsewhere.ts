@@ -1,6 +1,6 @@
 /**
- * Finds a guest's tasks on other nodes. A guest's tasks stay on the node where they ran, so those from before a migration
- * are missing from its own node's list.
+ * Finds a guest's tasks on other nodes. A task stays on the node where it ran, so those from before a migration are missing
+ * from the current node's list.
  */
 
 import { eachNode } from '../../api/fan-out.ts';
@@ -67,9 +67,10 @@ function findCutOff(guest: Guest, tasks: readonly Task[], since: number): number
 }
 
 /**
- * Whether the guest has been on its node the whole time since `since`. Every move restarts the uptime. A stopped guest moves
- * by a migration, which its node would list had it left and come back, or by HA's recovery, which ends in the error state if
- * it can't start.
+ * Whether the guest is known to have stayed on its node since `since`. For a running guest the uptime shows that, because
+ * every move resets it. A stopped guest can have moved in two ways:
+ * - by a migration: had it left and come back, this node would list that task
+ * - by HA's recovery, which ends in the error state if the guest can't start
  */
 function hasStayedOnNode({ uptime = 0, status, haState }: Guest, localTasks: readonly Task[], since: number): boolean {
   if (status !== 'stopped') return uptime >= RECENT_TASK_S;

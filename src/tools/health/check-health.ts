@@ -221,7 +221,7 @@ function findRemainder({ checks, request, guestCount }: Plan, examination: Exami
   return { from: lastVmid, why: `time ran out after guest ${lastVmid}: ${scan?.read ?? 0} of ${guestCount} guests on this page` };
 }
 
-/** Reads a task's log for a full check of one guest, and corosync's addresses if quorum is lost. */
+/** Reads an excerpt of a task's log if all checks run on one guest, and corosync's addresses if quorum is lost. */
 function readEvidenceSections(call: Call, args: Args, { base, guest }: Plan, verdict: HealthVerdict) {
   const wantsExcerpt = guest !== undefined && !filtersChecks(args);
   const lacksQuorum = verdict.findings.some(({ check }) => check.id === NO_QUORUM);

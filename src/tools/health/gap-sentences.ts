@@ -33,8 +33,10 @@ interface GapSummary {
 }
 
 /**
- * Returns one sentence for all unexpected gaps that no outage explains. The answer's `Problem` and `Hidden` lines have the
- * details.
+ * Returns one sentence for all unexpected gaps that no outage explains. The answer's labelled lines, such as `Problem` and
+ * `Hidden`, have the details.
+ *
+ * @param hasEssentialGaps true if the call named its checks, or none could run
  */
 export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, hasEssentialGaps = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};

@@ -1,6 +1,6 @@
 /**
  * Turns the data that single checks lacked into the gaps of check_health and the overview. An expected gap is one that an
- * ordinary day has too; an answer lists those, as `limits`, in its "Not checked" line.
+ * ordinary day has too; an answer lists those in its "Not checked" line.
  */
 
 import type { Answer } from '../../answer/answer.ts';
@@ -18,7 +18,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { nameMissingData, type Outcome } from './gap-sentences.ts';
 
-/** @param hasEssentialGaps true if the call named its checks. A table then says what each of them lacked. */
+/** @param hasEssentialGaps true if the call named its checks, or none could run. A table then says what each lacked. */
 export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasEssentialGaps = false): Gaps {
   const reportedGaps = mergeGaps(gaps, summariseCheckGaps(checkGaps, hiddenDataText, gaps.hidden));
   if (hasEssentialGaps) return reportedGaps;
@@ -69,7 +69,7 @@ function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly Expec
   ];
 }
 
-/** Says how far back the data was read, as `… older than 6h`. The node with the shortest reach stands for all. */
+/** Says how far back the data was read, as `… older than 6 h`. The node with the shortest reach stands for all. */
 function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const [shortest] = gaps
     .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))

@@ -35,7 +35,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   return [...steps.slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
 }
 
-/** For a node that responds although it isn't in the cluster: look at corosync, and ask the node itself about a guest. */
+/** For a node that has dropped out of the cluster, suggests a look at its corosync and, if it responds, at one of its guests. */
 function outOfClusterSteps({ node, inventory }: NodeFacts): readonly Words[] {
   const steps = isOutsider(node) ? [serviceStep(node.node, 'corosync')] : [];
   const guest = inventory.guests.find((candidate) => candidate.node === node.node && !candidate.template);

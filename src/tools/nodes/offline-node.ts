@@ -82,7 +82,7 @@ export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): r
   return [...membershipOutages({ nodes: otherNodes }), ...outagesBehind(gaps.problems)];
 }
 
-/** Above this many guests, the headline shows a count instead of listing them. */
+/** Above this many guests, the subline shows a count instead of listing them. */
 const MAX_NAMED = 8;
 
 function nameGuests(lostGuests: readonly LostGuest[]): string {

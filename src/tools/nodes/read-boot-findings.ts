@@ -14,10 +14,7 @@ import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 /** The checks for a ZFS pool that is unhealthy (D03) or lists damaged data (D09). */
 const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
 
-/**
- * Runs the health checks for problems that take effect when a node boots. Accepted findings count too: they still take
- * effect.
- */
+/** Runs the health checks for problems that strike when a node boots. Accepted findings count too, as they strike anyway. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const base = await readHealthBase(call);
   const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);

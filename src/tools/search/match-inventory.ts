@@ -240,7 +240,7 @@ export function osMatches(
   // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
   const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
   const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
-  // Version numbers must match exactly; other words can be a part of one.
+  // A version number must match exactly. Any other word may be a part of one in the OS's name: `win` finds Windows.
   const isNamed = wanted.every((word) => words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))));
   return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
 }

@@ -375,6 +375,7 @@ function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, liveScan: 
     ({ guest, config }) => !guest.template && !answered.has(guest.vmid) && hasUnknownAddresses(config),
   );
   if (unknownGuests.length === 0) return NO_GAPS;
+  // Running guests that time didn't reach aren't counted, because the next page queries them.
   const lastQueriedVmid = liveScan?.stoppedAfter ?? Number.POSITIVE_INFINITY;
   const silentGuests = unknownGuests.filter(({ guest }) => guest.status !== 'running' || guest.vmid <= lastQueriedVmid);
   if (liveScan !== undefined && silentGuests.length === 0) return NO_GAPS;

@@ -85,7 +85,7 @@ function watchdogClause(boots: readonly TimelineEvent[], events: readonly Timeli
     : [`HA's watchdog had expired on ${inSentence(nodesOf(fencedBoots), 'and', MAX_NAMED)}${share}`];
 }
 
-/** Names the tasks that preceded more than half of the abrupt ends. */
+/** Names the tasks that preceded the most abrupt ends, provided that they preceded several, and more than half. */
 function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
   // One power cut is one coincidence, however many nodes it takes down.
   if (boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)))) return [];

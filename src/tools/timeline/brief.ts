@@ -1,6 +1,9 @@
 /**
- * Chooses which events the text of a timeline shows; the structured data has them all. An incident is a group of events with
- * one cause, and its lead is the most significant of them. Every incident gets a row before any gets a second.
+ * Chooses which events get a row in the text of a timeline; the structured data has them all. The events are ordered by
+ * priority, and as many are kept as fit.
+ *
+ * An incident is a group of related events, and its `lead` is the most informative of them. Its main event is its node's
+ * boot if it has one, and otherwise its lead. Every incident gets a row for its main event before any gets a second row.
  */
 
 import { shortenedTo } from '../../answer/render.ts';

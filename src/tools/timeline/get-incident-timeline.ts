@@ -61,7 +61,7 @@ interface Analysis {
   readonly gaps: Gaps;
   /** In time order. */
   readonly events: readonly TimelineEvent[];
-  /** Groups of events with one cause, most significant first. */
+  /** Groups of related events, most significant first. */
   readonly incidents: readonly Incident[];
   /** The incidents that can lead the answer. For a guest, these are its own, if it has any. */
   readonly leading: readonly Incident[];
@@ -242,6 +242,7 @@ function bootConcernsGuest({ node = '', time, lastSeen }: TimelineEvent, { wasOn
   return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
 }
 
+/** In a guest's timeline, returns the problems of its node that were left out because nothing ties them to the guest. */
 function findOtherProblems(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
   const withProblems = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
   const digest = withProblems.find(({ node }) => node === guest?.node) ?? withProblems[0];

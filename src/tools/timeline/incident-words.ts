@@ -1,6 +1,6 @@
 /**
- * Words an incident's name, title and reason, and lists what it affected. An incident is a group of events with one cause;
- * its `lead` is the most significant of them.
+ * Words an incident's name, title and reason, and lists what it affected. An incident is a group of related events; its
+ * `lead` is the most informative of them.
  */
 
 import type { LineGroup } from '../../logs/digest.ts';

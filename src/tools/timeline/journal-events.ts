@@ -1,6 +1,7 @@
 /**
- * Turns the digest of a node's journal into events, and narrows a digest to one guest. A digest groups similar lines: its
- * `news` are the unusual groups, most significant first, and `chronic` are the problems that ordinary days have too.
+ * Turns the digest of a node's journal into events, and narrows a digest to one guest. A digest groups similar lines. It
+ * lists the `unusual` groups, most significant first, and the `chronic` problems, which ordinary days have too. A group's
+ * `first` and `last` are the times of its first and last line.
  */
 
 import { sum } from '../../answer/units.ts';
@@ -38,6 +39,7 @@ interface GuestInFocus {
   readonly tasks: readonly Task[];
   /** True if the guest should start when this node boots. */
   readonly isDueAtBoot: boolean;
+  /** Whether the guest was on this node at that time, or on its way there. */
   wasThere(time: number): boolean;
 }
 
@@ -167,6 +169,7 @@ function groupKey({ program, example, first }: LineGroup): string {
   return `${first} ${program} ${example}`;
 }
 
+/** Returns a key that is the same for the same kind of message about the same devices, whenever and wherever it was logged. */
 function messageShape({ program, names, example = '' }: LineGroup): string {
   return `${program} ${names} ${journalShapeOf(example)}`;
 }
