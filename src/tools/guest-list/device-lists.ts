@@ -140,7 +140,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     gaps: mergeGaps(
       collectGaps(scan, selection),
       withOwners.gaps,
-      unreadGaps(readsAllGuests && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
+      unreadGaps(readsAllGuests && scan.stopReason !== undefined, `${scan.stopReason}; node= or pool= selects fewer`),
       unreadGaps(readsAllGuests && unreadCount > 0, `the totals lack the disks of ${counted(unreadCount, 'guest')}`),
     ),
     notes: [CONFIGURED_SIZES_NOTE, ...withOwners.notes, ...(optionNames.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
@@ -259,11 +259,11 @@ function guestsAfter({ guests }: Selection, { after }: PageRequest): readonly Gu
   return guests.filter(({ vmid }) => after === undefined || compareSortKeys([vmid, AFTER_LAST_DEVICE], after) > 0);
 }
 
-function pagedByGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Paged<Row> {
+function pagedByGuest(rows: readonly Row[], { reached, stopReason }: ListScan<unknown>): Paged<Row> {
   return {
     rows,
     key: guestOrderKey,
-    unfinished: why === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, AFTER_LAST_DEVICE], why },
+    unfinished: stopReason === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, AFTER_LAST_DEVICE], why: stopReason },
   };
 }
 

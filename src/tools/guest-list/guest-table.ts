@@ -135,13 +135,7 @@ export async function guestRows<R extends object>(
     return { output: { guests }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
 
   const remaining = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
-  const {
-    cells,
-    gaps,
-    asked: essentialGaps,
-    why: stopReason,
-    isByLogs,
-  } = await readColumnsPage(
+  const { cells, gaps, essentialGaps, stopReason, usesBackupLogs } = await readColumnsPage(
     call,
     inventory,
     remaining.map(({ guest }) => guest),
@@ -169,7 +163,7 @@ export async function guestRows<R extends object>(
     gaps,
     essentialGaps,
     notes: [
-      ...(isByLogs ? [BY_LOGS_NOTE] : []),
+      ...(usesBackupLogs ? [BY_LOGS_NOTE] : []),
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
     ],
   };

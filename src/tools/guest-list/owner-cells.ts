@@ -38,12 +38,13 @@ export async function withOwnerCells(
   const byVmid = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
   const guests = unique(remainingRows.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
   const columnsToRead = names.filter((name) => !isInInventory(name));
-  const {
-    cells,
-    gaps,
-    why: stopReason,
-    isByLogs,
-  } = await readColumnsPage(withoutProgress(call), inventory, guests, columnsToRead, page);
+  const { cells, gaps, stopReason, usesBackupLogs } = await readColumnsPage(
+    withoutProgress(call),
+    inventory,
+    guests,
+    columnsToRead,
+    page,
+  );
   const reachedGuests = guests.slice(0, cells.length);
   const cellsByVmid = new Map(
     reachedGuests.map((guest, index) => {
@@ -68,7 +69,7 @@ export async function withOwnerCells(
     },
     gaps,
     notes: [
-      ...(isByLogs ? [BY_LOGS_NOTE] : []),
+      ...(usesBackupLogs ? [BY_LOGS_NOTE] : []),
       ...(names.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
       ...(names.includes('mem') || names.includes('mem_used') ? hostMemoryNotes(reachedGuests) : []),
     ],

@@ -31,11 +31,11 @@ export interface ColumnsPage {
   readonly cells: readonly Row[];
   readonly gaps: Gaps;
   /** Those of `gaps` that leave a cell unknown. */
-  readonly asked: Gaps;
+  readonly essentialGaps: Gaps;
   /** True if a cell about backups rests on the tasks' logs. */
-  readonly isByLogs: boolean;
+  readonly usesBackupLogs: boolean;
   /** Set if the page ends early for another reason than `limit`. */
-  readonly why: string | undefined;
+  readonly stopReason: string | undefined;
 }
 
 /** @param names the columns and settings that the inventory doesn't have */
@@ -78,9 +78,9 @@ export async function readColumnsPage(
       ),
       unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
     ),
-    asked: scan.gaps,
-    isByLogs: facts.some((guestFacts) => guestFacts.backups !== undefined && restsOnLogs(guestFacts.backups)),
-    why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, maxGuests),
+    essentialGaps: scan.gaps,
+    usesBackupLogs: facts.some((guestFacts) => guestFacts.backups !== undefined && restsOnLogs(guestFacts.backups)),
+    stopReason: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, maxGuests),
   };
 }
 

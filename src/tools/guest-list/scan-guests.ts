@@ -24,7 +24,7 @@ export interface ListScan<T> {
   readonly data: ReadonlyMap<number, T | undefined>;
   readonly gaps: Gaps;
   /** Set if the scan stopped before the end of the list. */
-  readonly why: string | undefined;
+  readonly stopReason: string | undefined;
 }
 
 /** Returns a call that reports no progress, for the reads within a scan: the scan counts its own progress, in guests. */
@@ -58,7 +58,7 @@ export async function scanGuests<T>(
     reached: guests.slice(0, reachedCount),
     data: new Map(results.map(({ guest, data }) => [guest.vmid, data.data])),
     gaps: mergeGaps(gaps, ...results.map(({ data }) => data)),
-    why: whyStopped(reachedCount, guests.length, maxGuests),
+    stopReason: whyStopped(reachedCount, guests.length, maxGuests),
   };
 }
 

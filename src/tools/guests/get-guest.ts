@@ -95,7 +95,7 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
   const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);
-  const failedBackupJobs = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
+  const failedBackupJobs = review.loggedProblems.flatMap(({ task, error }) => (error === undefined ? [task] : []));
   return {
     headline: settingsGaps.hidden.length === 0 ? headline : `${headline} This token can't read its settings.`,
     subline,
@@ -119,7 +119,7 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
       ...guestNotes(review, clausesInHeadline, call.session.health.thresholds),
       ...limiter.notes(),
     ],
-    next: [...(await readServerSideSteps(call, [...review.failed, ...failedBackupJobs])), ...guestNext(review)],
+    next: [...(await readServerSideSteps(call, [...review.failedTasks, ...failedBackupJobs])), ...guestNext(review)],
   };
 }
 

@@ -23,7 +23,7 @@ const SETTINGS_CHARS = 140;
 
 /** One clause for each event that no section shows. */
 export function guestEvents(review: GuestReview): readonly string[] {
-  const { guest, details, logged, loads = [], nowMs } = review;
+  const { guest, details, loggedProblems, loads = [], nowMs } = review;
   const traffic = littleDiskTraffic(details);
   return [
     startLoopText(review),
@@ -33,14 +33,14 @@ export function guestEvents(review: GuestReview): readonly string[] {
     ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
     lockText(review),
     recentChangesText(review),
-    ...logged.filter((problem) => !isReportedAsFinding(problem, review)).map((problem) => describeLogged(problem, nowMs)),
+    ...loggedProblems.filter((problem) => !isReportedAsFinding(problem, review)).map((problem) => describeLogged(problem, nowMs)),
     interruptionText(review),
   ].filter((clause) => clause !== undefined);
 }
 
-function interruptionText({ interruption }: GuestReview): string | undefined {
-  if (interruption === undefined) return undefined;
-  const { mode, downtime } = interruption;
+function interruptionText({ backupInterruption }: GuestReview): string | undefined {
+  if (backupInterruption === undefined) return undefined;
+  const { mode, downtime } = backupInterruption;
   const facts = [mode && `ran in ${mode} mode`, downtime && `took it offline for ${formatDuration(downtime)}`];
   return `its last backup ${facts.filter(Boolean).join(' and ')}`;
 }
@@ -79,11 +79,11 @@ export function lastChangeText(review: GuestReview): string | undefined {
 
 /** Says who or what last started or stopped the guest. */
 export function lastChangeSummary(review: GuestReview): string | undefined {
-  const { lastChange, guest, inventory, details, recovered, nowMs } = review;
+  const { lastChange, guest, inventory, details, haRecovery, nowMs } = review;
   if (lastChange === undefined) return undefined;
   const crash = findNodeCrashDuringRun(review);
   const startedAt = lastChange.earlierStart?.start;
-  const wasOnFencedNode = recovered !== undefined && startedAt !== undefined && recovered.fencing.time > startedAt;
+  const wasOnFencedNode = haRecovery !== undefined && startedAt !== undefined && haRecovery.fencing.time > startedAt;
   const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   const crashPrefix =
@@ -107,16 +107,16 @@ export function settingChangeText({ journal, nowMs }: GuestReview): string | und
   return `its settings were changed ${formatAge(time, nowMs)} by ${user}: ${shortenError(settings, SETTINGS_CHARS)}`;
 }
 
-export function startLoopText({ loop, nowMs }: GuestReview): string | undefined {
-  if (loop === undefined) return undefined;
-  const span = formatDuration(Math.max(0, nowMs / 1000 - loop.since));
-  const stops = loop.stoppedBy === undefined ? '' : `, and ${loop.stoppedBy} stopped it in between`;
-  return `within ${span}, it has ${loop.hasFailed ? 'failed to start' : 'been started'} ${timesText(loop.starts)}${stops}`;
+export function startLoopText({ startLoop, nowMs }: GuestReview): string | undefined {
+  if (startLoop === undefined) return undefined;
+  const span = formatDuration(Math.max(0, nowMs / 1000 - startLoop.since));
+  const stops = startLoop.stoppedBy === undefined ? '' : `, and ${startLoop.stoppedBy} stopped it in between`;
+  return `within ${span}, it has ${startLoop.hasFailed ? 'failed to start' : 'been started'} ${timesText(startLoop.starts)}${stops}`;
 }
 
 /** If a task failed on a lock, names the task that was running then, unless that is the guest's current task. */
-function lockText({ lockHolder, open }: GuestReview): string | undefined {
-  if (lockHolder === undefined || lockHolder.task.upid === open.find(isAtWork)?.upid) return undefined;
+function lockText({ lockHolder, unresolvedTasks }: GuestReview): string | undefined {
+  if (lockHolder === undefined || lockHolder.task.upid === unresolvedTasks.find(isAtWork)?.upid) return undefined;
   return `when its ${actionName(lockHolder.failed)} began, ${lockHolderText(lockHolder.task, lockHolder.failed)}`;
 }
 

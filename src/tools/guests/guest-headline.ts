@@ -214,20 +214,20 @@ function describeFinding(result: RankedFinding | undefined, { examination, isBri
 
 /** Whether a finding only repeats what the headline says in its own words: that the guest is halted, or is down and why. */
 function isImpliedByState({ check }: RankedFinding, review: GuestReview): boolean {
-  if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.start?.failure !== undefined;
+  if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.startFacts?.failure !== undefined;
   if (check.id === CANNOT_START) return obstaclesOf(review).length > 0;
   return check.id === VM_HALTED;
 }
 
-function obstaclesOf({ start }: GuestReview): readonly StartObstacle[] {
-  return start === undefined ? [] : startObstacles(start);
+function obstaclesOf({ startFacts }: GuestReview): readonly StartObstacle[] {
+  return startFacts === undefined ? [] : startObstacles(startFacts);
 }
 
 /** Says why a stopped guest can't start: its disks are stranded on another node, or something else is in the way. */
 function startClauses(review: GuestReview): Clauses {
-  const { start, nowMs } = review;
+  const { startFacts, nowMs } = review;
   const stranded = strandedClauses(review);
-  return stranded.length > 0 ? stranded : toClauses(start && describeStartObstacles(start, nowMs));
+  return stranded.length > 0 ? stranded : toClauses(startFacts && describeStartObstacles(startFacts, nowMs));
 }
 
 /**
@@ -250,8 +250,8 @@ function writeStopClauses(review: GuestReview): Clauses {
  * but not after the guest was stopped.
  */
 function unexpectedStopClauses(review: GuestReview): Clauses {
-  const { guest, lastChange, recovered, nowMs } = review;
-  const fencedAt = recovered?.fencing.time ?? 0;
+  const { guest, lastChange, haRecovery, nowMs } = review;
+  const fencedAt = haRecovery?.fencing.time ?? 0;
   if (stoppedUnexpectedly(lastChange)) {
     const startedAt = lastChange?.earlierStart?.start;
     const wasFencedSinceStart = startedAt !== undefined && fencedAt > startedAt;
@@ -314,22 +314,22 @@ function withJournalQuote(lead: string, group: LineGroup | undefined): Clauses {
 
 /** Returns the candidates from tasks: a running one, the newest unresolved failure, and a problem that only a log shows. */
 function taskClauses(review: GuestReview): readonly Clauses[] {
-  const { open, failed, logged, nowMs } = review;
-  const runningTask = open.find(isAtWork);
+  const { unresolvedTasks, failedTasks, loggedProblems, nowMs } = review;
+  const runningTask = unresolvedTasks.find(isAtWork);
   const span = formatDuration(Math.max(0, nowMs / 1000 - (runningTask?.start ?? 0)));
-  const loggedProblem = logged.find(isSerious);
+  const loggedProblem = loggedProblems.find(isSerious);
   return [
     toClauses(runningTask && `${taskName(runningTask)} has been running for ${span}`),
-    ...failed.slice(0, 1).map((task) => failureClauses(task, review)),
+    ...failedTasks.slice(0, 1).map((task) => failureClauses(task, review)),
     toClauses(loggedProblem && describeLogged(loggedProblem, nowMs)),
   ];
 }
 
-function failureClauses(task: Task, { guest, causes, nowMs }: GuestReview): Clauses {
+function failureClauses(task: Task, { guest, taskCauses, nowMs }: GuestReview): Clauses {
   const where = task.node === guest.node ? '' : ` on ${task.node}`;
   const outcome = task.state === 'warning' ? 'ended with a warning' : 'failed';
   const lead = `${taskName(task)} ${outcome}${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
-  return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
+  return withQuote(lead, 'reason', taskCauses.get(task.upid) ?? task.status ?? 'no reason given');
 }
 
 function taskName(task: Task): string {

@@ -21,9 +21,9 @@ import type { GuestReview } from './read-guest-review.ts';
 
 const REASON_CHARS = 120;
 
-export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
-  if (recovered === undefined) return [];
-  const { fencing, recovery, start } = recovered;
+export function recoveryClauses({ haRecovery, nowMs }: GuestReview): Clauses {
+  if (haRecovery === undefined) return [];
+  const { fencing, recovery, start } = haRecovery;
   const when = formatAge(fencing.time, nowMs);
   const outcome =
     start !== undefined && hasSucceeded(start) ? `HA restarted it on ${recovery.to}` : `HA moved it to ${recovery.to}`;
@@ -34,26 +34,26 @@ export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
  * Returns the node that a stopped guest left without a migration, if any. Only a migration takes local disks along: HA's
  * recovery, like a move by hand, takes just the configuration.
  */
-function findFormerNode({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
+function findFormerNode({ guest, haRecovery, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
   const lastTask = tasks.find(
     (task) =>
       isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
   );
-  const isRecoveryNewer = recovered !== undefined && (lastTask?.start ?? 0) < recovered.recovery.time;
+  const isRecoveryNewer = haRecovery !== undefined && (lastTask?.start ?? 0) < haRecovery.recovery.time;
   const lastStartNode = isTaskType(lastTask, 'start') ? lastTask?.node : undefined;
-  const node = isRecoveryNewer ? recovered.recovery.from : lastStartNode;
+  const node = isRecoveryNewer ? haRecovery.recovery.from : lastStartNode;
   return node === guest.node ? undefined : node;
 }
 
 /** If the guest is stranded, returns the node that has its disks, and their names for use in a sentence. */
 function findStrandedDisks(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
-  const { guest, details, inventory, failed, recovered } = review;
+  const { guest, details, inventory, failedTasks, haRecovery } = review;
   const node = findFormerNode(review);
   const disks = localDisksOf(details.config, inventory);
-  const failedOnMissingDisk = failed.some(({ status = '' }) => MISSING_DISK.test(status));
+  const failedOnMissingDisk = failedTasks.some(({ status = '' }) => MISSING_DISK.test(status));
   // Replication puts a copy here, and so may somebody who moves a configuration by hand.
-  const hasNoCopy = details.replication?.length === 0 && (recovered !== undefined || guest.haState === 'error');
+  const hasNoCopy = details.replication?.length === 0 && (haRecovery !== undefined || guest.haState === 'error');
   if (node === undefined) return undefined;
   if (details.config === undefined) return failedOnMissingDisk ? { node, volumes: 'they' } : undefined;
   if (disks.length === 0 || !(failedOnMissingDisk || hasNoCopy)) return undefined;
@@ -65,7 +65,7 @@ export function strandedClauses(review: GuestReview): Clauses {
   const stranded = findStrandedDisks(review);
   if (stranded === undefined) return [];
   const { node, volumes } = stranded;
-  const howItMoved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
+  const howItMoved = review.haRecovery === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
   return [`it can't start: ${howItMoved} without its local disks; ${volumes} should still be on ${node}`];
 }
 
@@ -82,11 +82,11 @@ export function moveEvents(review: GuestReview): readonly (string | undefined)[]
 
 /** Says where the guest last ran and, if it is stranded, how to get its disks back. */
 function leftBehindText(review: GuestReview): string | undefined {
-  const { guest, inventory, recovered } = review;
+  const { guest, inventory, haRecovery } = review;
   const node = findFormerNode(review);
   if (node === undefined) return undefined;
   if (findStrandedDisks(review) === undefined)
-    return recovered === undefined ? `it last started on ${node}, and no migration has finished since` : undefined;
+    return haRecovery === undefined ? `it last started on ${node}, and no migration has finished since` : undefined;
   const warning = `look on ${node} before you restore a backup, which lacks all that was written since`;
   if (!inventory.nodes.some((member) => member.node === node))
     return `${warning}. It is no longer a member, so copy the disks off it, and don't boot it on the cluster's network`;
@@ -100,10 +100,10 @@ function leftBehindText(review: GuestReview): string | undefined {
   return `${warning}. To use the disks there, ${inSentence(steps)}`;
 }
 
-function replicaText({ recovered, details: { config, replication = [] }, inventory }: GuestReview): string | undefined {
-  if (recovered?.start === undefined || !hasSucceeded(recovered.start)) return undefined;
+function replicaText({ haRecovery, details: { config, replication = [] }, inventory }: GuestReview): string | undefined {
+  if (haRecovery?.start === undefined || !hasSucceeded(haRecovery.start)) return undefined;
   if (replication.length === 0 || localDisksOf(config, inventory).length === 0) return undefined;
-  return `it started from its replica, which lacks what it wrote on ${recovered.recovery.from} after the last sync; the next sync to that node overwrites that`;
+  return `it started from its replica, which lacks what it wrote on ${haRecovery.recovery.from} after the last sync; the next sync to that node overwrites that`;
 }
 
 /**

@@ -70,25 +70,27 @@ function historyStep({ guest, history, figures }: GuestReview): readonly Words[]
   return steps.length > 0 || figures.length === 0 ? steps : [suggestCall('get_metrics', `vmid=${guest.vmid} shows its history.`)];
 }
 
-function backupStep({ interruption }: GuestReview): readonly Words[] {
-  return interruption === undefined ? [] : [suggestCall('get_task', `upid=${interruption.upid} shows the log of that backup.`)];
+function backupStep({ backupInterruption }: GuestReview): readonly Words[] {
+  return backupInterruption === undefined
+    ? []
+    : [suggestCall('get_task', `upid=${backupInterruption.upid} shows the log of that backup.`)];
 }
 
 /** Suggests the log of a problem task, unless the answer already quotes it. */
-function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
-  const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
+function taskStep({ loggedProblems, failedTasks, excerpt }: GuestReview): readonly Words[] {
+  const tasks = [...loggedProblems.filter(isSerious).map(({ task }) => task), ...failedTasks.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
   return task === undefined ? [] : [suggestCall('get_task', `upid=${task.upid} shows its log.`)];
 }
 
 /** Whether a fencing is too old to explain today's problem. In HA's error state it never is: the guest has been down since. */
-function isOldFencing({ guest, recovered, inventory }: GuestReview): boolean {
-  return guest.haState !== 'error' && inventory.readAt - (recovered?.fencing.time ?? 0) > DAY;
+function isOldFencing({ guest, haRecovery, inventory }: GuestReview): boolean {
+  return guest.haState !== 'error' && inventory.readAt - (haRecovery?.fencing.time ?? 0) > DAY;
 }
 
-function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Words[] {
-  if (recovered === undefined) return [];
-  const days = Math.floor((inventory.readAt - recovered.fencing.from) / DAY) + 1;
+function fencingStep({ guest, haRecovery, inventory }: GuestReview): readonly Words[] {
+  if (haRecovery === undefined) return [];
+  const days = Math.floor((inventory.readAt - haRecovery.fencing.from) / DAY) + 1;
   return [suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
 }
 

@@ -28,7 +28,7 @@ export function guestNotes(
   statedClauses: readonly string[],
   thresholds: HealthSettings['thresholds'],
 ): readonly string[] {
-  const { guest, details, sections, excerpt, open, journal, examination } = review;
+  const { guest, details, sections, excerpt, unresolvedTasks, journal, examination } = review;
   const { config, network } = details;
   const isRequested = (section: string): boolean => sections?.includes(section) ?? false;
   const lacksCloudInitDrive = isRequested('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
@@ -46,8 +46,8 @@ export function guestNotes(
       .filter((clause) => !statedClauses.includes(clause))
       .map(asSentence),
     ...replicaNotes(review),
-    ...shutdownNotes(open, config),
-    ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
+    ...shutdownNotes(unresolvedTasks, config),
+    ...(excerpt?.text === undefined || unresolvedTasks.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...backupSourceNotes(details.backups),
     ...(hasBackupFinding(review) ? [] : backupNotes(details.backups, isRequested('backups'))),

@@ -92,7 +92,7 @@ export function briefSections(review: GuestReview, lists: Lists) {
 }
 
 export function guestSections(call: Call, review: GuestReview, migration: Migration | undefined, lists: Lists) {
-  const { guest, inventory, details, sections, inherited, causes } = review;
+  const { guest, inventory, details, sections, inherited, taskCauses } = review;
   const { config, network, agent, pending } = details;
   const isDefault = sections === undefined;
   const options = lists.cut(config && isDefault ? optionEntries(config) : [], MAX_ROWS.options, 'options', 'get_guest_config');
@@ -102,8 +102,8 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   const replication = replicationRows(details, inventory.readAt, intervals);
   const changes = wantsGuestSection(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
-  const shownTasks = isDefault ? review.open : review.allTasks?.slice(0, LATEST_TASKS);
-  const tasks = shownTasks?.map((task) => taskRow(task, causes, guest.node));
+  const shownTasks = isDefault ? review.unresolvedTasks : review.allTasks?.slice(0, LATEST_TASKS);
+  const tasks = shownTasks?.map((task) => taskRow(task, taskCauses, guest.node));
   return {
     ...(review.examination && findingSections(review.examination).sections),
     journal: journalRows(review, lists, MAX_ROWS.journal),

@@ -5,8 +5,8 @@ import { openFailureLines, openFailureTasks } from './open-failures.ts';
 const NOW = 10 * DAY;
 const THEN = NOW - 5 * HOUR;
 const task = (type, state, start = THEN, node = 'a') => ({ upid: type, id: '100', type, state, node, start, end: start + 20 });
-const reviewWith = (more) => ({ guest: { vmid: 100 }, nowMs: NOW * 1000, details: {}, causes: new Map(), ...more });
-const warned = (warning) => ({ causes: new Map([['qmstart', warning]]) });
+const reviewWith = (more) => ({ guest: { vmid: 100 }, nowMs: NOW * 1000, details: {}, taskCauses: new Map(), ...more });
+const warned = (warning) => ({ taskCauses: new Map([['qmstart', warning]]) });
 
 test.each([
   ['a failed console', task('vncproxy', 'failed'), {}, true],
@@ -16,7 +16,7 @@ test.each([
   ['a warning that is advice', task('qmstart', 'warning'), warned('no efidisk configured!'), false],
   ["a migration's start", task('qmstart', 'failed', THEN + 2, 'b'), { details: { tasks: [task('qmigrate', 'failed')] } }, false],
 ])('%s', (_, one, more, isOpen) => {
-  expect(openFailureTasks(reviewWith({ open: [one], ...more }))).toEqual(isOpen ? [one] : []);
+  expect(openFailureTasks(reviewWith({ unresolvedTasks: [one], ...more }))).toEqual(isOpen ? [one] : []);
 });
 
 const REPLICATION = { example: '100-0: got unexpected replication job error - timeout' };

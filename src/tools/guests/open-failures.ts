@@ -15,10 +15,10 @@ const FAILED_STEP = /\b(?:failed|error|unable)\b/i;
 /** Captures the job's id, such as `100-0`. */
 const REPLICATION_ERROR = /^(\d+-\d+): got unexpected replication job error/;
 
-export function openFailureTasks({ open, causes, details, nowMs }: GuestReview): readonly Task[] {
-  return open.filter((task) => {
+export function openFailureTasks({ unresolvedTasks, taskCauses, details, nowMs }: GuestReview): readonly Task[] {
+  return unresolvedTasks.filter((task) => {
     if (!wasActiveAfter(task, nowMs / 1000 - DAY)) return false;
-    if (task.state === 'warning') return FAILED_STEP.test(plainWordsOf(causes.get(task.upid) ?? ''));
+    if (task.state === 'warning') return FAILED_STEP.test(plainWordsOf(taskCauses.get(task.upid) ?? ''));
     // A start that fails on a migration's target is that migration's failure.
     return FAILURES.includes(task.state) && migrationBehind(task, details.tasks ?? []) === undefined;
   });

@@ -49,9 +49,9 @@ interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
   /** Who or what last started or stopped the guest. */
   readonly lastChange: LastChange | undefined;
   /** Set if HA has lately recovered the guest from a fenced node. */
-  readonly recovered: Recovered | undefined;
+  readonly haRecovery: Recovered | undefined;
   /** Set if the guest has been started again and again. */
-  readonly loop: StartLoop | undefined;
+  readonly startLoop: StartLoop | undefined;
   /** What stands out in the metrics. */
   readonly history: readonly Explained[];
 }
@@ -91,8 +91,8 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
     nowMs: call.now(),
     inherited: background.inherited,
     figures,
-    recovered: background.recovered,
-    loop: findStartLoop(tasks, loggedStarts, inventory.readAt, guest),
+    haRecovery: background.haRecovery,
+    startLoop: findStartLoop(tasks, loggedStarts, inventory.readAt, guest),
     lastChange: withStopTime(background.lastChange, digest?.guestStops.get(guest.vmid)),
     history: (background.history ?? []).filter(({ observation }) => observation.from > since),
   };
@@ -139,7 +139,7 @@ function readBackground(call: Call, question: GuestQuestion, figures: readonly F
     digests: wantsJournal
       ? attemptPart(limitedCall, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
       : NOT_ASKED,
-    recovered: isBrief ? NOT_ASKED : attemptPart(limitedCall, 'whether HA has recovered it', readRecovery(call, question)),
+    haRecovery: isBrief ? NOT_ASKED : attemptPart(limitedCall, 'whether HA has recovered it', readRecovery(call, question)),
   });
 }
 
@@ -154,12 +154,13 @@ function runHealthChecks(
   evidence: GuestEvidence,
   journal: GuestJournal | undefined,
 ): Promise<Reading<SubjectExamination>> {
-  const { guest, inventory, details, start, failed, logged, figures, loop, lastChange, history } = evidence;
+  const { guest, inventory, details, startFacts, failedTasks, loggedProblems, figures, startLoop, lastChange, history } =
+    evidence;
   const isUnexplained =
-    failed.length > 0 ||
-    start?.failure !== undefined ||
-    logged.some(isSerious) ||
-    loop !== undefined ||
+    failedTasks.length > 0 ||
+    startFacts?.failure !== undefined ||
+    loggedProblems.some(isSerious) ||
+    startLoop !== undefined ||
     stoppedUnexpectedly(lastChange) ||
     history.some(({ observation }) => observation.isSevere) ||
     [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
@@ -167,7 +168,7 @@ function runHealthChecks(
   if (isUnexplained) symptoms.push('unexplained');
   // A journal that didn't come in time isn't waited for again.
   const preloadedFacts = {
-    ...factsOfGuest(guest, inventory, details, start),
+    ...factsOfGuest(guest, inventory, details, startFacts),
     ...(journal === undefined && { journal: NOT_READ }),
   };
   return examineSubject(call, inventory, {
@@ -201,10 +202,10 @@ async function readGuestJournal(
 
 /** Returns the periods in which the guest had a problem, so that its node's journal lines from those times can be shown. */
 function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
-  const { guest, failed, logged, history, lastChange, nowMs } = evidence;
+  const { guest, failedTasks, loggedProblems, history, lastChange, nowMs } = evidence;
   const isUndated = hasUndatedProblem(evidence);
   const lastStart = isUndated && guest.status !== 'stopped' ? (lastChange?.task ?? []) : [];
-  const tasks = [...failed, ...logged.map(({ task }) => task), lastStart].flat();
+  const tasks = [...failedTasks, ...loggedProblems.map(({ task }) => task), lastStart].flat();
   return [
     ...tasks.filter(({ node }) => node === guest.node).map(timeOfTask),
     ...history.flatMap(({ observation, target }) => (observation.isSevere && target.node === guest.node ? observation : [])),

@@ -21,17 +21,17 @@ const MAX_LOGS = 2;
 
 export interface GuestTaskProblems extends Logged {
   /** The guest's latest tasks that are running, or had problems and haven't succeeded since. */
-  readonly open: readonly Task[];
-  /** The tasks in `open` that failed in the last week. */
-  readonly failed: readonly Task[];
+  readonly unresolvedTasks: readonly Task[];
+  /** The tasks in `unresolvedTasks` that failed in the last week. */
+  readonly failedTasks: readonly Task[];
   /** The guest's tasks, newest first. `sections=tasks` adds the backup jobs that failed for it, and deletions of its backups. */
   readonly allTasks: readonly Task[] | undefined;
   /** What the logs of its tasks add to their status, by UPID. */
-  readonly causes: ReadonlyMap<string, string>;
+  readonly taskCauses: ReadonlyMap<string, string>;
   /** An excerpt from one task's log. `text` is undefined if the log says no more than the task's status. */
   readonly excerpt: { readonly of: Task; readonly text: string | undefined } | undefined;
   /** What its next start depends on. Only for a stopped guest. */
-  readonly start: StartFacts | undefined;
+  readonly startFacts: StartFacts | undefined;
   /** If the newest failed task (`failed`) ran into a lock, `task` is the one that was running then. */
   readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
 }
@@ -41,10 +41,10 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   const { config } = details;
   const now = call.now() / 1000;
   const tasks = recentTasks(details.tasks ?? [], now);
-  const open = openTasks(tasks);
+  const unresolvedTasks = openTasks(tasks);
   // A start that fails on a migration's target is that migration's failure.
   const isStandalone = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
-  const failed = withoutRefusedRequests(guest, open.filter(isStandalone)).filter(
+  const failedTasks = withoutRefusedRequests(guest, unresolvedTasks.filter(isStandalone)).filter(
     (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT_TASK_S),
   );
   const quotedTask = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isStandalone)));
@@ -52,28 +52,32 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   const checksNextStart = listsStorages && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wantsGuestSection(question, 'backups') || wantsGuestSection(question, 'tasks');
   const { data, ...gaps } = await gather({
-    start: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,
-    evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote: quotedTask }),
+    startFacts: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,
+    evidence: readEvidence(call, inventory.guests, {
+      explain: unresolvedTasks.filter(hasProblem),
+      max: MAX_LOGS,
+      quote: quotedTask,
+    }),
     logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
     events: sections?.includes('tasks')
       ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT_TASK_S })
       : NOT_ASKED,
-    lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, open),
+    lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, unresolvedTasks),
   });
-  const { start, evidence, logged, lockHolder, events } = data;
+  const { startFacts, evidence, logged, lockHolder, events } = data;
   const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(events)].sort(newestTaskFirst);
-  const causes = new Map([...evidence.causes, ...reasonsOfEvents(events)]);
+  const taskCauses = new Map([...evidence.causes, ...reasonsOfEvents(events)]);
   const excerpt = quotedTask && call.logExcerpts ? { of: quotedTask, text: evidence.excerpt } : undefined;
-  const taskProblems = { ...logged, allTasks, open, failed, causes, excerpt, start, lockHolder };
+  const taskProblems = { ...logged, allTasks, unresolvedTasks, failedTasks, taskCauses, excerpt, startFacts, lockHolder };
   return withGaps(taskProblems, gaps);
 }
 
 async function readLockHolder(
   call: Call,
   inventory: Inventory,
-  open: readonly Task[],
+  unresolvedTasks: readonly Task[],
 ): Promise<Reading<GuestTaskProblems['lockHolder']>> {
-  const newestFailure = open.find(({ state }) => state === 'failed');
+  const newestFailure = unresolvedTasks.find(({ state }) => state === 'failed');
   if (newestFailure?.start === undefined || !isLockError(newestFailure.status)) return NOT_ASKED;
   const failed = { ...newestFailure, start: newestFailure.start };
   const { data, ...gaps } = await readBeforeTask(call, inventory, failed);

@@ -28,12 +28,12 @@ export interface LoggedProblem {
 }
 
 export interface Logged {
-  readonly logged: readonly LoggedProblem[];
+  readonly loggedProblems: readonly LoggedProblem[];
   /** The last backup, if it suspended or stopped the guest. */
-  readonly interruption: (GuestOutcome & Pick<Task, 'upid'>) | undefined;
+  readonly backupInterruption: (GuestOutcome & Pick<Task, 'upid'>) | undefined;
 }
 
-export const NOTHING_LOGGED: Logged = { logged: [], interruption: undefined };
+export const NOTHING_LOGGED: Logged = { loggedProblems: [], backupInterruption: undefined };
 
 /** Reads the logs of the guest's last backup on its node, and of its last other task that copied data, if they are recent. */
 export async function readLoggedProblems(
@@ -67,9 +67,9 @@ export async function readLoggedProblems(
     ...(copyTask === undefined ? [] : worstSurvivedError(copyTask, survivedErrors(log.data?.lines ?? []))),
   ];
   const isInterrupted = lastBackup?.part?.mode !== undefined || lastBackup?.part?.downtime !== undefined;
-  const interruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
+  const backupInterruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
   // `hidden` is dropped, because the guest's task list already says whether other users' tasks are hidden.
-  return withGaps({ logged: problems, interruption }, { ...backupHistory, hidden: [] }, log);
+  return withGaps({ loggedProblems: problems, backupInterruption }, { ...backupHistory, hidden: [] }, log);
 }
 
 /** Whether the problem belongs in a headline. */

@@ -103,7 +103,7 @@ async function readNode(call: Call, inventory: Inventory, host: Node, requested:
 function buildAnswer(data: NodeData, nowMs: number): Answer<typeof nodeOutput> {
   const { inventory, host, wantsStatus, details, corosync, reboot, diagnosis, gaps } = data;
   const { status, services, clockFault } = details;
-  const facts = { node: host, inventory, wantsStatus, status, services, clock: clockFault, state: diagnosis, gaps };
+  const facts = { node: host, inventory, wantsStatus, status, services, clockFault, diagnosis, gaps };
   const diagnosisOutput = diagnosis && diagnosisSections(diagnosis, nowMs);
   const record = fullStatus(data);
   const { time, services_not_running: stoppedServices = [] } = details.sections;
@@ -159,7 +159,7 @@ function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: use
   return { ...otherFields, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MEMORY_BREAKDOWN_SHARE ? undefined : usedBy };
 }
 
-function diagnosisSections({ examination, past, loads, running, waitsForDisks }: NodeDiagnosis, nowMs: number) {
+function diagnosisSections({ examination, past, loads, runningTasks, waitsForDisks }: NodeDiagnosis, nowMs: number) {
   // The node isn't listed among its own dependencies, because the status section covers it.
   const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
   const isWorthShowing = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
@@ -167,7 +167,7 @@ function diagnosisSections({ examination, past, loads, running, waitsForDisks }:
   const { sections } = findingSections({ ...examination, dependencies });
   const { inText } = findingSections({ ...examination, dependencies: dependencies.filter(isWorthShowing) });
   return {
-    sections: { ...sections, ...pastSections(past, nowMs), strain: nonEmpty(loads), running_tasks: nonEmpty(running) },
+    sections: { ...sections, ...pastSections(past, nowMs), strain: nonEmpty(loads), running_tasks: nonEmpty(runningTasks) },
     inText,
   };
 }
@@ -183,6 +183,6 @@ function memoryText(
   if (used === undefined) return undefined;
   const seesAllGuests = guestVisibility.coverage === 'complete';
   return describeMemoryUse(
-    memoryUse({ node: name, used, cache: diagnosis?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
+    memoryUse({ node: name, used, cache: diagnosis?.zfsCache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
   );
 }

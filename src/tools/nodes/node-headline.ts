@@ -30,24 +30,24 @@ export interface NodeFacts {
   readonly status: NodeStatus | undefined;
   readonly services: readonly Service[] | undefined;
   /** Also undefined if the clock is right. */
-  readonly clock: ClockFault | undefined;
-  readonly state: NodeDiagnosis | undefined;
+  readonly clockFault: ClockFault | undefined;
+  readonly diagnosis: NodeDiagnosis | undefined;
   readonly gaps: Gaps;
 }
 
 /** @param summaries of the sections that were asked for by name */
 export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], nowMs: number) {
-  const { node, inventory, wantsStatus, services = [], clock, state, gaps } = facts;
+  const { node, inventory, wantsStatus, services = [], clockFault, diagnosis, gaps } = facts;
   const missingReports = describeMissingReports(node);
   const offlineReason = node.status === 'online' ? [] : toClauses(describeStoppedServices(services));
   const halted = wantsStatus ? describeHaltedGuests(node, inventory) : undefined;
-  const clockClauses = toClauses(clock && clockText(clock));
+  const clockClauses = toClauses(clockFault && clockText(clockFault));
   const candidates =
-    state === undefined
+    diagnosis === undefined
       ? [clockClauses, toClauses(describeFailedServices(services)), toClauses(summaries[0])]
-      : [...inOrderOfImportance(state, [toClauses(halted), clockClauses], nowMs), [allClear(state.examination, gaps)]];
+      : [...inOrderOfImportance(diagnosis, [toClauses(halted), clockClauses], nowMs), [allClear(diagnosis.examination, gaps)]];
   const lead = firstNonEmpty([offlineReason, toClauses(missingReports), ...candidates]);
-  const examination = state?.examination;
+  const examination = diagnosis?.examination;
   const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
   return firstLines(
     [openingSentence(facts), lead],

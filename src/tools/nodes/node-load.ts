@@ -15,7 +15,12 @@ export interface Load {
 
 const MAX_GUESTS = 3;
 /** A guest is named as a user of a resource only if it uses at least this much. */
-const MIN_GUEST_USE = { cores: 0.25, bytes: 256 * 2 ** 20, bytesPerSecond: 128 * 2 ** 10, traffic: 10 * 2 ** 20 };
+const MIN_GUEST_USE = {
+  cores: 0.25,
+  memoryBytes: 256 * 2 ** 20,
+  diskBytesPerSecond: 128 * 2 ** 10,
+  networkBytesPerSecond: 10 * 2 ** 20,
+};
 /** A node is busy from this share of its CPUs. */
 const BUSY_CPU_SHARE = 0.5;
 /** This lower share is enough if the node's history shows a lasting rise. */
@@ -59,12 +64,12 @@ export function diskLoad(ioDelay: number | undefined, guests: readonly Guest[], 
   const what = ioDelay === undefined ? 'IO delay' : `IO delay ${formatPercent(ioDelay)} now`;
   const diskOf = ({ vmid }: Guest): number | undefined => use.get(vmid)?.disk;
   const trafficOf = ({ vmid }: Guest): number => use.get(vmid)?.network ?? 0;
-  const minTraffic = Math.max(MIN_GUEST_USE.traffic, 2 * sum(guests.map(diskOf)));
-  const diskUsers = describeBusiest(guests, diskOf, MIN_GUEST_USE.bytesPerSecond, formatRate);
+  const minTraffic = Math.max(MIN_GUEST_USE.networkBytesPerSecond, 2 * sum(guests.map(diskOf)));
+  const diskUsers = describeBusiest(guests, diskOf, MIN_GUEST_USE.diskBytesPerSecond, formatRate);
   const heaviest = guests.toSorted((a, b) => trafficOf(b) - trafficOf(a))[0];
   if (diskUsers === undefined || heaviest === undefined || trafficOf(heaviest) < minTraffic) return { what, guests: diskUsers };
   const networkUser = `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
-  const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= MIN_GUEST_USE.bytesPerSecond);
+  const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= MIN_GUEST_USE.diskBytesPerSecond);
   return { what, guests: hasDiskUser ? [...diskUsers, networkUser] : [networkUser] };
 }
 
@@ -83,7 +88,7 @@ export function busiestOnCpu(guests: readonly Guest[]): Guest | undefined {
 }
 
 export function memoryLoad(guests: readonly Guest[]): Load {
-  return { what: 'memory', guests: describeBusiest(guests, ({ mem }) => mem, MIN_GUEST_USE.bytes, formatBytes) };
+  return { what: 'memory', guests: describeBusiest(guests, ({ mem }) => mem, MIN_GUEST_USE.memoryBytes, formatBytes) };
 }
 
 function coresOf({ cpu, maxCpu = 0 }: Guest): number | undefined {

@@ -15,21 +15,23 @@ import type { NodeDiagnosis } from './read-node-diagnosis.ts';
 const MAX_STEPS = 3;
 
 export function nextForNode(facts: NodeFacts): readonly Words[] {
-  const { status, state } = facts;
+  const { status, diagnosis } = facts;
   const { node } = facts.node;
-  if (state === undefined) return [];
-  const { examination, past } = state;
+  if (diagnosis === undefined) return [];
+  const { examination, past } = diagnosis;
   const bootedInLastDay = status?.uptime !== undefined && status.uptime < DAY;
   const mainFinding = leadingFault(examination) ?? worstFinding(examination);
   const steps = [
     ...outOfClusterSteps(facts),
     ...(bootedInLastDay ? [suggestCall('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
     ...stepToDetails(mainFinding, 'get_node_status'),
-    ...state.running.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows what that task is doing.`)),
-    ...historySteps(node, state),
+    ...diagnosis.runningTasks
+      .slice(0, 1)
+      .map(({ upid }) => suggestCall('get_task', `upid=${upid} shows what that task is doing.`)),
+    ...historySteps(node, diagnosis),
     ...busyGuestStep(facts),
     ...unquotedStep(node, past.journal?.lines ?? []),
-    ...(bootedInLastDay ? [] : journalStep(node, state)),
+    ...(bootedInLastDay ? [] : journalStep(node, diagnosis)),
     ...stepToAdvice(mainFinding),
   ];
   return [...steps.slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);

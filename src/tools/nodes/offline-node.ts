@@ -91,8 +91,8 @@ function nameGuests(lostGuests: readonly LostGuest[]): string {
 }
 
 /** True if no backup or disk of the guest was found elsewhere. */
-function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
-  return !unasked && backup === undefined && (disks ?? []).length === 0;
+function isWithoutCopy({ backup, hasUncheckedStorage, disks }: LostGuest): boolean {
+  return !hasUncheckedStorage && backup === undefined && (disks ?? []).length === 0;
 }
 
 /** True if the guest has no replication job, and no backups or disks anywhere but on the offline node. */
@@ -100,12 +100,12 @@ function isUnrecoverable(lostGuest: LostGuest): boolean {
   return isWithoutCopy(lostGuest) && lostGuest.replication?.length === 0;
 }
 
-function guestRow({ guest, backup, unasked, disks, replication }: LostGuest) {
+function guestRow({ guest, backup, hasUncheckedStorage, disks, replication }: LostGuest) {
   return {
     ...guest,
     ha: guest.haState,
     last_backup: backup?.time,
-    backup_storage: backup?.storage ?? (unasked ? 'not checked' : undefined),
+    backup_storage: backup?.storage ?? (hasUncheckedStorage ? 'not checked' : undefined),
     replication:
       replication?.length === 0
         ? undefined

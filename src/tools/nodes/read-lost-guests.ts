@@ -16,7 +16,7 @@ export interface LostGuest {
   /** The newest good backup that is currently reachable. */
   readonly backup: BackupCopy | undefined;
   /** True if a storage wasn't listed for this guest. It may hold a backup newer than `backup`. */
-  readonly unasked: boolean;
+  readonly hasUncheckedStorage: boolean;
   /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
   /**
@@ -57,7 +57,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const data = guests.map((guest) => ({
     guest,
     backup: bestCopy(copiesOf(guest).own.filter((backup) => whyUnusable(backup, call.now() / 1000) === undefined)),
-    unasked: wasSkippedOnServer(guest) || dependsOnLostLogs(guest),
+    hasUncheckedStorage: wasSkippedOnServer(guest) || dependsOnLostLogs(guest),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid ? [job] : [])),
   }));

@@ -28,12 +28,12 @@ export interface NodeDiagnosis {
   readonly past: NodePast;
   readonly ioDelay: number | undefined;
   /** The size of the ZFS cache, in bytes. */
-  readonly cache: number | undefined;
+  readonly zfsCache: number | undefined;
   /** True if IO delay is high now, or a check reports it. */
   readonly waitsForDisks: boolean;
   readonly loads: readonly Load[];
-  /** The running tasks. They are read only if something loads the node. */
-  readonly running: readonly Task[];
+  /** Only read if something loads the node. */
+  readonly runningTasks: readonly Task[];
 }
 
 const MAX_RUNNING_TASKS = 20;
@@ -83,10 +83,10 @@ export async function readNodeDiagnosis(
     examination: examination.data,
     past,
     ioDelay,
-    cache: caches.get(name),
+    zfsCache: caches.get(name),
     waitsForDisks,
     loads,
-    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')) ?? [],
+    runningTasks: tasks.data?.tasks.filter((task) => task.state === 'running' && !isTaskType(task, 'console')) ?? [],
   };
   return withGaps(diagnosis, gaps, examination, resourceLoads, deniedAsHidden(tasks, 'running tasks'));
 }

@@ -42,8 +42,8 @@ test("a journal that wasn't all read leads to the timeline, which reads further"
   const stepsIf = (isWhole: boolean) => {
     const past = { history: [], journal: { lines: [], boots: [], isWhole } };
     // The cast leaves out what doesn't bear on the next step.
-    const state = { past, running: [], examination: { findings: [], isWrong: true, subject: { isNode: true } } };
-    return nextForNode({ node: { node: 'a' }, inventory: { guests: [] }, state } as unknown as NodeFacts).map(String);
+    const diagnosis = { past, runningTasks: [], examination: { findings: [], isWrong: true, subject: { isNode: true } } };
+    return nextForNode({ node: { node: 'a' }, inventory: { guests: [] }, diagnosis } as unknown as NodeFacts).map(String);
   };
   expect([stepsIf(true), stepsIf(false)]).toEqual([[], [expect.stringMatching(/^get_incident_timeline node=a /)]]);
 });

@@ -68,7 +68,7 @@ export interface RebootReport extends Reboot {
   readonly tasks: readonly Task[];
   readonly hasNetworkChanges: boolean;
   /** The configured shutdown policy. In maintenance mode, HA follows another, which `policy` gives. */
-  readonly setPolicy: ShutdownPolicy | undefined;
+  readonly configuredPolicy: ShutdownPolicy | undefined;
 }
 
 /**
@@ -127,7 +127,7 @@ export async function readReboot(
     }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
-    setPolicy: policy,
+    configuredPolicy: policy,
   };
   return withGaps(report, gaps, missingImages, checkGaps);
 }
@@ -146,7 +146,8 @@ function usesHa({ model, node }: Reboot): boolean {
 }
 
 export function rebootSections(reboot: RebootReport) {
-  const { verdict, quorum, fenced, ceph, setPolicy, steps, tasks, hasNetworkChanges, lostStorages, stalled, findings } = reboot;
+  const { verdict, quorum, fenced, ceph, configuredPolicy, steps, tasks, hasNetworkChanges, lostStorages, stalled, findings } =
+    reboot;
   return {
     reboot: {
       safe: verdict,
@@ -155,7 +156,7 @@ export function rebootSections(reboot: RebootReport) {
       ceph: ceph === undefined ? reboot.cephDamage : describeStall(ceph),
       lost_storages: nonEmpty(lostStorages.map((lostStorage) => `${lostStorage.storage}: ${describeServer(lostStorage)}`)),
       stalled_guests: nonEmpty(stalled.map(({ vmid }) => String(vmid))),
-      shutdown_policy: usesHa(reboot) ? setPolicy : undefined,
+      shutdown_policy: usesHa(reboot) ? configuredPolicy : undefined,
       aborted_tasks: tasks.length === 0 ? undefined : tasks.map(({ type, id = '' }) => `${type} ${id}`.trim()),
       network_changes: hasNetworkChanges || undefined,
     },
@@ -189,7 +190,8 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
     notes.push(
       'Without quorum, a node that runs HA guests resets itself, which stops all its guests. That includes a node that HA guests were just moved to.',
     );
-  const reason = policy === reboot.setPolicy ? `Shutdown policy ${policy}` : 'Maintenance mode overrides the shutdown policy';
+  const reason =
+    policy === reboot.configuredPolicy ? `Shutdown policy ${policy}` : 'Maintenance mode overrides the shutdown policy';
   if (policy !== undefined && usesHa(reboot)) notes.push(`${reason}: ${POLICIES[policy]}.`);
   const guestToStop = steps.find((step) => step.action === 'stop it first' && deadManagerOf(step) === undefined)?.guest;
   if (guestToStop !== undefined) {

@@ -210,7 +210,7 @@ function scopeNotes(plan: Plan, data: SearchData, hitCount: number): readonly st
   return [
     ...(nameless === undefined ? [] : [nameless]),
     ...externalIpamNotes(plan.address, addressSources?.data),
-    ...searchNotes({ ...plan, scan, asked: liveScan, hasServers: definitions?.data !== undefined }, hitCount),
+    ...searchNotes({ ...plan, scan, liveScan, hasServers: definitions?.data !== undefined }, hitCount),
   ];
 }
 

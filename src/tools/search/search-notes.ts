@@ -18,7 +18,7 @@ interface Searched {
   /** The guests' configurations. Undefined if none were searched. */
   readonly scan: ConfigScan | undefined;
   /** What running guests answered to `live`. Undefined if none were queried. */
-  readonly asked: LiveScan | undefined;
+  readonly liveScan: LiveScan | undefined;
   /** Whether the storages' servers were compared. */
   readonly hasServers: boolean;
 }
@@ -40,11 +40,11 @@ export function searchNotes(searched: Searched, hitCount: number): readonly stri
   ];
 }
 
-function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
+function comparedNote({ search, address, live, scan, liveScan, hasServers }: Searched): string {
   const hasSettings = scan !== undefined;
   const textKind = search.os === undefined ? 'text' : 'text and as an OS';
   const kind = address === undefined ? textKind : ADDRESS_KINDS[address.kind];
-  const queriedCount = asked?.answers.filter((answer) => answer.asked).length ?? 0;
+  const queriedCount = liveScan?.answers.filter((answer) => answer.asked).length ?? 0;
   const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
   const compared = [
     'names, VMIDs, tags and pools',
@@ -77,8 +77,8 @@ function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   return `Compared with the setting or option ${name} of each guest: ${outcome}.${hidden} Notes were compared as text.`;
 }
 
-function osNotes({ scan, asked }: Searched): readonly string[] {
-  const reported = new Set(asked?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
+function osNotes({ scan, liveScan }: Searched): readonly string[] {
+  const reported = new Set(liveScan?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
   const unreportedGuests = scan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
   if (unreportedGuests.length === 0) return [];
   return [

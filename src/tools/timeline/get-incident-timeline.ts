@@ -164,7 +164,7 @@ function summarise({ query, sources, gaps, events, incidents, otherProblems }: A
     lacksHistory: metrics.every(({ points }) => points.every(({ values }) => values.size === 0)),
     otherProblems,
     restarts: findFrequentRestarts(tasks),
-    ofEnds: describeAbruptEndPatterns(events, tasks),
+    crashPatterns: describeAbruptEndPatterns(events, tasks),
   });
 }
 

@@ -56,7 +56,7 @@ interface Context {
   /** The starts of the guests that were started unusually often. */
   readonly restarts?: readonly Repeats[];
   /** Sentences about what the nodes' crashes have in common. */
-  readonly ofEnds?: readonly string[];
+  readonly crashPatterns?: readonly string[];
 }
 
 type FormatTime = (time: number) => string;
@@ -72,7 +72,7 @@ interface TimelineLines {
  * @param events in time order
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context): TimelineLines {
-  const { incidents, vmid, otherProblems, ofEnds: crashPatterns = [] } = context;
+  const { incidents, vmid, otherProblems, crashPatterns = [] } = context;
   const leading = leadingIncidents(incidents, vmid);
   const worst = findLatestFencing(incidents) ?? worstIncident(leading);
   if (worst === undefined) return quietLines(events, period, context);
