@@ -11,7 +11,7 @@ import { noteSchemaIssues } from './schema-issues.ts';
 import type { Acceptance, AcceptedEntries, SkippedEntry } from './settings.ts';
 
 /** Begins a message about the file as a whole. */
-const NAME = 'JSON';
+const WHOLE_FILE_LABEL = 'JSON';
 
 export interface AcceptedFile {
   /** The good entries, by their index in the file's list. */
@@ -29,17 +29,25 @@ export function parseAccepted(text: string): AcceptedFile {
   const entries = new Map<number, Acceptance>();
   const skipped: SkippedEntry[] = [];
   if (hasNoList(text)) return { entries, skipped };
-  const { items, repeats } = listIn(text);
+  const { items, repeats } = parseEntryList(text);
   for (const [index, item] of items.entries()) {
     const { data, error } = acceptanceSchema.safeParse(item);
-    const repeat = repeats.get(index);
-    if (data !== undefined && repeat === undefined) entries.set(index, data);
-    else skipped.push({ position: index + 1, ...legibleSchema.parse(item), problem: problemOf(item, error?.issues, repeat) });
+    const repeatedKey = repeats.get(index);
+    if (data !== undefined && repeatedKey === undefined) entries.set(index, data);
+    else
+      skipped.push({
+        position: index + 1,
+        ...identifyingFieldsSchema.parse(item),
+        problem: describeFirstProblem(item, error?.issues, repeatedKey),
+      });
   }
   return { entries, skipped };
 }
 
-function listIn(text: string): { readonly items: readonly unknown[]; readonly repeats: ReadonlyMap<number, ValueProblem> } {
+function parseEntryList(text: string): {
+  readonly items: readonly unknown[];
+  readonly repeats: ReadonlyMap<number, ValueProblem>;
+} {
   const repeats = new Map<number, ValueProblem>();
   const parsed = parseJsonFile(text, MAX_VALUES, ([, index], problem) => {
     if (typeof index !== 'number') return false;
@@ -47,16 +55,16 @@ function listIn(text: string): { readonly items: readonly unknown[]; readonly re
     return true;
   });
   const problems = new Problems();
-  const json = problems.take(NAME, parsed);
+  const json = problems.take(WHOLE_FILE_LABEL, parsed);
   problems.throwIfAny();
   const { data, error } = acceptedFileSchema.safeParse(json);
-  noteSchemaIssues(NAME, json, error?.issues ?? [], problems, acceptedFileSchema.shape);
+  noteSchemaIssues(WHOLE_FILE_LABEL, json, error?.issues ?? [], problems, acceptedFileSchema.shape);
   problems.throwIfAny();
   return { items: data?.accepted ?? [], repeats };
 }
 
 /** The fields that name a bad entry, each if it is valid. */
-const legibleSchema = z
+const identifyingFieldsSchema = z
   .object({
     id: acceptanceSchema.shape.id.optional().catch(undefined),
     on: acceptanceSchema.shape.on.catch(undefined),
@@ -64,9 +72,13 @@ const legibleSchema = z
   })
   .catch({});
 
-function problemOf(item: unknown, issues: readonly z.core.$ZodIssue[] | undefined, repeat: ValueProblem | undefined): string {
+function describeFirstProblem(
+  item: unknown,
+  issues: readonly z.core.$ZodIssue[] | undefined,
+  repeatedKey: ValueProblem | undefined,
+): string {
   const problems = new Problems();
-  if (repeat !== undefined) problems.add('the entry', repeat);
+  if (repeatedKey !== undefined) problems.add('the entry', repeatedKey);
   noteSchemaIssues('the entry', item, issues ?? [], problems, acceptanceSchema.shape);
   return problems.errors()[0]?.message ?? 'the entry is not valid';
 }

@@ -31,11 +31,11 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
   if (/[^\x21-\x7e]|[\\"'<>`{}|^]/.test(text)) return fault('contains a character that is not allowed in a base URL');
   const scheme = /^(https?):\/\//i.exec(text);
   if (scheme === null) return fault('does not start with https://');
-  const rest = text.slice(scheme[0].length);
-  if (rest.includes('?')) return fault('has a "?" part');
-  const slash = rest.indexOf('/');
-  const authority = slash === -1 ? rest : rest.slice(0, slash);
-  if (rest.includes('@')) {
+  const afterScheme = text.slice(scheme[0].length);
+  if (afterScheme.includes('?')) return fault('has a "?" part');
+  const slash = afterScheme.indexOf('/');
+  const authority = slash === -1 ? afterScheme : afterScheme.slice(0, slash);
+  if (afterScheme.includes('@')) {
     return fault(
       'has a user name or password in it',
       `${product.urlAccepts}; the token belongs in the token id and token secret settings`,
@@ -57,7 +57,7 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
   if (url.protocol === 'http:' && !isLoopbackUrl(url)) {
     return fault('is plain http, which would expose the token on the network (http is allowed only on loopback)');
   }
-  const prefix = pathPrefix(slash === -1 ? '' : rest.slice(slash), product.urlAccepts);
+  const prefix = parsePathPrefix(slash === -1 ? '' : afterScheme.slice(slash), product.urlAccepts);
   if (prefix.fault !== undefined) return prefix;
   // Keep an explicit port even if it is the scheme's default, so that `https://host:443` means the same when parsed again.
   const shownPort = port === undefined ? (prefix.value === '' ? product.port : undefined) : Number(port);
@@ -65,7 +65,7 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
 }
 
 /** Strips the API suffix (such as `/api2/json`) and trailing slashes from a path. The result may be empty. */
-function pathPrefix(path: string, accepts: string): Parsed<string> {
+function parsePathPrefix(path: string, accepts: string): Parsed<string> {
   const prefix = path
     .replace(/\/+$/, '')
     .replace(/\/api2(\/(json|extjs))?$/, '')
@@ -74,8 +74,8 @@ function pathPrefix(path: string, accepts: string): Parsed<string> {
     return { fault: { what: 'points to an API endpoint', accepts: `${accepts}, without /api2/json and the rest` } };
   }
   const segments = prefix.split('/').slice(1);
-  const plain = segments.every((segment) => /^[A-Za-z0-9._~-]+$/.test(segment) && segment !== '.' && segment !== '..');
-  if (!plain)
+  const isPlain = segments.every((segment) => /^[A-Za-z0-9._~-]+$/.test(segment) && segment !== '.' && segment !== '..');
+  if (!isPlain)
     return {
       fault: { what: 'has a path with empty, dotted or encoded parts', accepts: `${accepts} or https://proxy.example.com/pve` },
     };

@@ -28,8 +28,8 @@ export class ConfigErrors extends Error {
   constructor(problems: readonly ConfigError[], unlisted = 0) {
     const count = problems.length + unlisted;
     const headline = count === 1 ? 'The configuration has a problem:' : `The configuration has ${count} problems:`;
-    const rest = unlisted === 0 ? [] : [`- and ${unlisted} more`];
-    super([headline, ...problems.map((problem) => `- ${problem.message}`), ...rest].join('\n'));
+    const unlistedLines = unlisted === 0 ? [] : [`- and ${unlisted} more`];
+    super([headline, ...problems.map((problem) => `- ${problem.message}`), ...unlistedLines].join('\n'));
     this.problems = problems;
   }
 }

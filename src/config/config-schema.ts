@@ -9,20 +9,20 @@ const CLUSTER_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 const RESERVED_NAME = 'all';
 
 const text = z.string().min(1).max(4096);
-const variable = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,127}$/);
+const variableName = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,127}$/);
 const toolsets = z.array(z.enum(TOOLSET_WORDS)).min(1);
 
-const connection = {
+const connectionFields = {
   tokenId: text.describe('The API token: user@realm!tokenname.'),
   tokenSecretFile: text.optional().describe('File that holds only the token secret (path relative to the configuration file).'),
-  tokenSecretEnv: variable.optional().describe('Environment variable that holds the token secret.'),
+  tokenSecretEnv: variableName.optional().describe('Environment variable that holds the token secret.'),
   tokenSecret: text.optional().describe('The token secret itself; keep the file private (chmod 600).'),
   caFile: text.optional().describe('PEM file with the CA certificate (path relative to the configuration file).'),
   fingerprints: z.array(text).min(1).max(256).optional().describe("SHA-256 fingerprints of the hosts' own certificates."),
   servername: text.optional().describe('Host name to look for in the certificate instead of the one in the URL.'),
   verifyTls: z.boolean().optional().describe('Set to false to disable certificate verification for this connection.'),
   headersFile: text.optional().describe('For a reverse proxy: file with extra headers, one "Name: value" per line.'),
-  headersEnv: variable.optional().describe('For a reverse proxy: environment variable that holds those lines.'),
+  headersEnv: variableName.optional().describe('For a reverse proxy: environment variable that holds those lines.'),
   clientCertFile: text.optional().describe('For a reverse proxy: PEM file with a client certificate.'),
   clientKeyFile: text.optional().describe("PEM file with the client certificate's key, unless it is in the same file."),
   timeoutSeconds: z
@@ -41,13 +41,16 @@ const ONE_SECRET = {
 export const clusterSchema = z
   .strictObject({
     urls: urls.describe('Node addresses for this cluster, in order of preference.'),
-    ...connection,
+    ...connectionFields,
     toolsets: toolsets.optional().describe('Toolsets available for this cluster; defaults to all enabled toolsets.'),
   })
   .meta(ONE_SECRET);
 
 export const backupServerSchema = z
-  .strictObject({ urls: urls.describe('Addresses of this backup server, in order of preference; usually one.'), ...connection })
+  .strictObject({
+    urls: urls.describe('Addresses of this backup server, in order of preference; usually one.'),
+    ...connectionFields,
+  })
   .meta(ONE_SECRET);
 
 /** The entry of a cluster or backup server that matches the schema; its values haven't been validated yet. */
@@ -125,7 +128,7 @@ export const healthSchema = z.strictObject({
     .describe('Reads that health checks leave out, because they can wake disks or enter guests.'),
 });
 
-function byName<Entry extends z.ZodType>(entry: Entry, what: string) {
+function namedEntriesSchema<Entry extends z.ZodType>(entry: Entry, what: string) {
   return z
     .record(
       z
@@ -144,8 +147,8 @@ function byName<Entry extends z.ZodType>(entry: Entry, what: string) {
 
 export const fileSchema = z.strictObject({
   $schema: z.string().optional(),
-  clusters: byName(clusterSchema, 'Clusters'),
-  backupServers: byName(backupServerSchema, 'Proxmox Backup Servers'),
+  clusters: namedEntriesSchema(clusterSchema, 'Clusters'),
+  backupServers: namedEntriesSchema(backupServerSchema, 'Proxmox Backup Servers'),
   toolsets: z
     .array(z.enum([...TOOLSET_WORDS, SMALL.word]))
     .min(1)

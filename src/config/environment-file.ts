@@ -4,8 +4,8 @@ import type { Environment } from './variables.ts';
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
 const ASSIGNMENT = /^(?:export\s+)?([^\s=]+)\s*=\s*(.*)$/s;
 /** Only our own variables are named in messages: any other word in the file could be a secret. */
-const OURS = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
-const QUOTE = /^["'`]/;
+const OWN_VARIABLE = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
+const OPENING_QUOTE = /^["'`]/;
 
 export interface EnvironmentFile {
   readonly env: Environment;
@@ -19,33 +19,34 @@ export interface EnvironmentFile {
  */
 export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
   const lines = text.split(/\r\n|[\r\n]/);
-  const found = new Map<string, { value: string; line: number }>();
+  const assignments = new Map<string, { value: string; line: number }>();
   const repeated: EnvironmentFile['repeated'][number][] = [];
   for (let index = 0; index < lines.length; index += 1) {
     const line = index + 1;
     const written = lines[index]?.trim() ?? '';
     if (written === '' || written.startsWith('#')) continue;
     const fault = (what: string): Parsed<never> => ({ fault: sentence(`line ${line} ${what}`, ACCEPTS) });
-    const [, name, rest = ''] = ASSIGNMENT.exec(written) ?? [];
+    const [, name, rawValue = ''] = ASSIGNMENT.exec(written) ?? [];
     if (name === undefined || /^\$env:/i.test(name)) return fault(whyNoAssignment(written));
-    const ours = OURS.exec(name)?.[0];
-    let value = unquotedValue(name, rest);
-    const [quote] = QUOTE.exec(rest) ?? [];
-    if (quote !== undefined && rest.includes(quote, 1)) value = rest.slice(1, rest.indexOf(quote, 1));
-    else if (quote !== undefined && ours !== undefined) return fault(`has an unclosed quotation mark in the value of ${ours}`);
+    const ownName = OWN_VARIABLE.exec(name)?.[0];
+    let value = unquotedValue(name, rawValue);
+    const [quote] = OPENING_QUOTE.exec(rawValue) ?? [];
+    if (quote !== undefined && rawValue.includes(quote, 1)) value = rawValue.slice(1, rawValue.indexOf(quote, 1));
+    else if (quote !== undefined && ownName !== undefined)
+      return fault(`has an unclosed quotation mark in the value of ${ownName}`);
     else if (quote !== undefined) index = endOfQuotation(lines, index, quote);
-    const earlier = found.get(name);
-    if (ours !== undefined && earlier !== undefined && earlier.value !== value)
-      repeated.push({ name: ours, line, earlier: earlier.line });
-    found.set(name, { value, line });
+    const earlier = assignments.get(name);
+    if (ownName !== undefined && earlier !== undefined && earlier.value !== value)
+      repeated.push({ name: ownName, line, earlier: earlier.line });
+    assignments.set(name, { value, line });
   }
-  return { value: { env: Object.fromEntries([...found].map(([name, { value }]) => [name, value])), repeated } };
+  return { value: { env: Object.fromEntries([...assignments].map(([name, { value }]) => [name, value])), repeated } };
 }
 
 /** `#` starts a comment, except in an address copied from the browser (`…/#v1:0:18`) that is followed by another address. */
-function unquotedValue(name: string, rest: string): string {
-  const [before = ''] = rest.split(/\s#/, 1);
-  const text = name.endsWith('_URL') ? before.replace(/#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi, '') : before;
+function unquotedValue(name: string, rawValue: string): string {
+  const [beforeComment = ''] = rawValue.split(/\s#/, 1);
+  const text = name.endsWith('_URL') ? beforeComment.replace(/#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi, '') : beforeComment;
   return (text.split('#', 1)[0] ?? '').trim();
 }
 
@@ -53,7 +54,7 @@ function unquotedValue(name: string, rest: string): string {
 function endOfQuotation(lines: readonly string[], start: number, quote: string): number {
   for (let index = start + 1; index < lines.length; index += 1) {
     const line = lines[index] ?? '';
-    if (OURS.test(ASSIGNMENT.exec(line.trim())?.[1] ?? '')) break;
+    if (OWN_VARIABLE.test(ASSIGNMENT.exec(line.trim())?.[1] ?? '')) break;
     if (line.includes(quote)) return index;
   }
   return start;
@@ -62,6 +63,6 @@ function endOfQuotation(lines: readonly string[], start: number, quote: string):
 function whyNoAssignment(line: string): string {
   if (/^\$env:/i.test(line)) return 'is a PowerShell command (remove "$env:")';
   if (/^setx?\s/i.test(line)) return 'is a Windows command (remove "set")';
-  const name = OURS.exec(line.replace(/^export\s+/, ''))?.[0];
+  const name = OWN_VARIABLE.exec(line.replace(/^export\s+/, ''))?.[0];
   return name === undefined ? 'has no "=" after a name' : `has no "=" after ${name}`;
 }

@@ -24,13 +24,13 @@ export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, p
   return {
     tools:
       flags.toolsets === undefined
-        ? parsed(sources, 'PROXMOX_TOOLSETS', parseTools, problems)
+        ? parseOptional(sources, 'PROXMOX_TOOLSETS', parseTools, problems)
         : problems.take('--toolsets', parseTools(flags.toolsets)),
-    output: outputFromFlags(flags, problems) ?? parsed(sources, 'PROXMOX_OUTPUT', parseOutput, problems),
-    maxAnswerChars: parsed(sources, 'PROXMOX_MAX_ANSWER_CHARS', parseMaxAnswerChars, problems),
-    logExcerpts: parsed(sources, 'PROXMOX_LOG_EXCERPTS', parseBoolean, problems),
-    timeoutMs: parsed(sources, 'PROXMOX_TIMEOUT', parseTimeout, problems),
-    healthSkip: parsed(sources, 'PROXMOX_HEALTH_SKIP', parseHealthSkip, problems),
+    output: outputFromFlags(flags, problems) ?? parseOptional(sources, 'PROXMOX_OUTPUT', parseOutput, problems),
+    maxAnswerChars: parseOptional(sources, 'PROXMOX_MAX_ANSWER_CHARS', parseMaxAnswerChars, problems),
+    logExcerpts: parseOptional(sources, 'PROXMOX_LOG_EXCERPTS', parseBoolean, problems),
+    timeoutMs: parseOptional(sources, 'PROXMOX_TIMEOUT', parseTimeout, problems),
+    healthSkip: parseOptional(sources, 'PROXMOX_HEALTH_SKIP', parseHealthSkip, problems),
   };
 }
 
@@ -53,7 +53,7 @@ export function backupServerFromEnvironment(
   timeoutMs: number | undefined,
   problems: Problems,
 ): ConnectionSettings | undefined {
-  const ownTimeout = parsed(sources, 'PBS_TIMEOUT', parseTimeout, problems);
+  const ownTimeout = parseOptional(sources, 'PBS_TIMEOUT', parseTimeout, problems);
   const connection = connectionFromEnvironment(BACKUP_SERVER, sources, ownTimeout ?? timeoutMs, problems);
   return connection && { name: ENVIRONMENT_BACKUP_SERVER, ...connection };
 }
@@ -65,8 +65,8 @@ function connectionFromEnvironment(
   problems: Problems,
 ): Omit<ConnectionSettings, 'name'> | undefined {
   const { prefix } = product;
-  const urls = required(sources, `${prefix}_URL`, (text) => parseBaseUrls(text, product), product.urlAccepts, problems);
-  const tokenId = required(
+  const urls = parseRequired(sources, `${prefix}_URL`, (text) => parseBaseUrls(text, product), product.urlAccepts, problems);
+  const tokenId = parseRequired(
     sources,
     `${prefix}_TOKEN_ID`,
     (text) => parseTokenId(text, product),
@@ -86,7 +86,7 @@ function connectionFromEnvironment(
   } as const;
   const tls = readTls(
     {
-      verify: parsed(sources, names.verify, parseBoolean, problems),
+      verify: parseOptional(sources, names.verify, parseBoolean, problems),
       caFile: sources.given.get(names.caFile),
       fingerprints: sources.given.get(names.fingerprints)?.text.split(','),
       servername: sources.given.get(names.servername)?.text,
@@ -127,28 +127,33 @@ function secretFromEnvironment({ prefix }: ProductSettings, sources: Sources, pr
   if (inline !== undefined) return takeSecret(inlineName, inline.text, problems);
   if (path !== undefined) return readSecretFile(fileName, path, sources, problems);
   if (!sources.refused.has(fileName)) {
-    noteMissing(sources, inlineName, `the token's UUID here, or a file with it in ${fileName}`, problems);
+    reportMissing(sources, inlineName, `the token's UUID here, or a file with it in ${fileName}`, problems);
   }
   return undefined;
 }
 
-function parsed<T>(sources: Sources, name: VariableName, parse: (text: string) => Parsed<T>, problems: Problems): T | undefined {
+function parseOptional<T>(
+  sources: Sources,
+  name: VariableName,
+  parse: (text: string) => Parsed<T>,
+  problems: Problems,
+): T | undefined {
   const given = sources.given.get(name);
   return given && problems.take(name, parse(given.text));
 }
 
-function required<T>(
+function parseRequired<T>(
   sources: Sources,
   name: VariableName,
   parse: (text: string) => Parsed<T>,
   accepts: string,
   problems: Problems,
 ): T | undefined {
-  if (!sources.given.has(name)) noteMissing(sources, name, accepts, problems);
-  return parsed(sources, name, parse, problems);
+  if (!sources.given.has(name)) reportMissing(sources, name, accepts, problems);
+  return parseOptional(sources, name, parse, problems);
 }
 
-function noteMissing(sources: Sources, name: VariableName, accepts: string, problems: Problems): void {
+function reportMissing(sources: Sources, name: VariableName, accepts: string, problems: Problems): void {
   // A rejected or misspelt variable has already been reported, so don't also report it as missing.
   if (sources.refused.has(name)) return;
   const foreign = FOREIGN_NAMES.get(name)?.find((other) => sources.secrets[other] !== undefined);

@@ -60,34 +60,37 @@ export function readConfigFile(
     problems.add(variable, json.fault);
     return undefined;
   }
-  const written = { clusters: entriesOf(json.value, 'clusters'), backupServers: entriesOf(json.value, 'backupServers') };
-  for (const { raw } of Object.values(written).flatMap((entries) => entries ?? [])) hideInlineSecret(raw, problems);
+  const rawEntries = {
+    clusters: extractEntries(json.value, 'clusters'),
+    backupServers: extractEntries(json.value, 'backupServers'),
+  };
+  for (const { raw } of Object.values(rawEntries).flatMap((entries) => entries ?? [])) hideInlineSecret(raw, problems);
 
-  const whole = fileSchema.safeParse(json.value);
-  if (!whole.success) noteSchemaIssues(variable, json.value, whole.error.issues, problems);
+  const validatedFile = fileSchema.safeParse(json.value);
+  if (!validatedFile.success) noteSchemaIssues(variable, json.value, validatedFile.error.issues, problems);
 
   const context: EntryContext = { sources, folder: dirname(file.path), timeoutMs, problems };
   const secretVariables = new Set<string>();
-  let inline = false;
+  let hasInlineSecret = false;
   const readSection = (section: Section): ReadonlyMap<string, ClusterSettings> => {
     const connections = new Map<string, ClusterSettings>();
-    for (const { name, raw } of written[section] ?? []) {
+    for (const { name, raw } of rawEntries[section] ?? []) {
       // Validate each entry separately, so that an error in one doesn't hide errors in another.
       const entry = SECTIONS[section].schema.safeParse(raw);
       if (!entry.success) continue;
       if (entry.data.tokenSecretEnv !== undefined) secretVariables.add(entry.data.tokenSecretEnv);
-      inline ||= entry.data.tokenSecret !== undefined;
+      hasInlineSecret ||= entry.data.tokenSecret !== undefined;
       const connection = readConnection(section, name, entry.data, context);
       if (connection !== undefined) connections.set(name, connection);
     }
     return connections;
   };
   const clusters = readSection('clusters');
-  const backupServers = written.backupServers && readSection('backupServers');
-  const warning = inline ? permissionWarning(variable, file) : undefined;
+  const backupServers = rawEntries.backupServers && readSection('backupServers');
+  const warning = hasInlineSecret ? permissionWarning(variable, file) : undefined;
   if (warning !== undefined) sources.warnings.push(warning);
 
-  const fileData = whole.success ? whole.data : undefined;
+  const fileData = validatedFile.success ? validatedFile.data : undefined;
   checkThresholds(fileData?.health?.thresholds ?? {}, problems);
   return {
     path: file.path,
@@ -116,9 +119,9 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
   for (const [name, value] of Object.entries(thresholds)) {
     const path = jsonPath(['health', 'thresholds', name]);
     if (!THRESHOLD_NAMES.includes(name)) {
-      const near = closest(name, THRESHOLD_NAMES);
+      const suggestion = closest(name, THRESHOLD_NAMES);
       problems.add(path, {
-        what: `is not a threshold${near === undefined ? '' : `; did you mean ${near}?`}`,
+        what: `is not a threshold${suggestion === undefined ? '' : `; did you mean ${suggestion}?`}`,
         accepts: THRESHOLD_NAMES.join(', '),
       });
     } else if (value < 0) problems.add(path, { what: 'is negative', accepts: 'zero or more' });
@@ -143,45 +146,45 @@ function readConnection(
   entry: ConnectionEntry,
   { sources, folder, timeoutMs, problems }: EntryContext,
 ): ClusterSettings | undefined {
-  const at = (key: keyof ConnectionEntry) => jsonPath([section, name, key]);
+  const fieldPath = (key: keyof ConnectionEntry) => jsonPath([section, name, key]);
   const { product } = SECTIONS[section];
-  const urls = readUrls(entry.urls, at('urls'), product, problems);
-  const tokenId = problems.take(at('tokenId'), parseTokenId(entry.tokenId.trim(), product));
-  const tokenSecret = readSecret(entry, at, { sources, folder, timeoutMs, problems });
-  const path = (text: string | undefined) => (text === undefined ? undefined : { text, base: folder });
+  const urls = readUrls(entry.urls, fieldPath('urls'), product, problems);
+  const tokenId = problems.take(fieldPath('tokenId'), parseTokenId(entry.tokenId.trim(), product));
+  const tokenSecret = readSecret(entry, fieldPath, { sources, folder, timeoutMs, problems });
+  const fileSetting = (text: string | undefined) => (text === undefined ? undefined : { text, base: folder });
   const tls = readTls(
     {
       verify: entry.verifyTls,
-      caFile: path(entry.caFile),
+      caFile: fileSetting(entry.caFile),
       fingerprints: entry.fingerprints,
       servername: entry.servername,
-      clientCertFile: path(entry.clientCertFile),
-      clientKeyFile: path(entry.clientKeyFile),
+      clientCertFile: fileSetting(entry.clientCertFile),
+      clientKeyFile: fileSetting(entry.clientKeyFile),
     },
     {
-      verify: at('verifyTls'),
-      caFile: at('caFile'),
-      fingerprints: at('fingerprints'),
-      servername: at('servername'),
-      clientCertFile: at('clientCertFile'),
-      clientKeyFile: at('clientKeyFile'),
+      verify: fieldPath('verifyTls'),
+      caFile: fieldPath('caFile'),
+      fingerprints: fieldPath('fingerprints'),
+      servername: fieldPath('servername'),
+      clientCertFile: fieldPath('clientCertFile'),
+      clientKeyFile: fieldPath('clientKeyFile'),
     },
     urls,
     sources,
     problems,
   );
-  const headerLines = entry.headersEnv && secretVariable(at('headersEnv'), entry.headersEnv, sources, problems);
+  const headerLines = entry.headersEnv && readSecretVariable(fieldPath('headersEnv'), entry.headersEnv, sources, problems);
   const headers = readHeaders(
-    { name: at('headersEnv'), value: headerLines },
-    { name: at('headersFile'), value: path(entry.headersFile) },
+    { name: fieldPath('headersEnv'), value: headerLines },
+    { name: fieldPath('headersFile'), value: fileSetting(entry.headersFile) },
     sources,
     problems,
   );
   const ownTimeout =
     entry.timeoutSeconds === undefined
       ? undefined
-      : problems.take(at('timeoutSeconds'), timeoutFromSeconds(entry.timeoutSeconds));
-  const toolsets = entry.toolsets && problems.take(at('toolsets'), selectToolsets(entry.toolsets));
+      : problems.take(fieldPath('timeoutSeconds'), timeoutFromSeconds(entry.timeoutSeconds));
+  const toolsets = entry.toolsets && problems.take(fieldPath('toolsets'), selectToolsets(entry.toolsets));
   if (urls === undefined || tokenId === undefined || tokenSecret === undefined) return undefined;
   return {
     name,
@@ -202,36 +205,38 @@ function readUrls(
   problems: Problems,
 ): readonly string[] | undefined {
   const urls = written.map((text, index) => problems.take(`${path}[${index}]`, parseBaseUrl(text.trim(), product)));
-  const right = urls.filter((url) => url !== undefined);
-  return right.length === urls.length ? [...new Set(right)] : undefined;
+  const validUrls = urls.filter((url) => url !== undefined);
+  return validUrls.length === urls.length ? [...new Set(validUrls)] : undefined;
 }
 
 /** Reads the secret from the source that the entry specifies: an inline value, a file or an environment variable. */
 function readSecret(
   entry: ConnectionEntry,
-  at: (key: keyof ConnectionEntry) => string,
+  fieldPath: (key: keyof ConnectionEntry) => string,
   { sources, folder, problems }: EntryContext,
 ): Secret | undefined {
-  const places = (['tokenSecret', 'tokenSecretFile', 'tokenSecretEnv'] as const).filter((key) => entry[key] !== undefined);
-  if (places.length !== 1) {
+  const secretFields = (['tokenSecret', 'tokenSecretFile', 'tokenSecretEnv'] as const).filter((key) => entry[key] !== undefined);
+  if (secretFields.length !== 1) {
     const what =
-      places.length === 0 ? 'is missing' : `and ${places.slice(1).join(' and ')} are ${places.length > 2 ? 'all' : 'both'} set`;
-    problems.add(at(places[0] ?? 'tokenSecretFile'), {
+      secretFields.length === 0
+        ? 'is missing'
+        : `and ${secretFields.slice(1).join(' and ')} are ${secretFields.length > 2 ? 'all' : 'both'} set`;
+    problems.add(fieldPath(secretFields[0] ?? 'tokenSecretFile'), {
       what,
       accepts: 'exactly one of tokenSecretFile, tokenSecretEnv and tokenSecret',
     });
     return undefined;
   }
   if (entry.tokenSecretFile !== undefined) {
-    return readSecretFile(at('tokenSecretFile'), { text: entry.tokenSecretFile, base: folder }, sources, problems);
+    return readSecretFile(fieldPath('tokenSecretFile'), { text: entry.tokenSecretFile, base: folder }, sources, problems);
   }
-  if (entry.tokenSecret !== undefined) return takeSecret(at('tokenSecret'), entry.tokenSecret, problems);
-  const value = secretVariable(at('tokenSecretEnv'), entry.tokenSecretEnv ?? '', sources, problems);
-  return value === undefined ? undefined : takeSecret(at('tokenSecretEnv'), value, problems);
+  if (entry.tokenSecret !== undefined) return takeSecret(fieldPath('tokenSecret'), entry.tokenSecret, problems);
+  const value = readSecretVariable(fieldPath('tokenSecretEnv'), entry.tokenSecretEnv ?? '', sources, problems);
+  return value === undefined ? undefined : takeSecret(fieldPath('tokenSecretEnv'), value, problems);
 }
 
 /** Looks up the variable that a field names. */
-function secretVariable(field: string, variable: string, sources: Sources, problems: Problems): string | undefined {
+function readSecretVariable(field: string, variable: string, sources: Sources, problems: Problems): string | undefined {
   const value = sources.secrets[variable];
   if (value !== undefined && value.trim() !== '') return value;
   problems.add(field, { what: 'refers to a variable that is not set', accepts: 'the name of a variable that holds the secret' });
@@ -239,7 +244,7 @@ function secretVariable(field: string, variable: string, sources: Sources, probl
 }
 
 /** Extracts a section's entries, even if the rest of the file is invalid. Undefined if there is no such section. */
-function entriesOf(json: unknown, section: Section): { name: string; raw: unknown }[] | undefined {
+function extractEntries(json: unknown, section: Section): { name: string; raw: unknown }[] | undefined {
   const entries = isObject(json) ? json[section] : undefined;
   return isObject(entries) ? Object.entries(entries).map(([name, raw]) => ({ name, raw })) : undefined;
 }

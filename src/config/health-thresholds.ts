@@ -61,8 +61,8 @@ const NAMES = Object.keys(HEALTH_THRESHOLDS) as ThresholdName[];
 export const THRESHOLD_NAMES: readonly string[] = NAMES;
 
 /** Returns the configured threshold, or the default. */
-export function thresholdOf(set: Readonly<Record<string, number>>, name: ThresholdName): number {
-  return Object.hasOwn(set, name) ? (set[name] ?? HEALTH_THRESHOLDS[name].default) : HEALTH_THRESHOLDS[name].default;
+export function thresholdOf(overrides: Readonly<Record<string, number>>, name: ThresholdName): number {
+  return Object.hasOwn(overrides, name) ? (overrides[name] ?? HEALTH_THRESHOLDS[name].default) : HEALTH_THRESHOLDS[name].default;
 }
 
 /** Returns the matching pairs of warning and critical thresholds. */

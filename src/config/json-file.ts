@@ -8,8 +8,8 @@ const MAX_FILE_DEPTH = 32;
 /** Each wrong value costs far more memory in the schema's report than in the file. 10,000 entries can have 25 each. */
 export const MAX_VALUES = 250_000;
 /** Of one list or object. */
-const MAX_ENTRIES = 10_000;
-const OPTIONS = { allowTrailingComma: true };
+const MAX_ENTRIES_PER_CONTAINER = 10_000;
+const PARSER_OPTIONS = { allowTrailingComma: true };
 const ACCEPTS = 'JSON with straight double quotes; comments and trailing commas are allowed';
 const BACKSLASH = 'has a single backslash in a string (write each one twice, or use /)';
 
@@ -30,7 +30,7 @@ const CAUSES: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = 
 };
 
 /** Ends the walk at the first fault: the parser would go on, and report its consequences too. */
-class Fault extends Error {
+class InvalidJson extends Error {
   readonly accepts: string;
 
   constructor(what: string, accepts = ACCEPTS) {
@@ -40,20 +40,20 @@ class Fault extends Error {
 }
 
 /** Returns true if it deals with a key that the object at this path repeats, so that the rest of the file can be used. */
-type OnRepeat = (path: JSONPath, problem: ValueProblem) => boolean;
+type RepeatedKeyHandler = (path: JSONPath, problem: ValueProblem) => boolean;
 
 /** Parses a file's text. A fault names the line and the cause, and quotes nothing but a plain key: values may be secrets. */
-export function parseJsonFile(written: string, maxValues: number = MAX_VALUES, onRepeat?: OnRepeat): Parsed<unknown> {
+export function parseJsonFile(written: string, maxValues: number = MAX_VALUES, onRepeat?: RepeatedKeyHandler): Parsed<unknown> {
   const text = withPlainIndents(written);
   if (text.trim() === '') return { fault: sentence('the file is empty', ACCEPTS) };
-  const fault = firstFault(text, maxValues, onRepeat);
+  const fault = findFirstProblem(text, maxValues, onRepeat);
   if (fault !== undefined) return { fault };
-  const tree = parseTree(text, [], OPTIONS);
+  const tree = parseTree(text, [], PARSER_OPTIONS);
   return { value: tree === undefined ? undefined : getNodeValue(tree) };
 }
 
 /** A list or object whose end hasn't been reached. */
-interface Open {
+interface OpenContainer {
   readonly line: number;
   /** The line of every key seen in it. */
   readonly keys: Map<string, number>;
@@ -65,24 +65,27 @@ export function withPlainIndents(text: string): string {
   return text.replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll('\u00a0', ' '));
 }
 
-function firstFault(text: string, maxValues: number, onRepeat: OnRepeat | undefined): ValueProblem | undefined {
-  const open: Open[] = [];
-  let values = 0;
+function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKeyHandler | undefined): ValueProblem | undefined {
+  const openContainers: OpenContainer[] = [];
+  let valueCount = 0;
   const countValue = (): void => {
-    values += 1;
-    if (values > maxValues) throw new Fault(`the file has more than ${maxValues} values`, 'fewer');
-    const parent = open.at(-1);
+    valueCount += 1;
+    if (valueCount > maxValues) throw new InvalidJson(`the file has more than ${maxValues} values`, 'fewer');
+    const parent = openContainers.at(-1);
     if (parent === undefined) return;
     parent.entries += 1;
-    if (parent.entries > MAX_ENTRIES)
-      throw new Fault(`line ${parent.line + 1} starts a list or object with more than ${MAX_ENTRIES} entries`, 'fewer');
+    if (parent.entries > MAX_ENTRIES_PER_CONTAINER)
+      throw new InvalidJson(
+        `line ${parent.line + 1} starts a list or object with more than ${MAX_ENTRIES_PER_CONTAINER} entries`,
+        'fewer',
+      );
   };
-  const begin = (_offset: number, _length: number, line: number): void => {
+  const beginContainer = (_offset: number, _length: number, line: number): void => {
     countValue();
-    if (open.push({ line, keys: new Map(), entries: 0 }) > MAX_FILE_DEPTH)
-      throw new Fault(`line ${line + 1} is nested more than ${MAX_FILE_DEPTH} levels deep`);
+    if (openContainers.push({ line, keys: new Map(), entries: 0 }) > MAX_FILE_DEPTH)
+      throw new InvalidJson(`line ${line + 1} is nested more than ${MAX_FILE_DEPTH} levels deep`);
   };
-  const end = (): void => void open.pop();
+  const endContainer = (): void => void openContainers.pop();
   const onObjectProperty = (
     key: string,
     _offset: number,
@@ -91,33 +94,33 @@ function firstFault(text: string, maxValues: number, onRepeat: OnRepeat | undefi
     _column: number,
     path: () => JSONPath,
   ): void => {
-    const earlier = open.at(-1)?.keys.get(key);
-    open.at(-1)?.keys.set(key, line);
-    if (earlier === undefined) return;
+    const earlierLine = openContainers.at(-1)?.keys.get(key);
+    openContainers.at(-1)?.keys.set(key, line);
+    if (earlierLine === undefined) return;
     const accepts = 'each name once: rename or remove one of them';
-    const what = `line ${line + 1} repeats ${quoted(key)} from line ${earlier + 1}`;
-    if (onRepeat?.(path(), sentence(what, accepts)) !== true) throw new Fault(what, accepts);
+    const what = `line ${line + 1} repeats ${quoted(key)} from line ${earlierLine + 1}`;
+    if (onRepeat?.(path(), sentence(what, accepts)) !== true) throw new InvalidJson(what, accepts);
   };
   const onError = (code: ParseErrorCode, _offset: number, _length: number, line: number, column: number): void => {
-    throw new Fault(`line ${line + 1}, column ${column + 1} ${CAUSES[printParseErrorCode(code)] ?? 'is not JSON'}`);
+    throw new InvalidJson(`line ${line + 1}, column ${column + 1} ${CAUSES[printParseErrorCode(code)] ?? 'is not JSON'}`);
   };
   try {
     visit(
       text,
       {
-        onObjectBegin: begin,
-        onArrayBegin: begin,
-        onObjectEnd: end,
-        onArrayEnd: end,
+        onObjectBegin: beginContainer,
+        onArrayBegin: beginContainer,
+        onObjectEnd: endContainer,
+        onArrayEnd: endContainer,
         onObjectProperty,
         onLiteralValue: countValue,
         onError,
       },
-      OPTIONS,
+      PARSER_OPTIONS,
     );
     return undefined;
   } catch (thrown) {
-    if (thrown instanceof Fault) return sentence(thrown.message, thrown.accepts);
+    if (thrown instanceof InvalidJson) return sentence(thrown.message, thrown.accepts);
     throw thrown;
   }
 }

@@ -42,14 +42,14 @@ type Connections = Pick<Settings, 'clusters' | 'backupServers'>;
  */
 export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const { env, flags = {}, readFile = readFileFromDisk, cwd = process.cwd() } = options;
-  const brought: Connections | undefined = options.clusters && {
+  const suppliedConnections: Connections | undefined = options.clusters && {
     clusters: options.clusters,
     backupServers: options.backupServers ?? new Map(),
   };
   const problems = new Problems();
-  const sources = gatherSources({ env, flags, readFile, cwd, connection: brought === undefined }, problems);
+  const sources = gatherSources({ env, flags, readFile, cwd, connection: suppliedConnections === undefined }, problems);
   const behaviour = behaviourFromEnvironment(sources, flags, problems);
-  const config = brought === undefined ? configPath(sources, flags) : undefined;
+  const config = suppliedConnections === undefined ? configPath(sources, flags) : undefined;
 
   // Imported lazily, because the schema library is slow to load and only needed for a configuration file.
   const file =
@@ -66,19 +66,19 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   }
   const usesVariables = config === undefined || lacksConnections;
   const needsCluster = usesVariables && !sources.refused.has('PROXMOX_CONFIG') && (asked(PROXMOX_VE) || !asked(BACKUP_SERVER));
-  if (brought === undefined && needsCluster && flags.envFile === undefined && !asked(PROXMOX_VE))
-    pointToDotEnv(sources, problems);
+  if (suppliedConnections === undefined && needsCluster && flags.envFile === undefined && !asked(PROXMOX_VE))
+    suggestDotEnvFile(sources, problems);
   const clusters =
-    brought?.clusters ??
+    suppliedConnections?.clusters ??
     file?.clusters ??
-    byName(needsCluster ? clusterFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
+    toMapByName(needsCluster ? clusterFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
   const backupServers =
-    brought?.backupServers ??
+    suppliedConnections?.backupServers ??
     file?.backupServers ??
-    byName(asked(BACKUP_SERVER) ? backupServerFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
+    toMapByName(asked(BACKUP_SERVER) ? backupServerFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
   problems.throwIfAny();
-  const { toolsets: chosen, small }: ToolChoice = behaviour.tools ?? file?.tools ?? { toolsets: DEFAULT_GROUP };
-  const toolsets = usableToolsets(chosen, { clusters, backupServers }, problems);
+  const { toolsets: chosenToolsets, small }: ToolChoice = behaviour.tools ?? file?.tools ?? { toolsets: DEFAULT_GROUP };
+  const toolsets = usableToolsets(chosenToolsets, { clusters, backupServers }, problems);
   problems.throwIfAny();
   return {
     clusters: options.recordsOrigin ? withOrigin(clusters, file?.clusters, flags) : clusters,
@@ -113,16 +113,16 @@ function configPath(sources: Sources, flags: ConfigFlags): { name: string; path:
 
 /** Unless a variable names it, the file of accepted findings lies beside the file that defines the connections. */
 function acceptedPath(sources: Sources, config: string | undefined, { envFile }: ConfigFlags): string | undefined {
-  const named = sources.given.get('PROXMOX_ACCEPTED_FILE');
-  if (named !== undefined) return resolvePath(named.text, named.base);
-  const neighbour = config ?? (envFile && resolvePath(envFile, sources.cwd));
+  const explicitPath = sources.given.get('PROXMOX_ACCEPTED_FILE');
+  if (explicitPath !== undefined) return resolvePath(explicitPath.text, explicitPath.base);
+  const connectionsFile = config ?? (envFile && resolvePath(envFile, sources.cwd));
   // A pipe has no folder to keep a file in.
-  if (neighbour === undefined || /^\/(?:dev|proc)\//.test(neighbour)) return undefined;
-  return `${neighbour.replace(/(?<=[^/\\])\.(?:env|jsonc?)$/, '')}.accepted.json`;
+  if (connectionsFile === undefined || /^\/(?:dev|proc)\//.test(connectionsFile)) return undefined;
+  return `${connectionsFile.replace(/(?<=[^/\\])\.(?:env|jsonc?)$/, '')}.accepted.json`;
 }
 
 /** Other servers read `.env` by themselves. We don't: a client may start us in any folder, whose file could redirect the token. */
-function pointToDotEnv({ readFile, cwd }: Sources, problems: Problems): void {
+function suggestDotEnvFile({ readFile, cwd }: Sources, problems: Problems): void {
   const file = readNamedFile(readFile, { text: '.env', base: cwd }, '').value;
   if (file === undefined || !/\b(?:PROXMOX|PBS)_URL\b/.test(file.text)) return;
   problems.add('PROXMOX_URL', {
@@ -132,20 +132,20 @@ function pointToDotEnv({ readFile, cwd }: Sources, problems: Problems): void {
   problems.throwIfAny();
 }
 
-function byName(connection: ConnectionSettings | undefined): ReadonlyMap<string, ConnectionSettings> {
+function toMapByName(connection: ConnectionSettings | undefined): ReadonlyMap<string, ConnectionSettings> {
   return new Map(connection === undefined ? [] : [[connection.name, connection]]);
 }
 
 /** Drops the toolsets of a product that isn't configured. It is a problem if none remain. */
 function usableToolsets(
-  chosen: readonly ToolsetName[],
+  chosenToolsets: readonly ToolsetName[],
   { clusters, backupServers }: Connections,
   problems: Problems,
 ): readonly ToolsetName[] {
   const hasServer = backupServers.size > 0;
   // Only a command that lists the tools runs without any connection.
-  if (!hasServer && clusters.size === 0) return chosen;
-  const usable = chosen.filter((name) => (name === BACKUP_SERVER_TOOLSET ? hasServer : clusters.size > 0));
+  if (!hasServer && clusters.size === 0) return chosenToolsets;
+  const usable = chosenToolsets.filter((name) => (name === BACKUP_SERVER_TOOLSET ? hasServer : clusters.size > 0));
   if (usable.length > 0) return usable;
   problems.add(
     'toolsets',
@@ -164,10 +164,10 @@ function usableToolsets(
  * silently ignored.
  */
 function refuseTwoConnections(config: string, sources: Sources, file: FileSettings, problems: Problems): void {
-  const own = new Set<string>(file.secretVariables).add('PROXMOX_CONFIG');
+  const allowedNames = new Set<string>(file.secretVariables).add('PROXMOX_CONFIG');
   const refuse = (names: readonly VariableName[], what: string): void => {
     for (const name of names) {
-      if (!sources.given.has(name) || own.has(name)) continue;
+      if (!sources.given.has(name) || allowedNames.has(name)) continue;
       problems.add(name, { what: `is set together with ${config}, which defines the ${what}`, accepts: 'one of the two' });
     }
   };

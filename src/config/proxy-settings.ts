@@ -9,23 +9,23 @@ import type { Sources } from './sources.ts';
 import type { RawSetting } from './variables.ts';
 
 /** A setting as given, and how messages refer to it: by its variable name, or by its path in the configuration file. */
-interface Given<T> {
+interface NamedSetting<T> {
   readonly name: string;
   readonly value: T | undefined;
 }
 
-const HEADER_LINES = 'one header per line, such as "X-Access-Key: value"';
+const HEADERS_ACCEPTS = 'one header per line, such as "X-Access-Key: value"';
 const MAX_HEADERS = 20;
 const HEADER_LINE = /^([\w!#$%&'*+.^`|~-]{1,128})[ \t]*:[ \t]*(.*)$/;
 const HEADER_VALUE = /^[\t\x20-\x7e]{1,4096}$/;
 /** These carry the token, frame the request, or could turn it into another one. */
-const RESERVED =
+const RESERVED_HEADER =
   /^(?:authorization|host|connection|upgrade|expect|range|te|accept(?:-encoding)?|content-.*|transfer-encoding|x-(?:http-)?method(?:-override)?|x-(?:original|rewrite)-url)$/i;
 
 /** Reads the headers from a text or a file, in which each is a line such as `Name: value`. */
 export function readHeaders(
-  text: Given<string>,
-  path: Given<RawSetting>,
+  text: NamedSetting<string>,
+  path: NamedSetting<RawSetting>,
   sources: Sources,
   problems: Problems,
 ): ExtraHeaders | undefined {
@@ -35,7 +35,7 @@ export function readHeaders(
   }
   // Few ways of setting a variable can hold a line break, so `\n` stands for one.
   if (text.value !== undefined) return problems.take(text.name, parseHeaders(text.value.replaceAll('\\n', '\n')));
-  const file = readPrivateFile(path, `the path of a file with ${HEADER_LINES}`, sources, problems);
+  const file = readPrivateFile(path, `the path of a file with ${HEADERS_ACCEPTS}`, sources, problems);
   return file === undefined ? undefined : problems.take(path.name, parseHeaders(file));
 }
 
@@ -45,23 +45,23 @@ function parseHeaders(text: string): Parsed<ExtraHeaders> {
   for (const [index, written] of text.split('\n').entries()) {
     const line = written.trim();
     if (line === '' || line.startsWith('#')) continue;
-    const fault = (what: string, accepts = HEADER_LINES) => ({ fault: sentence(`line ${index + 1} ${what}`, accepts) });
+    const fault = (what: string, accepts = HEADERS_ACCEPTS) => ({ fault: sentence(`line ${index + 1} ${what}`, accepts) });
     const [, name, value = ''] = HEADER_LINE.exec(line) ?? [];
     if (name === undefined) return fault('does not start with a header name and a colon');
-    if (RESERVED.test(name))
+    if (RESERVED_HEADER.test(name))
       return fault('sets a header that is reserved, such as Authorization or Host', 'another header for the proxy');
     if (headers.has(name.toLowerCase())) return fault('sets a header a second time');
     if (!HEADER_VALUE.test(value)) return fault('has an unusable value', '1 to 4096 printable ASCII characters');
     if (headers.size === MAX_HEADERS) return fault('is one header too many', `at most ${MAX_HEADERS} headers`);
     headers.set(name.toLowerCase(), new Secret(value));
   }
-  return headers.size === 0 ? { fault: { what: 'contains no header', accepts: HEADER_LINES } } : { value: headers };
+  return headers.size === 0 ? { fault: { what: 'contains no header', accepts: HEADERS_ACCEPTS } } : { value: headers };
 }
 
 /** Reads a client certificate and its key. Without a key file, the key must be in the certificate's file. */
 export function readClientCertificate(
-  certificate: Given<RawSetting>,
-  key: Given<RawSetting>,
+  certificate: NamedSetting<RawSetting>,
+  key: NamedSetting<RawSetting>,
   sources: Sources,
   problems: Problems,
 ): ClientCertificate | undefined {
@@ -73,7 +73,7 @@ export function readClientCertificate(
   const file = problems.take(certificate.name, readNamedFile(sources.readFile, certificate.value, accepts));
   const certPem = file && problems.take(certificate.name, parseChain(file.text, accepts));
   if (certPem === undefined) return undefined;
-  const keyText = readPrivateFile(key.value === undefined ? certificate : key, KEY_FILE, sources, problems);
+  const keyText = readPrivateFile(key.value === undefined ? certificate : key, KEY_FILE_ACCEPTS, sources, problems);
   if (keyText === undefined) return undefined;
   const keyPem = problems.take(key.name, parseKey(keyText, certPem, key.value !== undefined));
   return keyPem && { certPem, keyPem };
@@ -89,13 +89,13 @@ function parseChain(text: string, accepts: string): Parsed<string> {
   }
 }
 
-const KEY_FILE = "the path of a PEM file with the client certificate's key, without a passphrase";
+const KEY_FILE_ACCEPTS = "the path of a PEM file with the client certificate's key, without a passphrase";
 
 function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Secret> {
-  const fault = (what: string): Parsed<Secret> => ({ fault: sentence(what, KEY_FILE) });
+  const fault = (what: string): Parsed<Secret> => ({ fault: sentence(what, KEY_FILE_ACCEPTS) });
   if (!text.includes('PRIVATE KEY-----')) {
     if (hasOwnFile) return fault('the file contains no PEM private key');
-    return { fault: { what: "is not set, and the certificate's file contains no key", accepts: KEY_FILE } };
+    return { fault: { what: "is not set, and the certificate's file contains no key", accepts: KEY_FILE_ACCEPTS } };
   }
   if (/BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(text)) return fault('the key is protected by a passphrase');
   try {
@@ -109,7 +109,7 @@ function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Se
 
 /** Warns if other users can read the file. */
 function readPrivateFile(
-  { name, value }: Given<RawSetting>,
+  { name, value }: NamedSetting<RawSetting>,
   accepts: string,
   sources: Sources,
   problems: Problems,

@@ -34,23 +34,23 @@ export function readFileFromDisk(path: string, maxMiB: number = MAX_MIB): FileTe
 
 /** Devices and pipes have no size, so the limit is enforced while reading. */
 function readUpTo(maxMiB: number, descriptor: number): Buffer {
-  const most = maxMiB * 1024 * 1024;
-  const bytes = Buffer.alloc(most + 1);
-  for (let length = 0; length <= most; ) {
-    const read = readSync(descriptor, bytes, length, bytes.length - length, null);
-    if (read === 0) return bytes.subarray(0, length);
-    length += read;
+  const maxBytes = maxMiB * 1024 * 1024;
+  const bytes = Buffer.alloc(maxBytes + 1);
+  for (let length = 0; length <= maxBytes; ) {
+    const bytesRead = readSync(descriptor, bytes, length, bytes.length - length, null);
+    if (bytesRead === 0) return bytes.subarray(0, length);
+    length += bytesRead;
   }
   throw new TooLarge(`is too large (over ${maxMiB} MiB)`);
 }
 
 /** A user without HOME or an entry in passwd, as in some containers, gets a home that holds no files and takes none. */
 export function homeFolder(): string {
-  const none = '/nonexistent';
+  const fallback = '/nonexistent';
   try {
-    return homedir() || none;
+    return homedir() || fallback;
   } catch {
-    return none;
+    return fallback;
   }
 }
 
@@ -112,13 +112,13 @@ export function fromHome(path: string): string {
 /** Returns a warning if other users can read a file that holds a secret. */
 export function permissionWarning(variable: string, file: NamedFile): string | undefined {
   // systemd gives a service its credentials through an ACL, whose mask shows as the group's bits.
-  const readers = isCredential(file.path) ? 0o004 : 0o044;
-  if (file.mode === undefined || (file.mode & readers) === 0) return undefined;
+  const unsafeBits = isSystemdCredential(file.path) ? 0o004 : 0o044;
+  if (file.mode === undefined || (file.mode & unsafeBits) === 0) return undefined;
   const bits = (file.mode & 0o777).toString(8).padStart(3, '0');
   return `${variable}: ${file.shown} contains a secret and can be read by other users (mode ${bits}); chmod 600 it`;
 }
 
-function isCredential(path: string): boolean {
+function isSystemdCredential(path: string): boolean {
   const directory = process.env['CREDENTIALS_DIRECTORY'];
   return path.startsWith('/run/credentials/') || (directory !== undefined && dirname(path) === resolve(directory));
 }

@@ -51,12 +51,12 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   thresholds: 'an object of numbers by threshold name, without quotes around the numbers',
 };
 
-const ENTRY_PARTS = ['identity', 'clusterIdentity', 'cause'] as const;
+const NESTED_ACCEPTANCE_FIELDS = ['identity', 'clusterIdentity', 'cause'] as const;
 
 /** Returns the setting names that are valid at this path. */
-function settingsAt(path: readonly PropertyKey[], topLevel: object): readonly string[] {
-  if (path.length === 0) return Object.keys(topLevel);
-  const part = ENTRY_PARTS.find((name) => name === path.at(-1));
+function listValidNames(path: readonly PropertyKey[], topLevelShape: object): readonly string[] {
+  if (path.length === 0) return Object.keys(topLevelShape);
+  const part = NESTED_ACCEPTANCE_FIELDS.find((name) => name === path.at(-1));
   if (part !== undefined) return Object.keys(acceptanceSchema.shape[part].unwrap().shape);
   if (path[0] === 'clusters') return Object.keys(clusterSchema.shape);
   if (path[0] === 'backupServers') return Object.keys(backupServerSchema.shape);
@@ -72,13 +72,13 @@ export function noteSchemaIssues(
   json: unknown,
   issues: readonly z.core.$ZodIssue[],
   problems: Problems,
-  topLevel: object = fileSchema.shape,
+  topLevelShape: object = fileSchema.shape,
 ): void {
   for (const issue of issues) {
     const path = jsonPath(issue.path) || variable;
     if (issue.code === 'unrecognized_keys') {
-      const known = settingsAt(issue.path, topLevel);
-      for (const key of issue.keys) problems.add(path, unknownSetting(key, known));
+      const knownNames = listValidNames(issue.path, topLevelShape);
+      for (const key of issue.keys) problems.add(path, unknownSetting(key, knownNames));
       continue;
     }
     if (issue.code === 'too_big' && issue.origin === 'array') {
@@ -86,9 +86,10 @@ export function noteSchemaIssues(
       continue;
     }
     const options = issue.code === 'invalid_value' ? issue.values.map(String) : [];
-    const accepts = ACCEPTS[lastName(issue.path)] ?? `an object with "${Object.keys(topLevel).find((key) => key !== '$schema')}"`;
+    const accepts =
+      ACCEPTS[findAcceptsKey(issue.path)] ?? `an object with "${Object.keys(topLevelShape).find((key) => key !== '$schema')}"`;
     if (issue.code === 'invalid_key') problems.add(path, { what: 'is not a valid name', accepts });
-    else problems.add(path, wrongValue(valueAt(json, issue.path), options, accepts));
+    else problems.add(path, describeWrongValue(valueAt(json, issue.path), options, accepts));
   }
 }
 
@@ -97,36 +98,36 @@ export function jsonPath(path: readonly PropertyKey[]): string {
   let text = '';
   for (const part of path) {
     if (typeof part === 'number') text += `[${part}]`;
-    else text += `${text === '' ? '' : '.'}${showable(String(part))}`;
+    else text += `${text === '' ? '' : '.'}${maskUnsafeKey(String(part))}`;
   }
   return text;
 }
 
 /** Makes a key safe to show, in case someone has pasted a secret into it. */
-function showable(key: string): string {
+function maskUnsafeKey(key: string): string {
   return key === '$schema' || quoted(key) === `"${key}"` ? key : '…';
 }
 
-export function unknownSetting(key: string, known: readonly string[]): ValueProblem {
-  const accepts = `only ${known.join(', ')}`;
-  const shown = showable(key);
+export function unknownSetting(key: string, knownNames: readonly string[]): ValueProblem {
+  const accepts = `only ${knownNames.join(', ')}`;
+  const shown = maskUnsafeKey(key);
   if (shown === '…') return { what: 'has an unknown setting', accepts };
-  const meant = closest(key, known);
-  return sentence(`"${shown}" is not a setting${meant === undefined ? '' : ` (did you mean ${meant}?)`}`, accepts);
+  const suggestion = closest(key, knownNames);
+  return sentence(`"${shown}" is not a setting${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, accepts);
 }
 
-function wrongValue(value: unknown, options: readonly string[], accepts: string): ValueProblem {
+function describeWrongValue(value: unknown, options: readonly string[], accepts: string): ValueProblem {
   if (value === undefined) return { what: 'is missing', accepts };
   if (Array.isArray(value)) return sentence(`a list of ${value.length} is not accepted here`, accepts);
   if (typeof value === 'object' && value !== null) return sentence('this object is not accepted here', accepts);
-  const meant = typeof value === 'string' ? closest(value, options) : undefined;
+  const suggestion = typeof value === 'string' ? closest(value, options) : undefined;
   return sentence(
-    `${quoted(String(value))} is not accepted here${meant === undefined ? '' : ` (did you mean ${meant}?)`}`,
+    `${quoted(String(value))} is not accepted here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
     accepts,
   );
 }
 
-function lastName(path: readonly PropertyKey[]): string {
+function findAcceptsKey(path: readonly PropertyKey[]): string {
   const names = path.filter((part) => typeof part === 'string');
   // `ACCEPTS` has no entries for individual clusters or thresholds, so use the parent object's entry.
   if (names.length === 2 && (names[0] === 'clusters' || names[0] === 'backupServers')) return names[0];

@@ -3,7 +3,7 @@ import type { Secret } from '../redact/secret.ts';
 import type { ConnectionSettings, Settings } from './settings.ts';
 
 /** Shorter header values, such as `https`, would blank out ordinary words if they were redacted. */
-const MIN_HEADER_SECRET = 8;
+const MIN_HEADER_SECRET_CHARS = 8;
 
 /** A client certificate's key isn't listed, because private keys are recognised by their format. */
 export function configuredSecrets({ clusters, backupServers }: Pick<Settings, 'clusters' | 'backupServers'>): readonly Secret[] {
@@ -12,5 +12,5 @@ export function configuredSecrets({ clusters, backupServers }: Pick<Settings, 'c
 
 /** What a reverse proxy gets besides the token. */
 export function headerSecrets({ headers }: Pick<ConnectionSettings, 'headers'>): readonly Secret[] {
-  return [...(headers?.values() ?? [])].filter((value) => value.reveal().length >= MIN_HEADER_SECRET);
+  return [...(headers?.values() ?? [])].filter((value) => value.reveal().length >= MIN_HEADER_SECRET_CHARS);
 }

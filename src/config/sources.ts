@@ -88,7 +88,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
     const found = fromEnv ?? (file && { raw: file.env[name], base: file.folder });
     const text = found?.raw?.trim() ?? '';
     if (found === undefined || text === '') continue;
-    const fault = unusable(text);
+    const fault = whyUnusable(text);
     if (fault === undefined) {
       given.set(name, { text, base: found.base });
     } else {
@@ -121,7 +121,7 @@ function readEnvironmentFile(
 }
 
 /** Detects unexpanded placeholders and stray quotation marks left by the program that set the variable. */
-function unusable(text: string): string | undefined {
+function whyUnusable(text: string): string | undefined {
   if (/\$\{[^}]*\}/.test(text)) return 'contains a placeholder that was not replaced';
   if (/^["'`]|["'`]$/.test(text)) return 'has quotation marks around the value';
   return undefined;

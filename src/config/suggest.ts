@@ -1,45 +1,51 @@
 /** Returns the edit distance between two words. An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. */
 export function editDistance(a: string, b: string): number {
-  let beforeLast: number[] = [];
-  let last = Array.from({ length: b.length + 1 }, (_, column) => column);
+  let rowBeforeLast: number[] = [];
+  let lastRow = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let row = 1; row <= a.length; row += 1) {
-    const current = [row];
+    const currentRow = [row];
     for (let column = 1; column <= b.length; column += 1) {
       const same = a[row - 1] === b[column - 1];
-      let cost = Math.min((last[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1, (last[column - 1] ?? 0) + (same ? 0 : 1));
+      let cost = Math.min(
+        (lastRow[column] ?? 0) + 1,
+        (currentRow[column - 1] ?? 0) + 1,
+        (lastRow[column - 1] ?? 0) + (same ? 0 : 1),
+      );
       if (row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]) {
-        cost = Math.min(cost, (beforeLast[column - 2] ?? 0) + 1);
+        cost = Math.min(cost, (rowBeforeLast[column - 2] ?? 0) + 1);
       }
-      current.push(cost);
+      currentRow.push(cost);
     }
-    beforeLast = last;
-    last = current;
+    rowBeforeLast = lastRow;
+    lastRow = currentRow;
   }
-  return last[b.length] ?? 0;
+  return lastRow[b.length] ?? 0;
 }
 
 /**
  * Suggests the known word that was probably meant: a case-insensitive match, or else the closest word. Allows one edit per three
  * letters, and at least one. Returns undefined if nothing is close enough.
  */
-export function closest(word: string, known: readonly string[]): string | undefined {
-  const same = known.find((candidate) => candidate.toLowerCase() === word.toLowerCase());
-  if (same !== undefined) return same;
+export function closest(word: string, knownWords: readonly string[]): string | undefined {
+  const exactMatch = knownWords.find((candidate) => candidate.toLowerCase() === word.toLowerCase());
+  if (exactMatch !== undefined) return exactMatch;
   let best: { word: string; distance: number } | undefined;
-  for (const candidate of known) {
-    const allowed = Math.max(1, Math.floor(candidate.length / 3));
+  for (const candidate of knownWords) {
+    const maxEdits = Math.max(1, Math.floor(candidate.length / 3));
     // The edit distance is at least the difference in length. Skipping early also limits the work for hostile input.
-    if (Math.abs(candidate.length - word.length) > allowed) continue;
+    if (Math.abs(candidate.length - word.length) > maxEdits) continue;
     const distance = editDistance(word, candidate);
-    if (distance <= allowed && (best === undefined || distance < best.distance)) best = { word: candidate, distance };
+    if (distance <= maxEdits && (best === undefined || distance < best.distance)) best = { word: candidate, distance };
   }
   return best?.word;
 }
 
 /** Up to three known words that may have been meant: the closest, then those that begin alike or share a part with it. */
-export function nearest(word: string, known: readonly string[]): readonly string[] {
-  const plain = word.toLowerCase();
-  const parts = plain.split(/[^a-z\d]+/);
-  const related = known.filter((other) => other.startsWith(plain) || parts.includes(other) || other.split('_').includes(plain));
-  return [...new Set([closest(plain, known) ?? [], related].flat())].slice(0, 3);
+export function nearest(word: string, knownWords: readonly string[]): readonly string[] {
+  const lowerCase = word.toLowerCase();
+  const parts = lowerCase.split(/[^a-z\d]+/);
+  const related = knownWords.filter(
+    (other) => other.startsWith(lowerCase) || parts.includes(other) || other.split('_').includes(lowerCase),
+  );
+  return [...new Set([closest(lowerCase, knownWords) ?? [], related].flat())].slice(0, 3);
 }

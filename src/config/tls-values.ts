@@ -16,13 +16,13 @@ export function parseCaPem(text: string): Parsed<string> {
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return fault('contains a private key');
   const blocks = text.match(/-----BEGIN (TRUSTED )?CERTIFICATE-----[^-]*-----END (TRUSTED )?CERTIFICATE-----/g) ?? [];
   if (blocks.length === 0) return fault('contains no PEM certificate');
-  let anchors = 0;
+  let trustAnchorCount = 0;
   for (const [index, block] of blocks.entries()) {
     const certificate = readCertificate(block);
     if (certificate === undefined) return fault(`contains a certificate that can't be read (number ${index + 1})`);
-    if (certificate.ca || certificate.issuer === certificate.subject) anchors += 1;
+    if (certificate.ca || certificate.issuer === certificate.subject) trustAnchorCount += 1;
   }
-  if (anchors === 0) {
+  if (trustAnchorCount === 0) {
     return {
       fault: {
         what: 'contains only a server certificate, not the CA that signed it',

@@ -5,7 +5,7 @@ import { PROXMOX_VE, type ProductSettings } from './products.ts';
 const SECRET = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
 /** `user@realm`; the user may contain an `@` itself. Excludes characters that could end or split the HTTP header. */
 const USER_ID = /^[\x21-\x7e]{1,64}@[A-Za-z][A-Za-z0-9._-]{1,31}$/;
-const NOT_IN_USER = /[:/!=;,"\\]/;
+const FORBIDDEN_IN_USER_NAME = /[:/!=;,"\\]/;
 
 const SECRET_ACCEPTS = 'the UUID that was shown once, when the token was created';
 
@@ -28,7 +28,7 @@ export function parseTokenId(text: string, product: ProductSettings = PROXMOX_VE
     );
   const user = text.slice(0, text.lastIndexOf('@', bang));
   if (!text.slice(0, bang).includes('@')) return fault('has no realm ("@" before "!" is missing)');
-  if (!USER_ID.test(text.slice(0, bang)) || !product.tokenName.test(text.slice(bang + 1)) || NOT_IN_USER.test(user))
+  if (!USER_ID.test(text.slice(0, bang)) || !product.tokenName.test(text.slice(bang + 1)) || FORBIDDEN_IN_USER_NAME.test(user))
     return fault("has a part that is empty or too long, or a character that a token id can't have");
   return { value: text };
 }

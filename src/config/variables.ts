@@ -77,25 +77,25 @@ export interface Misspelt {
  */
 export function misspeltVariables(env: Environment): Misspelt[] {
   const products = asksFor(BACKUP_SERVER, (name) => isSet(env[name])) ? [PROXMOX_VE, BACKUP_SERVER] : [PROXMOX_VE];
-  const found: Misspelt[] = [];
+  const misspellings: Misspelt[] = [];
   for (const [written, value] of Object.entries(env)) {
-    const upper = written.toUpperCase();
-    const prefix = products.map((product) => `${product.prefix}_`).find((start) => upper.startsWith(start));
+    const upperCaseName = written.toUpperCase();
+    const prefix = products.map((product) => `${product.prefix}_`).find((start) => upperCaseName.startsWith(start));
     if (value === undefined || prefix === undefined || BACKUP_CLIENT_VARIABLES.includes(written)) continue;
-    const meant = VARIABLES.find((name) => name === upper) ?? nearest(upper, prefix);
+    const meant = VARIABLES.find((name) => name === upperCaseName) ?? findClosestVariable(upperCaseName, prefix);
     // A difference in case isn't a mistake if the correct name is also set (on Windows, names are case-insensitive).
-    if (meant === undefined || written === meant || (upper === meant && env[meant] !== undefined)) continue;
-    found.push({ written, meant });
+    if (meant === undefined || written === meant || (upperCaseName === meant && env[meant] !== undefined)) continue;
+    misspellings.push({ written, meant });
   }
-  return found;
+  return misspellings;
 }
 
 /** Variables of `proxmox-backup-client` that resemble ours. */
 const BACKUP_CLIENT_VARIABLES: readonly string[] = ['PBS_FINGERPRINT'];
 
-function nearest(upper: string, prefix: string): VariableName | undefined {
+function findClosestVariable(upperCaseName: string, prefix: string): VariableName | undefined {
   const word = closest(
-    upper.slice(prefix.length),
+    upperCaseName.slice(prefix.length),
     VARIABLES.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length)),
   );
   return VARIABLES.find((name) => name === prefix + word);
