@@ -4,6 +4,11 @@ import { PROXMOX_VE, type ProductSettings } from './products.ts';
 
 /** Maximum number of URLs. A longer list was probably pasted by mistake. */
 const MAX_URLS = 64;
+const MAX_PORT = 65_535;
+/** Anything but visible ASCII, and punctuation that has no place in a URL, such as quotation marks and braces. */
+const FORBIDDEN_CHARACTER = /[^\x21-\x7e]|[\\"'<>`{}|^]/;
+/** Matches `[2001:db8::1]` in `[2001:db8::1]:8006`. */
+const IPV6_HOST = /^\[[^\]]*\]/;
 
 /** Reads the comma-separated base URLs of one cluster with {@link parseBaseUrl}. Keeps their order and drops duplicates. */
 export function parseBaseUrls(list: string, product: ProductSettings = PROXMOX_VE): Parsed<readonly string[]> {
@@ -28,7 +33,7 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
   const text = written.replace(/#[^@]*$/s, '');
   const fault = (what: string, accepts = product.urlAccepts): Parsed<string> => ({ fault: { what, accepts } });
   if (written === '') return fault('is empty');
-  if (/[^\x21-\x7e]|[\\"'<>`{}|^]/.test(text)) return fault('contains a character that is not allowed in a base URL');
+  if (FORBIDDEN_CHARACTER.test(text)) return fault('contains a character that is not allowed in a base URL');
   const scheme = /^(https?):\/\//i.exec(text);
   if (scheme === null) return fault('does not start with https://');
   const afterScheme = text.slice(scheme[0].length);
@@ -48,10 +53,8 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
   if (authority.startsWith('[') && authority.includes('%')) {
     return fault("has an IPv6 zone, which a URL can't have", 'a routable address or a host name');
   }
-  const port = /:(\d*)$/.exec(authority.replace(/^\[[^\]]*\]/, ''))?.[1];
-  if (port === '' || (port !== undefined && (Number(port) < 1 || Number(port) > 65_535))) {
-    return fault('has a port that is not between 1 and 65535');
-  }
+  const port = /:(\d*)$/.exec(authority.replace(IPV6_HOST, ''))?.[1];
+  if (port !== undefined && !isValidPort(port)) return fault('has a port that is not between 1 and 65535');
   if (!URL.canParse(text)) return fault('has a malformed host or port');
   const url = new URL(text);
   if (url.protocol === 'http:' && !isLoopbackUrl(url)) {
@@ -59,9 +62,14 @@ export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX
   }
   const prefix = parsePathPrefix(slash === -1 ? '' : afterScheme.slice(slash), product.urlAccepts);
   if (prefix.fault !== undefined) return prefix;
+  const origin = `${url.protocol}//${url.hostname}`;
   // Keep an explicit port even if it is the scheme's default, so that `https://host:443` means the same when parsed again.
-  const shownPort = port === undefined ? (prefix.value === '' ? product.port : undefined) : Number(port);
-  return { value: `${url.protocol}//${url.hostname}${shownPort === undefined ? '' : `:${shownPort}`}${prefix.value}` };
+  if (port !== undefined) return { value: `${origin}:${Number(port)}${prefix.value}` };
+  return { value: prefix.value === '' ? `${origin}:${product.port}` : `${origin}${prefix.value}` };
+}
+
+function isValidPort(digits: string): boolean {
+  return digits !== '' && Number(digits) >= 1 && Number(digits) <= MAX_PORT;
 }
 
 /** Strips the API suffix (such as `/api2/json`) and trailing slashes from a path. The result may be empty. */

@@ -69,10 +69,11 @@ export function fullCheckId(id: string): string {
   return id.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
 }
 
-/** A date that can mean only one day is taken as `--until` takes it. */
+/** Rewrites an unambiguous date in ISO form: `31.1.2027` becomes `2027-01-31`. Returns any other value unchanged. */
 export function asIsoDay<T>(date: T): T | string {
-  const [day, another] = typeof date === 'string' ? daysMeant(date) : [];
-  return another === undefined ? (day ?? date) : date;
+  const [day, otherPossibleDay] = typeof date === 'string' ? daysMeant(date) : [];
+  if (day === undefined || otherPossibleDay !== undefined) return date;
+  return day;
 }
 
 /** A rule that ignores the findings of one check, for one object or everywhere. */

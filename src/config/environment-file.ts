@@ -6,6 +6,8 @@ const ASSIGNMENT = /^(?:export\s+)?([^\s=]+)\s*=\s*(.*)$/s;
 /** Only our own variables are named in messages: any other word in the file could be a secret. */
 const OWN_VARIABLE = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
 const OPENING_QUOTE = /^["'`]/;
+/** The fragment of a URL that another URL follows: `#v1:0:18` in `https://pve1/#v1:0:18,https://pve2`. */
+const FRAGMENT_BEFORE_NEXT_URL = /#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi;
 
 export interface EnvironmentFile {
   readonly env: Environment;
@@ -31,10 +33,17 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     const ownName = OWN_VARIABLE.exec(name)?.[0];
     let value = unquotedValue(name, rawValue);
     const [quote] = OPENING_QUOTE.exec(rawValue) ?? [];
-    if (quote !== undefined && rawValue.includes(quote, 1)) value = rawValue.slice(1, rawValue.indexOf(quote, 1));
-    else if (quote !== undefined && ownName !== undefined)
-      return fault(`has an unclosed quotation mark in the value of ${ownName}`);
-    else if (quote !== undefined) index = endOfQuotation(lines, index, quote);
+    if (quote !== undefined) {
+      const closingQuote = rawValue.indexOf(quote, 1);
+      if (closingQuote !== -1) {
+        value = rawValue.slice(1, closingQuote);
+      } else if (ownName !== undefined) {
+        return fault(`has an unclosed quotation mark in the value of ${ownName}`);
+      } else {
+        // Skip the remaining lines of another program's multi-line value.
+        index = endOfQuotation(lines, index, quote);
+      }
+    }
     const earlier = assignments.get(name);
     if (ownName !== undefined && earlier !== undefined && earlier.value !== value)
       repeated.push({ name: ownName, line, earlier: earlier.line });
@@ -46,7 +55,7 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
 /** `#` starts a comment, except in an address copied from the browser (`…/#v1:0:18`) that is followed by another address. */
 function unquotedValue(name: string, rawValue: string): string {
   const [beforeComment = ''] = rawValue.split(/\s#/, 1);
-  const text = name.endsWith('_URL') ? beforeComment.replace(/#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi, '') : beforeComment;
+  const text = name.endsWith('_URL') ? beforeComment.replace(FRAGMENT_BEFORE_NEXT_URL, '') : beforeComment;
   return (text.split('#', 1)[0] ?? '').trim();
 }
 

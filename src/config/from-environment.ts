@@ -156,11 +156,12 @@ function parseRequired<T>(
 function reportMissing(sources: Sources, name: VariableName, accepts: string, problems: Problems): void {
   // A rejected or misspelt variable has already been reported, so don't also report it as missing.
   if (sources.refused.has(name)) return;
-  const foreign = FOREIGN_NAMES.get(name)?.find((other) => sources.secrets[other] !== undefined);
-  const why = sources.ignored.has(name)
-    ? ' in the settings file; the one in the environment is not used with it'
-    : foreign === undefined
-      ? ''
-      : ` (${foreign} is set, but not used)`;
-  problems.add(name, { what: `is not set${why}`, accepts });
+  problems.add(name, { what: `is not set${explainMissing(sources, name)}`, accepts });
+}
+
+/** Returns the words to append to "is not set" if the user has set the value in a way that doesn't count. */
+function explainMissing(sources: Sources, name: VariableName): string {
+  if (sources.ignored.has(name)) return ' in the settings file; the one in the environment is not used with it';
+  const foreignName = FOREIGN_NAMES.get(name)?.find((other) => sources.secrets[other] !== undefined);
+  return foreignName === undefined ? '' : ` (${foreignName} is set, but not used)`;
 }

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { Secret } from '../redact/secret.ts';
 import { parseBaseUrl } from './base-urls.ts';
 import { backupServerSchema, type ConnectionEntry, clusterSchema, fileSchema } from './config-schema.ts';
-import { HEALTH_THRESHOLDS, THRESHOLD_NAMES, type ThresholdName, thresholdOf, thresholdPairs } from './health-thresholds.ts';
+import { HEALTH_THRESHOLDS, THRESHOLD_NAMES, thresholdOf, thresholdPairs } from './health-thresholds.ts';
 import { parseJsonFile } from './json-file.ts';
 import type { Problems } from './problems.ts';
 import { BACKUP_SERVER, PROXMOX_VE, type ProductSettings } from './products.ts';
@@ -127,12 +127,13 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
     } else if (value < 0) problems.add(path, { what: 'is negative', accepts: 'zero or more' });
   }
   for (const { warning, critical } of thresholdPairs()) {
-    const set = [warning, critical].find((name) => Object.hasOwn(thresholds, name));
-    if (set === undefined) continue;
-    const gap = (at: (name: ThresholdName) => number): number => at(critical) - at(warning);
+    const overriddenName = [warning, critical].find((name) => Object.hasOwn(thresholds, name));
+    if (overriddenName === undefined) continue;
     // For some metrics lower is worse, so use the default thresholds to tell which of the two should be higher.
-    if (Math.sign(gap((name) => HEALTH_THRESHOLDS[name].default)) === -Math.sign(gap((name) => thresholdOf(thresholds, name)))) {
-      problems.add(jsonPath(['health', 'thresholds', set]), {
+    const defaultOrder = Math.sign(HEALTH_THRESHOLDS[critical].default - HEALTH_THRESHOLDS[warning].default);
+    const configuredOrder = Math.sign(thresholdOf(thresholds, critical) - thresholdOf(thresholds, warning));
+    if (configuredOrder === -defaultOrder) {
+      problems.add(jsonPath(['health', 'thresholds', overriddenName]), {
         what: `leaves ${warning} (${thresholdOf(thresholds, warning)}) more severe than ${critical} (${thresholdOf(thresholds, critical)})`,
         accepts: 'a warning limit that is reached before the critical one',
       });
@@ -217,10 +218,8 @@ function readSecret(
 ): Secret | undefined {
   const secretFields = (['tokenSecret', 'tokenSecretFile', 'tokenSecretEnv'] as const).filter((key) => entry[key] !== undefined);
   if (secretFields.length !== 1) {
-    const what =
-      secretFields.length === 0
-        ? 'is missing'
-        : `and ${secretFields.slice(1).join(' and ')} are ${secretFields.length > 2 ? 'all' : 'both'} set`;
+    const quantifier = secretFields.length > 2 ? 'all' : 'both';
+    const what = secretFields.length === 0 ? 'is missing' : `and ${secretFields.slice(1).join(' and ')} are ${quantifier} set`;
     problems.add(fieldPath(secretFields[0] ?? 'tokenSecretFile'), {
       what,
       accepts: 'exactly one of tokenSecretFile, tokenSecretEnv and tokenSecret',

@@ -62,14 +62,15 @@ export const THRESHOLD_NAMES: readonly string[] = NAMES;
 
 /** Returns the configured threshold, or the default. */
 export function thresholdOf(overrides: Readonly<Record<string, number>>, name: ThresholdName): number {
-  return Object.hasOwn(overrides, name) ? (overrides[name] ?? HEALTH_THRESHOLDS[name].default) : HEALTH_THRESHOLDS[name].default;
+  const override = Object.hasOwn(overrides, name) ? overrides[name] : undefined;
+  return override ?? HEALTH_THRESHOLDS[name].default;
 }
 
 /** Returns the matching pairs of warning and critical thresholds. */
 export function thresholdPairs(): readonly { readonly warning: ThresholdName; readonly critical: ThresholdName }[] {
-  const named = (name: string): ThresholdName | undefined => NAMES.find((n) => n === name);
   return NAMES.flatMap((warning) => {
-    const critical = named(warning.replace(/-warning$/, '-critical'));
+    const criticalName = warning.replace(/-warning$/, '-critical');
+    const critical = NAMES.find((name) => name === criticalName);
     return critical === undefined || critical === warning ? [] : [{ warning, critical }];
   });
 }

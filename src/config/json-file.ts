@@ -82,7 +82,8 @@ function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKey
   };
   const beginContainer = (_offset: number, _length: number, line: number): void => {
     countValue();
-    if (openContainers.push({ line, keys: new Map(), entries: 0 }) > MAX_FILE_DEPTH)
+    openContainers.push({ line, keys: new Map(), entries: 0 });
+    if (openContainers.length > MAX_FILE_DEPTH)
       throw new InvalidJson(`line ${line + 1} is nested more than ${MAX_FILE_DEPTH} levels deep`);
   };
   const endContainer = (): void => void openContainers.pop();
@@ -99,7 +100,8 @@ function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKey
     if (earlierLine === undefined) return;
     const accepts = 'each name once: rename or remove one of them';
     const what = `line ${line + 1} repeats ${quoted(key)} from line ${earlierLine + 1}`;
-    if (onRepeat?.(path(), sentence(what, accepts)) !== true) throw new InvalidJson(what, accepts);
+    const isHandled = onRepeat?.(path(), sentence(what, accepts)) ?? false;
+    if (!isHandled) throw new InvalidJson(what, accepts);
   };
   const onError = (code: ParseErrorCode, _offset: number, _length: number, line: number, column: number): void => {
     throw new InvalidJson(`line ${line + 1}, column ${column + 1} ${CAUSES[printParseErrorCode(code)] ?? 'is not JSON'}`);

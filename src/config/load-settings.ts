@@ -55,27 +55,9 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const file =
     config && (await import('./from-file.ts')).readConfigFile(config.name, config.path, sources, behaviour.timeoutMs, problems);
   if (config !== undefined && file !== undefined) refuseTwoConnections(config.name, sources, file, problems);
-  const asked = (product: ProductSettings): boolean =>
-    asksFor(product, (name) => (sources.given.has(name) && !file?.secretVariables.has(name)) || sources.refused.has(name));
-  // If a configuration file was specified but couldn't be read (already reported), don't fall back to the environment.
-  const lacksConnections = file !== undefined && file.clusters === undefined;
-  if (lacksConnections && !asked(PROXMOX_VE) && !asked(BACKUP_SERVER)) {
-    const accepts = 'an object with at least one cluster, or backupServers, or the settings file of your connection';
-    problems.add('clusters', { what: 'is missing', accepts });
-    problems.throwIfAny();
-  }
-  const usesVariables = config === undefined || lacksConnections;
-  const needsCluster = usesVariables && !sources.refused.has('PROXMOX_CONFIG') && (asked(PROXMOX_VE) || !asked(BACKUP_SERVER));
-  if (suppliedConnections === undefined && needsCluster && flags.envFile === undefined && !asked(PROXMOX_VE))
-    suggestDotEnvFile(sources, problems);
-  const clusters =
-    suppliedConnections?.clusters ??
-    file?.clusters ??
-    toMapByName(needsCluster ? clusterFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
-  const backupServers =
-    suppliedConnections?.backupServers ??
-    file?.backupServers ??
-    toMapByName(asked(BACKUP_SERVER) ? backupServerFromEnvironment(sources, behaviour.timeoutMs, problems) : undefined);
+  const { clusters, backupServers } =
+    suppliedConnections ??
+    resolveConnections({ sources, flags, isFileNamed: config !== undefined, file, timeoutMs: behaviour.timeoutMs }, problems);
   problems.throwIfAny();
   const { toolsets: chosenToolsets, small }: ToolChoice = behaviour.tools ?? file?.tools ?? { toolsets: DEFAULT_GROUP };
   const toolsets = usableToolsets(chosenToolsets, { clusters, backupServers }, problems);
@@ -93,6 +75,50 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
     acceptedFile: acceptedPath(sources, file?.clusters && file.path, flags),
     warnings: sources.warnings,
   };
+}
+
+interface ConnectionInputs {
+  readonly sources: Sources;
+  readonly flags: ConfigFlags;
+  /** Whether a flag or a variable names a configuration file. */
+  readonly isFileNamed: boolean;
+  /** That file's settings; undefined if there is no file, or it couldn't be read. */
+  readonly file: FileSettings | undefined;
+  readonly timeoutMs: number | undefined;
+}
+
+/** Takes the clusters and the backup servers from the configuration file if it defines them, and otherwise from variables. */
+function resolveConnections({ sources, flags, isFileNamed, file, timeoutMs }: ConnectionInputs, problems: Problems): Connections {
+  const wantsCluster = hasConnectionVariables(PROXMOX_VE, sources, file);
+  const wantsServer = hasConnectionVariables(BACKUP_SERVER, sources, file);
+  const fileLacksConnections = file !== undefined && file.clusters === undefined;
+  if (fileLacksConnections && !wantsCluster && !wantsServer) {
+    const accepts = 'an object with at least one cluster, or backupServers, or the settings file of your connection';
+    problems.add('clusters', { what: 'is missing', accepts });
+    problems.throwIfAny();
+  }
+
+  // If a configuration file was specified but couldn't be read (already reported), don't fall back to the environment.
+  const usesVariables = (!isFileNamed || fileLacksConnections) && !sources.refused.has('PROXMOX_CONFIG');
+  const wantsOnlyServer = wantsServer && !wantsCluster;
+  const needsCluster = usesVariables && !wantsOnlyServer;
+  if (needsCluster && !wantsCluster && flags.envFile === undefined) suggestDotEnvFile(sources, problems);
+  return {
+    clusters: file?.clusters ?? toMapByName(needsCluster ? clusterFromEnvironment(sources, timeoutMs, problems) : undefined),
+    backupServers:
+      file?.backupServers ?? toMapByName(wantsServer ? backupServerFromEnvironment(sources, timeoutMs, problems) : undefined),
+  };
+}
+
+/**
+ * Whether a variable sets the product's URL or token, even invalidly. A variable that only supplies a secret to the
+ * configuration file doesn't count.
+ */
+function hasConnectionVariables(product: ProductSettings, sources: Sources, file: FileSettings | undefined): boolean {
+  return asksFor(product, (name) => {
+    if (sources.refused.has(name)) return true;
+    return sources.given.has(name) && !file?.secretVariables.has(name);
+  });
 }
 
 function withOrigin<T extends ConnectionSettings>(

@@ -18,6 +18,14 @@ export type ReadFile = (path: string) => FileText;
 const MAX_MIB = 4;
 export const MAX_FILE_BYTES = MAX_MIB * 1024 * 1024;
 
+const GROUP_READ_BIT = 0o040;
+const OTHERS_READ_BIT = 0o004;
+/** Matches the slash in `certs/ca`, or the extension in `ca.pem`. */
+const SLASH_OR_EXTENSION = /[/\\]|\.[A-Za-z]{2,5}$/;
+const SHORT_PRINTABLE_TEXT = /^[\x20-\x7e]{1,300}$/;
+/** Matches the start of a UUID, a long run of hex digits, the punctuation of `user@realm!name=secret`, or a URL. */
+const POSSIBLE_SECRET = /[0-9a-f]{8}-|[0-9a-f]{16}|[@=!]|:\/\//i;
+
 class TooLarge extends Error {}
 
 /** The real {@link ReadFile}: reads up to `maxMiB` from a file or pipe (`/dev/fd/3`), and throws if there is more. */
@@ -112,7 +120,7 @@ export function fromHome(path: string): string {
 /** Returns a warning if other users can read a file that holds a secret. */
 export function permissionWarning(variable: string, file: NamedFile): string | undefined {
   // systemd gives a service its credentials through an ACL, whose mask shows as the group's bits.
-  const unsafeBits = isSystemdCredential(file.path) ? 0o004 : 0o044;
+  const unsafeBits = isSystemdCredential(file.path) ? OTHERS_READ_BIT : GROUP_READ_BIT | OTHERS_READ_BIT;
   if (file.mode === undefined || (file.mode & unsafeBits) === 0) return undefined;
   const bits = (file.mode & 0o777).toString(8).padStart(3, '0');
   return `${variable}: ${file.shown} contains a secret and can be read by other users (mode ${bits}); chmod 600 it`;
@@ -125,6 +133,6 @@ function isSystemdCredential(path: string): boolean {
 
 /** True for text that looks like a path and contains nothing like a token or part of its secret. */
 function isSafeToShow(path: string): boolean {
-  const looksLikePath = /[/\\]|\.[A-Za-z]{2,5}$/.test(path) && /^[\x20-\x7e]{1,300}$/.test(path);
-  return looksLikePath && !/[0-9a-f]{8}-|[0-9a-f]{16}|[@=!]|:\/\//i.test(path);
+  const looksLikePath = SLASH_OR_EXTENSION.test(path) && SHORT_PRINTABLE_TEXT.test(path);
+  return looksLikePath && !POSSIBLE_SECRET.test(path);
 }

@@ -43,6 +43,11 @@ export interface SourceOptions {
   readonly connection: boolean;
 }
 
+interface SettingsFile {
+  readonly env: Environment;
+  readonly folder: string;
+}
+
 /**
  * Looks up every known variable. With `--settings`, connection variables come only from that file, so that its URL is never used
  * with a token from the environment. For other variables, the environment overrides the file. Empty variables count as unset.
@@ -57,47 +62,61 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
   problems.throwIfAny();
   if (file !== undefined) hideSecrets(file.env, problems);
 
-  const fromFileOnly: readonly string[] =
+  const fileOnlyNames: readonly string[] =
     flags.envFile === undefined ? [] : [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
-  const isUsed = (name: string): boolean => name === 'PROXMOX_CONFIG' && env[name] === flags.config;
-  const ignored = options.connection ? fromFileOnly.filter((name) => isSet(env[name]) && !isUsed(name)) : [];
+  const ignored = options.connection ? listIgnoredVariables(fileOnlyNames, options) : [];
   if (ignored.length > 0) {
-    warnings.push(
-      `--settings defines the connection: ${ignored.join(', ')} from the environment ${ignored.length === 1 ? 'is' : 'are'} not used`,
-    );
+    const verb = ignored.length === 1 ? 'is' : 'are';
+    warnings.push(`--settings defines the connection: ${ignored.join(', ')} from the environment ${verb} not used`);
   }
 
-  const given = new Map<VariableName, RawSetting>();
-  const refused = new Set<VariableName>();
-  const names: readonly VariableName[] = options.connection ? VARIABLES : BEHAVIOUR_VARIABLES;
-  const refuse = (origin: Environment, wanted: readonly string[]) => {
-    for (const { written, meant } of misspeltVariables(origin)) {
-      if (!wanted.includes(meant)) continue;
-      refused.add(meant);
-      problems.add(written, { what: 'is not a known variable', accepts: meant });
-    }
-  };
-  refuse(
-    env,
-    names.filter((name) => !fromFileOnly.includes(name)),
-  );
-  if (file !== undefined) refuse(file.env, names);
+  const { given, refused } = lookUpVariables(options, file, fileOnlyNames, problems);
+  const secrets = flags.envFile === undefined ? env : (file?.env ?? {});
+  return { given, refused, ignored: new Set(ignored), secrets, readFile, cwd, warnings };
+}
 
+/** Returns the variables that the environment sets, although they are read only from the settings file. */
+function listIgnoredVariables(fileOnlyNames: readonly string[], { env, flags }: SourceOptions): readonly string[] {
+  const repeatsConfigFlag = (name: string): boolean => name === 'PROXMOX_CONFIG' && env[name] === flags.config;
+  return fileOnlyNames.filter((name) => isSet(env[name]) && !repeatsConfigFlag(name));
+}
+
+/** Takes each variable from the environment, or else from the settings file. */
+function lookUpVariables(
+  { env, cwd, connection }: SourceOptions,
+  file: SettingsFile | undefined,
+  fileOnlyNames: readonly string[],
+  problems: Problems,
+): Pick<Sources, 'given' | 'refused'> {
+  const names: readonly VariableName[] = connection ? VARIABLES : BEHAVIOUR_VARIABLES;
+  const environmentNames = names.filter((name) => !fileOnlyNames.includes(name));
+  const refused = new Set([
+    ...reportMisspellings(env, environmentNames, problems),
+    ...(file === undefined ? [] : reportMisspellings(file.env, names, problems)),
+  ]);
+
+  const given = new Map<VariableName, RawSetting>();
   for (const name of names) {
-    const fromEnv = fromFileOnly.includes(name) || !isSet(env[name]) ? undefined : { raw: env[name], base: cwd };
-    const found = fromEnv ?? (file && { raw: file.env[name], base: file.folder });
-    const text = found?.raw?.trim() ?? '';
-    if (found === undefined || text === '') continue;
+    const isFromEnvironment = environmentNames.includes(name) && isSet(env[name]);
+    const source = isFromEnvironment ? { env, folder: cwd } : file;
+    const text = source?.env[name]?.trim() ?? '';
+    if (source === undefined || text === '') continue;
     const fault = whyUnusable(text);
     if (fault === undefined) {
-      given.set(name, { text, base: found.base });
+      given.set(name, { text, base: source.folder });
     } else {
       refused.add(name);
       problems.add(name, { what: fault, accepts: 'the plain value' });
     }
   }
-  const secrets = flags.envFile === undefined ? env : (file?.env ?? {});
-  return { given, refused, ignored: new Set(ignored), secrets, readFile, cwd, warnings };
+  return { given, refused };
+}
+
+/** Records a problem for each misspelling of one of `names`, and returns the names that were meant. */
+function reportMisspellings(env: Environment, names: readonly VariableName[], problems: Problems): readonly VariableName[] {
+  const misspellings = misspeltVariables(env).filter(({ meant }) => names.includes(meant));
+  for (const { written, meant } of misspellings) problems.add(written, { what: 'is not a known variable', accepts: meant });
+  return misspellings.map(({ meant }) => meant);
 }
 
 function readEnvironmentFile(
@@ -105,7 +124,7 @@ function readEnvironmentFile(
   options: SourceOptions,
   problems: Problems,
   warnings: string[],
-): { env: Environment; folder: string } | undefined {
+): SettingsFile | undefined {
   const variable = '--settings';
   const accepts = 'the path of a file with lines such as PROXMOX_URL=https://pve1.example.com:8006';
   const file = problems.take(variable, readNamedFile(options.readFile, { text: path, base: options.cwd }, accepts));

@@ -5,15 +5,13 @@ export function editDistance(a: string, b: string): number {
   for (let row = 1; row <= a.length; row += 1) {
     const currentRow = [row];
     for (let column = 1; column <= b.length; column += 1) {
-      const same = a[row - 1] === b[column - 1];
-      let cost = Math.min(
-        (lastRow[column] ?? 0) + 1,
-        (currentRow[column - 1] ?? 0) + 1,
-        (lastRow[column - 1] ?? 0) + (same ? 0 : 1),
-      );
-      if (row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]) {
-        cost = Math.min(cost, (rowBeforeLast[column - 2] ?? 0) + 1);
-      }
+      const isSameLetter = a[row - 1] === b[column - 1];
+      const deletion = (lastRow[column] ?? 0) + 1;
+      const insertion = (currentRow[column - 1] ?? 0) + 1;
+      const replacement = (lastRow[column - 1] ?? 0) + (isSameLetter ? 0 : 1);
+      let cost = Math.min(deletion, insertion, replacement);
+      const isSwap = row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1];
+      if (isSwap) cost = Math.min(cost, (rowBeforeLast[column - 2] ?? 0) + 1);
       currentRow.push(cost);
     }
     rowBeforeLast = lastRow;
@@ -47,5 +45,7 @@ export function nearest(word: string, knownWords: readonly string[]): readonly s
   const related = knownWords.filter(
     (other) => other.startsWith(lowerCase) || parts.includes(other) || other.split('_').includes(lowerCase),
   );
-  return [...new Set([closest(lowerCase, knownWords) ?? [], related].flat())].slice(0, 3);
+  const closestWord = closest(lowerCase, knownWords);
+  const suggestions = closestWord === undefined ? related : [closestWord, ...related];
+  return [...new Set(suggestions)].slice(0, 3);
 }

@@ -6,6 +6,9 @@ import { quoted } from './quoted.ts';
 const CA_ACCEPTS = 'a PEM file with the CA certificate, such as /etc/pve/pve-root-ca.pem copied from a node';
 const PIN_ACCEPTS = 'SHA-256 fingerprints separated by commas, each with 64 hex digits, with or without colons';
 const MAX_PINS = 256;
+const SHA1_HEX_DIGITS = 40;
+const SHA256_HEX_DIGITS = 64;
+const MAX_HOST_NAME_CHARS = 253;
 
 /**
  * Extracts the PEM certificates from a CA file. Rejects a file that contains a private key or an unparseable certificate, or that
@@ -55,8 +58,8 @@ export function parseFingerprints(entries: readonly string[]): Parsed<readonly s
     if (hex === '') return fault('is empty');
     const digits = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(hex) ? hex.replaceAll(':', '') : hex;
     if (!/^[0-9a-f]+$/i.test(digits)) return fault('is not a fingerprint');
-    if (digits.length === 40) return fault('is a SHA-1 fingerprint, which can be forged');
-    if (digits.length !== 64) return fault(`has ${digits.length} hex digits, but SHA-256 has 64`);
+    if (digits.length === SHA1_HEX_DIGITS) return fault('is a SHA-1 fingerprint, which can be forged');
+    if (digits.length !== SHA256_HEX_DIGITS) return fault(`has ${digits.length} hex digits, but SHA-256 has 64`);
     pins.add((digits.toUpperCase().match(/../g) ?? []).join(':'));
   }
   return { value: [...pins] };
@@ -67,7 +70,7 @@ export function parseServername(text: string): Parsed<string> {
   const accepts = "the host name in the node's certificate, such as pve1.example.com";
   if (isIP(text.replace(/^\[|\]$/g, '')) !== 0) return { fault: { what: 'is an address, not a host name', accepts } };
   const label = '[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?';
-  if (text.length > 253 || !new RegExp(`^${label}(\\.${label})*$`).test(text)) {
+  if (text.length > MAX_HOST_NAME_CHARS || !new RegExp(`^${label}(\\.${label})*$`).test(text)) {
     return { fault: sentence(`${quoted(text)} is not a host name`, accepts) };
   }
   return { value: text.toLowerCase() };

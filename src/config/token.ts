@@ -18,7 +18,8 @@ export function parseTokenId(text: string, product: ProductSettings = PROXMOX_VE
   if (/^(?:PVE|PBS)APIToken[= ]/i.test(text)) return fault('contains a whole Authorization header, with the secret');
   if (SECRET.test(text)) return fault('contains a token secret instead of the token id');
   const bang = text.lastIndexOf('!');
-  const separator = /[=:]/.exec(text.slice(bang + 1))?.[0];
+  const tokenName = text.slice(bang + 1);
+  const separator = /[=:]/.exec(tokenName)?.[0];
   if (separator !== undefined) {
     return fault(`contains "${separator}" after the token name (the secret belongs in its own setting, not after the id)`);
   }
@@ -26,9 +27,10 @@ export function parseTokenId(text: string, product: ProductSettings = PROXMOX_VE
     return fault(
       text.includes('@') ? 'names a user but no token ("!" is missing)' : 'is not a token id ("@" and "!" are missing)',
     );
-  const user = text.slice(0, text.lastIndexOf('@', bang));
-  if (!text.slice(0, bang).includes('@')) return fault('has no realm ("@" before "!" is missing)');
-  if (!USER_ID.test(text.slice(0, bang)) || !product.tokenName.test(text.slice(bang + 1)) || FORBIDDEN_IN_USER_NAME.test(user))
+  const userId = text.slice(0, bang);
+  if (!userId.includes('@')) return fault('has no realm ("@" before "!" is missing)');
+  const userName = userId.slice(0, userId.lastIndexOf('@'));
+  if (!USER_ID.test(userId) || !product.tokenName.test(tokenName) || FORBIDDEN_IN_USER_NAME.test(userName))
     return fault("has a part that is empty or too long, or a character that a token id can't have");
   return { value: text };
 }

@@ -98,7 +98,8 @@ const FORMER_TOOLSETS: ReadonlyMap<string, ToolsetName> = new Map([['get_inciden
 
 /** @param toolsets undefined if there is no limit */
 export function isInToolsets(toolsets: readonly ToolsetName[] | undefined, { name, toolset }: NamedTool): boolean {
-  return toolsets?.some((listed) => listed === toolset || listed === FORMER_TOOLSETS.get(name)) ?? true;
+  if (toolsets === undefined) return true;
+  return toolsets.some((listed) => listed === toolset || listed === FORMER_TOOLSETS.get(name));
 }
 
 export function isChosen({ toolsets, small, withoutCluster }: ToolChoice, tool: NamedTool): boolean {
