@@ -1,4 +1,7 @@
-/** Reads the file of accepted findings. Only `mcp-proxmox accept` writes it. */
+/**
+ * Reads the file of accepted findings: those that the user knows of and has chosen to ignore. Only `mcp-proxmox accept`
+ * writes it.
+ */
 
 import * as z from 'zod';
 import { ConfigErrors } from './config-error.ts';
@@ -24,7 +27,10 @@ export function hasNoList(text: string): boolean {
   return parseJsonFile(`${text}\n{}`).fault === undefined;
 }
 
-/** @throws ConfigErrors if the file as a whole can't be read */
+/**
+ * Parses the file's text. An invalid entry is skipped, so that the others still apply.
+ * @throws ConfigErrors if the file as a whole can't be read
+ */
 export function parseAccepted(text: string): AcceptedFile {
   const entries = new Map<number, Acceptance>();
   const skipped: SkippedEntry[] = [];
@@ -44,6 +50,7 @@ export function parseAccepted(text: string): AcceptedFile {
   return { entries, skipped };
 }
 
+/** Returns the file's unvalidated entries. `repeats` holds, by index, the problem of each entry that has a key twice. */
 function parseEntryList(text: string): {
   readonly items: readonly unknown[];
   readonly repeats: ReadonlyMap<number, ValueProblem>;
@@ -83,6 +90,7 @@ function describeFirstProblem(
   return problems.errors()[0]?.message ?? 'the entry is not valid';
 }
 
+/** Reads the file from disk. If it is unusable as a whole, returns the `lastGood` entries and the reason. */
 export function readAccepted(path: string, lastGood: readonly Acceptance[]): AcceptedEntries {
   try {
     const { entries, skipped } = parseAccepted(readFileFromDisk(path).text);

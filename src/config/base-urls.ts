@@ -29,7 +29,8 @@ export function parseBaseUrls(list: string, product: ProductSettings = PROXMOX_V
  * part of the URL, because it may contain a password.
  */
 export function parseBaseUrl(written: string, product: ProductSettings = PROXMOX_VE): Parsed<string> {
-  // An address copied from the browser ends in the page that was open, such as `#v1:0:18`. An `@` there may end a password.
+  // Drop the fragment of an address copied from the browser, such as `#v1:0:18`. If an `@` follows, the `#` may be part of a
+  // password, so it stays and is rejected below.
   const text = written.replace(/#[^@]*$/s, '');
   const fault = (what: string, accepts = product.urlAccepts): Parsed<string> => ({ fault: { what, accepts } });
   if (written === '') return fault('is empty');

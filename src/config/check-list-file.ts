@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 
-/** Enough to show what is wrong with a file. */
+/** Validation stops after this many issues, which are enough to show what is wrong with a file. */
 const MAX_ISSUES = 100;
 
 export interface CheckedFile<T> {

@@ -24,7 +24,7 @@ export class ConfigErrors extends Error {
   readonly kind = 'config';
   readonly problems: readonly ConfigError[];
 
-  /** @param unlisted how many more there are */
+  /** @param unlisted the number of further problems, which are only counted */
   constructor(problems: readonly ConfigError[], unlisted = 0) {
     const count = problems.length + unlisted;
     const headline = count === 1 ? 'The configuration has a problem:' : `The configuration has ${count} problems:`;

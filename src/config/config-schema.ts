@@ -1,3 +1,5 @@
+/** The schemas of the JSON configuration file and of the file of accepted findings. */
+
 import * as z from 'zod';
 import { daysMeant } from '../util/time/typed-times.ts';
 import { HEALTH_SKIP_NAMES, MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
@@ -12,6 +14,7 @@ const text = z.string().min(1).max(4096);
 const variableName = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]{0,127}$/);
 const toolsets = z.array(z.enum(TOOLSET_WORDS)).min(1);
 
+/** The fields that clusters and backup servers share. */
 const connectionFields = {
   tokenId: text.describe('The API token: user@realm!tokenname.'),
   tokenSecretFile: text.optional().describe('File that holds only the token secret (path relative to the configuration file).'),
@@ -64,7 +67,7 @@ const checkId = z.preprocess(
 );
 const fault = z.string().max(1000);
 
-/** `b13` is PVE-B13, in files as in commands. */
+/** Expands a check's id as people type it, in files and in commands: `b13` becomes `PVE-B13`. */
 export function fullCheckId(id: string): string {
   return id.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
 }
@@ -114,7 +117,10 @@ export const acceptanceSchema = z.strictObject({
   reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 
-/** The file that `mcp-proxmox accept` writes. Its entries are checked one by one, so that a bad one voids no other. */
+/**
+ * The file that `mcp-proxmox accept` writes. Its entries are validated separately, so that a bad one doesn't disable the
+ * others.
+ */
 export const acceptedFileSchema = z.strictObject({ accepted: z.array(z.unknown()).optional() });
 
 export const healthSchema = z.strictObject({

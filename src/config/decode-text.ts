@@ -3,8 +3,9 @@ import { isUtf8 } from 'node:buffer';
 export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
 
 /**
- * Tells how an editor saved a text file. Windows PowerShell 5 writes UTF-16, and Notepad's "ANSI" is Windows-1252. Our files start
- * with an ASCII character, so UTF-16 without a byte order mark shows in a zero byte beside it.
+ * Detects a text file's encoding. Windows PowerShell 5 writes UTF-16, and Notepad's "ANSI" is Windows-1252. UTF-16 is
+ * recognised by its byte order mark (FF FE or FE FF), or else by the zero byte of the ASCII character that our files start
+ * with.
  */
 export function encodingOf(bytes: Uint8Array): TextEncoding {
   const [first, second] = bytes;

@@ -2,6 +2,7 @@ import { type Parsed, sentence } from './parsed.ts';
 import type { Environment } from './variables.ts';
 
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
+/** Captures the name and the raw value of `NAME=value` or `export NAME=value`. */
 const ASSIGNMENT = /^(?:export\s+)?([^\s=]+)\s*=\s*(.*)$/s;
 /** Only our own variables are named in messages: any other word in the file could be a secret. */
 const OWN_VARIABLE = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
@@ -11,7 +12,7 @@ const FRAGMENT_BEFORE_NEXT_URL = /#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi;
 
 export interface EnvironmentFile {
   readonly env: Environment;
-  /** Our variables that the file sets to different values. As in a shell, the last one counts. */
+  /** Our variables that a `line` sets to another value than an `earlier` line. As in a shell, the last one counts. */
   readonly repeated: readonly { readonly name: string; readonly line: number; readonly earlier: number }[];
 }
 
@@ -52,7 +53,10 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
   return { value: { env: Object.fromEntries([...assignments].map(([name, { value }]) => [name, value])), repeated } };
 }
 
-/** `#` starts a comment, except in an address copied from the browser (`…/#v1:0:18`) that is followed by another address. */
+/**
+ * Returns an unquoted value without its comment. `#` starts a comment, except in an address copied from the browser
+ * (`…/#v1:0:18`) that is followed by another address.
+ */
 function unquotedValue(name: string, rawValue: string): string {
   const [beforeComment = ''] = rawValue.split(/\s#/, 1);
   const text = name.endsWith('_URL') ? beforeComment.replace(FRAGMENT_BEFORE_NEXT_URL, '') : beforeComment;

@@ -1,3 +1,5 @@
+/** Builds settings from variables such as PROXMOX_URL, whether they come from the environment or from a settings file. */
+
 import { parseBaseUrls } from './base-urls.ts';
 import type { ConfigFlags } from './flags.ts';
 import type { Parsed } from './parsed.ts';

@@ -22,7 +22,7 @@ import type { RawSetting } from './variables.ts';
 /** The settings from a configuration file. A field is undefined if the file doesn't set it. */
 export type FileSettings = Readonly<NonNullable<ReturnType<typeof readConfigFile>>>;
 
-/** The file is checked as a whole, and the schema library's stack holds the issues of this many values. */
+/** The file is validated as a whole, and the issues of more values than this could overflow the schema library's stack. */
 const MAX_VALUES = 40_000;
 
 /** The parts of the file that define connections. */
@@ -43,8 +43,11 @@ interface EntryContext {
 }
 
 /**
- * Reads a JSON configuration file. Returns undefined if it can't be read or isn't JSON. Invalid entries are reported by their path
- * in the file (`clusters.main.urls[0]`). Messages never contain secrets, and quote only short plain words from the file.
+ * Reads a JSON configuration file. Returns undefined if it can't be read or isn't JSON. Invalid entries are reported by
+ * their path in the file (`clusters.main.urls[0]`). Messages never contain secrets, and quote only short plain words from
+ * the file.
+ *
+ * @param variable the setting that named the file, for messages: `--config` or `PROXMOX_CONFIG`
  */
 export function readConfigFile(
   variable: string,
@@ -94,7 +97,7 @@ export function readConfigFile(
   checkThresholds(fileData?.health?.thresholds ?? {}, problems);
   return {
     path: file.path,
-    /** Undefined if the file defines no connection at all, so that the variables must. */
+    /** Undefined if the file defines no connection at all. The connections must then come from variables. */
     clusters: lacksConnections(json.value) ? undefined : clusters,
     backupServers,
     tools: fileData?.toolsets && problems.take('toolsets', selectTools(fileData.toolsets)),
@@ -141,6 +144,7 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
   }
 }
 
+/** Builds the settings of one cluster or backup server. Returns undefined if its URLs or its token are invalid. */
 function readConnection(
   section: Section,
   name: string,
@@ -248,7 +252,7 @@ function extractEntries(json: unknown, section: Section): { name: string; raw: u
   return isObject(entries) ? Object.entries(entries).map(([name, raw]) => ({ name, raw })) : undefined;
 }
 
-/** Whether a configuration leaves the connections to the variables. */
+/** Whether a configuration defines neither clusters nor backup servers, so that variables must define them. */
 export function lacksConnections(json: unknown): boolean {
   return isObject(json) && json.clusters === undefined && json.backupServers === undefined;
 }

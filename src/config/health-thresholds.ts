@@ -2,6 +2,7 @@ export interface HealthThreshold {
   readonly default: number;
   /** `%`, `days`, `hours`, `seconds`, or empty for a plain number. */
   readonly unit: string;
+  /** What the threshold is compared with. */
   readonly about: string;
 }
 

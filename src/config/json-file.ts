@@ -3,11 +3,14 @@ import { getNodeValue, type JSONPath, type ParseErrorCode, parseTree, printParse
 import { type Parsed, sentence, type ValueProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 
-/** The parser recurses, and our deepest setting is on the fifth level. */
+/** Limits nesting, because the parser recurses. Our deepest setting is on the fifth level. */
 const MAX_FILE_DEPTH = 32;
-/** Each wrong value costs far more memory in the schema's report than in the file. 10,000 entries can have 25 each. */
+/**
+ * Limits the values in a file, because each invalid one takes far more memory as a schema issue than as text. This allows
+ * 10,000 entries with 25 values each.
+ */
 export const MAX_VALUES = 250_000;
-/** Of one list or object. */
+/** A container is a list or an object. */
 const MAX_ENTRIES_PER_CONTAINER = 10_000;
 const PARSER_OPTIONS = { allowTrailingComma: true };
 const ACCEPTS = 'JSON with straight double quotes; comments and trailing commas are allowed';
@@ -29,7 +32,7 @@ const CAUSES: Partial<Record<ReturnType<typeof printParseErrorCode>, string>> = 
   EndOfFileExpected: 'has text after the end',
 };
 
-/** Ends the walk at the first fault: the parser would go on, and report its consequences too. */
+/** Thrown to stop at the first problem. The parser would otherwise go on, and report its consequences too. */
 class InvalidJson extends Error {
   readonly accepts: string;
 
@@ -39,7 +42,7 @@ class InvalidJson extends Error {
   }
 }
 
-/** Returns true if it deals with a key that the object at this path repeats, so that the rest of the file can be used. */
+/** Called when the object at `path` has a key twice. Returns true to go on parsing, or false to reject the file. */
 type RepeatedKeyHandler = (path: JSONPath, problem: ValueProblem) => boolean;
 
 /** Parses a file's text. A fault names the line and the cause, and quotes nothing but a plain key: values may be secrets. */
@@ -60,11 +63,12 @@ interface OpenContainer {
   entries: number;
 }
 
-/** Text pasted from a web page is indented with no-break spaces. */
+/** Replaces no-break spaces in indentation with ordinary ones. Text pasted from a web page is indented with no-break spaces. */
 export function withPlainIndents(text: string): string {
   return text.replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll('\u00a0', ' '));
 }
 
+/** Returns the first syntax error, repeated key or exceeded limit. The parser counts lines and columns from 0. */
 function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKeyHandler | undefined): ValueProblem | undefined {
   const openContainers: OpenContainer[] = [];
   let valueCount = 0;

@@ -1,3 +1,8 @@
+/**
+ * Combines all sources of settings. The settings file (`--settings`) holds `NAME=value` lines with the same variables as
+ * the environment. The configuration file (`--config`) is JSON, and can define several clusters and backup servers.
+ */
+
 import type { ConfigFlags } from './flags.ts';
 import { backupServerFromEnvironment, behaviourFromEnvironment, clusterFromEnvironment } from './from-environment.ts';
 import type { FileSettings } from './from-file.ts';
@@ -137,7 +142,10 @@ function configPath(sources: Sources, flags: ConfigFlags): { name: string; path:
   return path && { name: 'PROXMOX_CONFIG', path };
 }
 
-/** Unless a variable names it, the file of accepted findings lies beside the file that defines the connections. */
+/**
+ * Returns the path of the file of accepted findings. Unless a variable names it, it lies beside the file that defines the
+ * connections: `lab.env` and `lab.json` both give `lab.accepted.json`.
+ */
 function acceptedPath(sources: Sources, config: string | undefined, { envFile }: ConfigFlags): string | undefined {
   const explicitPath = sources.given.get('PROXMOX_ACCEPTED_FILE');
   if (explicitPath !== undefined) return resolvePath(explicitPath.text, explicitPath.base);
@@ -147,7 +155,10 @@ function acceptedPath(sources: Sources, config: string | undefined, { envFile }:
   return `${connectionsFile.replace(/(?<=[^/\\])\.(?:env|jsonc?)$/, '')}.accepted.json`;
 }
 
-/** Other servers read `.env` by themselves. We don't: a client may start us in any folder, whose file could redirect the token. */
+/**
+ * Throws an error that suggests `--settings .env` if the working directory has a `.env` with a Proxmox URL. Other servers
+ * read that file automatically. We don't: a client may start us in any folder, whose file could redirect the token.
+ */
 function suggestDotEnvFile({ readFile, cwd }: Sources, problems: Problems): void {
   const file = readNamedFile(readFile, { text: '.env', base: cwd }, '').value;
   if (file === undefined || !/\b(?:PROXMOX|PBS)_URL\b/.test(file.text)) return;

@@ -5,6 +5,7 @@
 export interface ValueProblem {
   /** The problem. It starts with a verb and follows the setting's name, e.g. `is negative`, unless it has its own subject. */
   readonly what: string;
+  /** True if `what` is a full sentence, which follows the setting's name after a colon. */
   readonly hasSubject?: boolean;
   /** The accepted values, e.g. `true or false`. Error messages show this text as "use ...". */
   readonly accepts: string;

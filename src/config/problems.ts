@@ -6,7 +6,7 @@ import type { Parsed, ValueProblem } from './parsed.ts';
  * longer.
  */
 const MIN_SECRET_LENGTH = 6;
-/** A generated file can have the same mistake in thousands of entries. */
+/** Further problems are only counted, because a generated file can have the same mistake in thousands of entries. */
 const MAX_LISTED = 50;
 
 /**

@@ -16,9 +16,10 @@ interface NamedSetting<T> {
 
 const HEADERS_ACCEPTS = 'one header per line, such as "X-Access-Key: value"';
 const MAX_HEADERS = 20;
+/** Captures the name and the value of `X-Access-Key: value`. */
 const HEADER_LINE = /^([\w!#$%&'*+.^`|~-]{1,128})[ \t]*:[ \t]*(.*)$/;
 const HEADER_VALUE = /^[\t\x20-\x7e]{1,4096}$/;
-/** These carry the token, frame the request, or could turn it into another one. */
+/** Headers that the user can't set, because they carry the token, frame the request, or could turn it into another request. */
 const RESERVED_HEADER =
   /^(?:authorization|host|connection|upgrade|expect|range|te|accept(?:-encoding)?|content-.*|transfer-encoding|x-(?:http-)?method(?:-override)?|x-(?:original|rewrite)-url)$/i;
 
@@ -39,7 +40,7 @@ export function readHeaders(
   return file === undefined ? undefined : problems.take(path.name, parseHeaders(file));
 }
 
-/** Messages give line numbers only, because any part of a malformed line may be a secret. */
+/** Parses `Name: value` lines. Messages give line numbers only, because any part of a malformed line may be a secret. */
 function parseHeaders(text: string): Parsed<ExtraHeaders> {
   const headers = new Map<string, Secret>();
   for (const [index, written] of text.split('\n').entries()) {
@@ -91,6 +92,7 @@ function parseChain(text: string, accepts: string): Parsed<string> {
 
 const KEY_FILE_ACCEPTS = "the path of a PEM file with the client certificate's key, without a passphrase";
 
+/** Parses a private key, and checks that it belongs to the certificate. `hasOwnFile` is false if the two share a file. */
 function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Secret> {
   const fault = (what: string): Parsed<Secret> => ({ fault: sentence(what, KEY_FILE_ACCEPTS) });
   if (!text.includes('PRIVATE KEY-----')) {
@@ -107,7 +109,10 @@ function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Se
   }
 }
 
-/** Warns if other users can read the file. */
+/**
+ * Reads a file that holds a secret, and warns if other users can read it. Returns undefined if it isn't set or can't be
+ * read.
+ */
 function readPrivateFile(
   { name, value }: NamedSetting<RawSetting>,
   accepts: string,

@@ -14,7 +14,7 @@ export interface FileText {
 /** Reads a small text file, or throws the file system's error. */
 export type ReadFile = (path: string) => FileText;
 
-/** Holds 10,000 callers. Guards against a log file being passed by mistake. */
+/** The size limit guards against a log file being passed by mistake. It leaves room for an `--auth-file` with 10,000 callers. */
 const MAX_MIB = 4;
 export const MAX_FILE_BYTES = MAX_MIB * 1024 * 1024;
 
@@ -40,7 +40,7 @@ export function readFileFromDisk(path: string, maxMiB: number = MAX_MIB): FileTe
   }
 }
 
-/** Devices and pipes have no size, so the limit is enforced while reading. */
+/** Reads to the end, or throws `TooLarge`. Devices and pipes have no size, so the limit is enforced while reading. */
 function readUpTo(maxMiB: number, descriptor: number): Buffer {
   const maxBytes = maxMiB * 1024 * 1024;
   const bytes = Buffer.alloc(maxBytes + 1);
@@ -52,7 +52,10 @@ function readUpTo(maxMiB: number, descriptor: number): Buffer {
   throw new TooLarge(`is too large (over ${maxMiB} MiB)`);
 }
 
-/** A user without HOME or an entry in passwd, as in some containers, gets a home that holds no files and takes none. */
+/**
+ * Returns the user's home folder, or a path that doesn't exist if they have neither HOME nor an entry in passwd, as in some
+ * containers.
+ */
 export function homeFolder(): string {
   const fallback = '/nonexistent';
   try {
@@ -111,7 +114,10 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
   }
 }
 
-/** `report --send` passes an error on to a push service, which needn't learn the user's name. */
+/**
+ * Replaces the home folder in a path with `~`. `report --send` passes an error on to a push service, which needn't learn the
+ * user's name.
+ */
 export function fromHome(path: string): string {
   const home = homeFolder();
   return path.startsWith(`${home}${sep}`) ? `~${path.slice(home.length)}` : path;

@@ -1,3 +1,5 @@
+/** Turns the schema library's issues into messages that name the setting and say what to write instead. */
+
 import type * as z from 'zod';
 import { acceptanceSchema, backupServerSchema, clusterSchema, fileSchema, healthSchema } from './config-schema.ts';
 import { sentence, type ValueProblem } from './parsed.ts';
@@ -51,6 +53,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   thresholds: 'an object of numbers by threshold name, without quotes around the numbers',
 };
 
+/** The fields of an accepted finding's entry that are objects themselves. */
 const NESTED_ACCEPTANCE_FIELDS = ['identity', 'clusterIdentity', 'cause'] as const;
 
 /** Returns the setting names that are valid at this path. */
@@ -60,6 +63,7 @@ function listValidNames(path: readonly PropertyKey[], topLevelShape: object): re
   if (part !== undefined) return Object.keys(acceptanceSchema.shape[part].unwrap().shape);
   if (path[0] === 'clusters') return Object.keys(clusterSchema.shape);
   if (path[0] === 'backupServers') return Object.keys(backupServerSchema.shape);
+  // What remains is `health` itself, or an entry of `health.ignore`.
   return Object.keys(path.length === 1 ? healthSchema.shape : acceptanceSchema.shape);
 }
 
@@ -127,6 +131,7 @@ function describeWrongValue(value: unknown, options: readonly string[], accepts:
   );
 }
 
+/** Returns the key in `ACCEPTS` for the value at this path: `urls` for `clusters.main.urls[0]`. */
 function findAcceptsKey(path: readonly PropertyKey[]): string {
   const names = path.filter((part) => typeof part === 'string');
   // `ACCEPTS` has no entries for individual clusters or thresholds, so use the parent object's entry.

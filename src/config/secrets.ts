@@ -5,12 +5,15 @@ import type { ConnectionSettings, Settings } from './settings.ts';
 /** Shorter header values, such as `https`, would blank out ordinary words if they were redacted. */
 const MIN_HEADER_SECRET_CHARS = 8;
 
-/** A client certificate's key isn't listed, because private keys are recognised by their format. */
+/**
+ * Returns every connection's token secret and secret header values. A client certificate's key isn't listed, because private
+ * keys are recognised by their format.
+ */
 export function configuredSecrets({ clusters, backupServers }: Pick<Settings, 'clusters' | 'backupServers'>): readonly Secret[] {
   return [...clusters.values(), ...backupServers.values()].flatMap((server) => [server.tokenSecret, ...headerSecrets(server)]);
 }
 
-/** What a reverse proxy gets besides the token. */
+/** Returns the values of a reverse proxy's extra headers that are long enough to redact. */
 export function headerSecrets({ headers }: Pick<ConnectionSettings, 'headers'>): readonly Secret[] {
   return [...(headers?.values() ?? [])].filter((value) => value.reveal().length >= MIN_HEADER_SECRET_CHARS);
 }

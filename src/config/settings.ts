@@ -50,11 +50,14 @@ export interface ConnectionSettings {
   readonly headers?: ExtraHeaders | undefined;
   /** Request timeout in milliseconds (1,000 to 120,000). */
   readonly timeoutMs: number;
-  /** True for a report, which nobody waits for. No setting gives it. */
+  /** True while a report runs, since nobody is waiting for its answers. The program sets this; the user can't. */
   readonly isForReport?: boolean | undefined;
-  /** Where this user's processes tell each other of requests to it. The demo has none. */
+  /** The folder in which this user's processes share records of their requests to the server. The demo has none. */
   readonly stateFolder?: string | undefined;
-  /** Errors about the token or the certificate point there. Unset for the demo, and while `setup` tests a connection. */
+  /**
+   * Lets errors about the token or the certificate say where to fix them. Unset for the demo, and while `setup` tests a
+   * connection.
+   */
   readonly origin?: SettingsOrigin | undefined;
 }
 
@@ -63,7 +66,7 @@ export interface ClusterSettings extends ConnectionSettings {
   readonly toolsets?: readonly ToolsetName[];
 }
 
-/** Tells a guest from a later one with the same VMID. */
+/** Distinguishes a guest from a later one with the same VMID. */
 export interface GuestIdentity {
   readonly type: 'qemu' | 'lxc';
   readonly name?: string | undefined;
@@ -71,7 +74,7 @@ export interface GuestIdentity {
   readonly created?: number | undefined;
 }
 
-/** Tells a cluster from others, at whatever address it is reached. */
+/** Identifies a cluster, at whatever address it is reached. */
 export interface ClusterIdentity {
   /** A standalone node has none. */
   readonly name?: string | undefined;
@@ -79,16 +82,19 @@ export interface ClusterIdentity {
   readonly ca?: string | undefined;
 }
 
-/** The accepted finding that another follows from. */
+/** Identifies the accepted finding that causes another, by its check (`id`), its object (`on`) and its fault. */
 export interface AcceptedCause {
   readonly id: string;
   readonly on: string;
   readonly fault: string;
-  /** Set if it was accepted by this tag. */
+  /** The guest tag by which the cause was accepted, if any. */
   readonly tag?: string | undefined;
 }
 
-/** An entry that accepts findings of one check. config-schema.ts describes its fields. */
+/**
+ * An entry that marks findings of one check as known and accepted. `acceptanceSchema` in config-schema.ts describes its
+ * fields.
+ */
 export interface Acceptance {
   readonly id: string;
   readonly on?: string | undefined;
@@ -110,7 +116,7 @@ export interface Acceptance {
 export interface SkippedEntry {
   /** Its place in the file, from 1. */
   readonly position: number;
-  /** These are set as far as they can be read. */
+  /** `id`, `on` and `cluster` are each set if that field of the entry is valid. */
   readonly id?: string | undefined;
   readonly on?: string | undefined;
   readonly cluster?: string | undefined;
@@ -118,6 +124,7 @@ export interface SkippedEntry {
   readonly problem: string;
 }
 
+/** The contents of the file of accepted findings. */
 export interface AcceptedEntries {
   readonly entries: readonly Acceptance[];
   readonly skipped?: readonly SkippedEntry[] | undefined;
@@ -133,11 +140,14 @@ export const HEALTH_SKIP_NAMES = Object.keys(HEALTH_SKIPS) as HealthSkip[];
 
 export interface HealthSettings {
   readonly skip?: readonly HealthSkip[];
-  /** The entries of the configuration file. */
+  /** The accepted findings that the configuration file lists. */
   readonly ignore: readonly Acceptance[];
   /** Returns the entries that the file of accepted findings holds right now. */
   readonly accepted?: () => Promise<AcceptedEntries>;
-  /** The hosts of every configured cluster by its name, whichever of them a caller or a command uses. */
+  /**
+   * The host names in each cluster's URLs, by cluster name. Covers every configured cluster, even if a caller or a command
+   * uses only some.
+   */
   readonly hosts?: ReadonlyMap<string, readonly string[]>;
   /** Threshold overrides, keyed by name. */
   readonly thresholds: Readonly<Record<string, number>>;

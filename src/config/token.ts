@@ -10,8 +10,8 @@ const FORBIDDEN_IN_USER_NAME = /[:/!=;,"\\]/;
 const SECRET_ACCEPTS = 'the UUID that was shown once, when the token was created';
 
 /**
- * Parses a full token id. Error messages point out common mistakes but never include the value, because people often paste the
- * secret along with it.
+ * Parses a token id, `user@realm!tokenname`. Error messages point out common mistakes but never include the value, because
+ * people often paste the secret along with it.
  */
 export function parseTokenId(text: string, product: ProductSettings = PROXMOX_VE): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: product.tokenIdAccepts } });

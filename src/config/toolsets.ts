@@ -1,3 +1,5 @@
+/** A toolset is a named group of tools that the settings switch on or off together. */
+
 import { type Parsed, sentence } from './parsed.ts';
 import { quoted } from './quoted.ts';
 import { closest } from './suggest.ts';
@@ -79,13 +81,13 @@ export const SMALL = {
 /** The tools that a server offers. */
 export interface ToolChoice {
   readonly toolsets: readonly ToolsetName[];
-  /** Of those toolsets, only the tools of {@link SMALL}. */
+  /** True if only the tools of the preset for small models are offered. */
   readonly small?: boolean | undefined;
   /** True if only backup servers are configured. */
   readonly withoutCluster?: boolean | undefined;
 }
 
-/** The one tool of a cluster that has a form for backup servers alone. */
+/** The only cluster tool that also works if just backup servers are configured. */
 const WORKS_WITHOUT_CLUSTER = 'check_health';
 
 interface NamedTool {
@@ -96,7 +98,10 @@ interface NamedTool {
 /** The tools that have moved, and where from. A list that names their former toolset keeps them. */
 const FORMER_TOOLSETS: ReadonlyMap<string, ToolsetName> = new Map([['get_incident_timeline', 'logs']]);
 
-/** @param toolsets undefined if there is no limit */
+/**
+ * Whether the tool belongs, or used to belong, to one of the toolsets.
+ * @param toolsets undefined if there is no limit
+ */
 export function isInToolsets(toolsets: readonly ToolsetName[] | undefined, { name, toolset }: NamedTool): boolean {
   if (toolsets === undefined) return true;
   return toolsets.some((listed) => listed === toolset || listed === FORMER_TOOLSETS.get(name));
@@ -107,7 +112,7 @@ export function isChosen({ toolsets, small, withoutCluster }: ToolChoice, tool: 
   return isInToolsets(toolsets, tool) && (!small || SMALL.tools.some((name) => name === tool.name));
 }
 
-/** Like {@link selectToolsets}, for a whole server, which can also take the preset. */
+/** Like {@link selectToolsets}, but also accepts the preset `small`, which can be chosen only for the whole server. */
 export function selectTools(words: readonly string[]): Parsed<ToolChoice> {
   if (words.some((word) => word.trim().toLowerCase() === SMALL.word)) {
     if (words.length === 1) return { value: { toolsets: SMALL.toolsets, small: true } };
