@@ -44,7 +44,7 @@ export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
     );
     try {
       for (const warning of settings.warnings) printLine(`warning: ${warning}`);
-      const clusters = chosenClusters(settings, flags.cluster);
+      const clusters = selectClusters(settings, flags.cluster);
       const servers = flags.cluster === undefined ? [...settings.backupServers.values()] : [];
       if (clusters === undefined) return EXIT.usage;
       return await checkAll(clusters, servers, flags, settings);
@@ -58,14 +58,14 @@ export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
   }
 }
 
-function chosenClusters(settings: Settings, name: string | undefined): readonly ClusterSettings[] | undefined {
+function selectClusters(settings: Settings, name: string | undefined): readonly ClusterSettings[] | undefined {
   if (name === undefined) return [...settings.clusters.values()];
-  const found = settings.clusters.get(name);
-  if (found !== undefined) return [found];
+  const namedCluster = settings.clusters.get(name);
+  if (namedCluster !== undefined) return [namedCluster];
   const names = [...settings.clusters.keys()];
-  const near = closest(name, names);
+  const suggestion = closest(name, names);
   const advice = names.length === 0 ? 'only backup servers are configured' : `use one of ${names.join(', ')}`;
-  printLine(`--cluster: there is no such cluster; ${near === undefined ? advice : `did you mean ${near}?`}`);
+  printLine(`--cluster: there is no such cluster; ${suggestion === undefined ? advice : `did you mean ${suggestion}?`}`);
   return undefined;
 }
 
@@ -76,7 +76,7 @@ async function checkAll(
   settings: Settings,
 ): Promise<ExitCode> {
   // It goes over the whole report, because strings from the API could contain a secret.
-  const scrub = knownSecrets(configuredSecrets(settings));
+  const redactor = knownSecrets(configuredSecrets(settings));
   const reports: { clusters: ClusterReport[]; servers: ServerReport[] } = { clusters: [], servers: [] };
   const options = { ...optionsForStdout(), showsOptional: flags.optional, quotesLogs: settings.logExcerpts };
   const outcomes: Outcome[] = [];
@@ -97,8 +97,8 @@ async function checkAll(
       text: renderServerReport(report, options),
     });
   }
-  if (flags.json === true) process.stdout.write(`${JSON.stringify(scrub.value(reportJson(reports)).value, undefined, 2)}\n`);
-  else process.stdout.write(scrub.text(wholeText(outcomes, options.width)).text);
+  if (flags.json === true) process.stdout.write(`${JSON.stringify(redactor.value(reportJson(reports)).value, undefined, 2)}\n`);
+  else process.stdout.write(redactor.text(joinReports(outcomes, options.width)).text);
   return exitOf(reports);
 }
 
@@ -108,17 +108,18 @@ interface Outcome extends Verdict {
 }
 
 /** Only the end stays on the screen, so what the user must act on comes after any report's "All good.". */
-function wholeText(outcomes: readonly Outcome[], width: number): string {
-  const first = outcomes.filter(({ hasNoPermissions }) => !hasNoPermissions);
-  const last = outcomes.filter(({ hasNoPermissions }) => hasNoPermissions);
-  const texts = [...first, ...last].map(({ text }) => text);
-  const failed = outcomes.filter(({ exit }) => exit !== EXIT.ok).map(({ name }) => name);
-  if (failed.length > 0 && outcomes.length > 1) texts.push(`Problems were found on: ${failed.join(', ')}.\n`);
+function joinReports(outcomes: readonly Outcome[], width: number): string {
+  const withPermissions = outcomes.filter(({ hasNoPermissions }) => !hasNoPermissions);
+  const withoutPermissions = outcomes.filter(({ hasNoPermissions }) => hasNoPermissions);
+  const texts = [...withPermissions, ...withoutPermissions].map(({ text }) => text);
+  const failedNames = outcomes.filter(({ exit }) => exit !== EXIT.ok).map(({ name }) => name);
+  if (failedNames.length > 0 && outcomes.length > 1) texts.push(`Problems were found on: ${failedNames.join(', ')}.\n`);
   for (const outcome of outcomes) {
     const warning = describeWritePrivileges(outcome, outcomes.length > 1 ? `The token of ${outcome.name}` : 'This token');
     if (warning !== undefined) texts.push(`${wrapWords(warning, width).join('\n')}\n`);
   }
-  const unverified = outcomes.filter(({ isUnverified }) => isUnverified).map(({ name }) => name);
-  if (unverified.length > 0) texts.push(`Warning: TLS is NOT verified for ${unverified.join(', ')}: ${UNVERIFIED_RISK}.\n`);
+  const unverifiedNames = outcomes.filter(({ isUnverified }) => isUnverified).map(({ name }) => name);
+  if (unverifiedNames.length > 0)
+    texts.push(`Warning: TLS is NOT verified for ${unverifiedNames.join(', ')}: ${UNVERIFIED_RISK}.\n`);
   return texts.join('\n');
 }

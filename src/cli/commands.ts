@@ -14,19 +14,19 @@ import { serveCommand, strayHttpFlag } from './serve-command.ts';
 import { addShellCommands } from './shell-commands.ts';
 import { addViewCommands, withoutSendCommand } from './view-commands.ts';
 
-const ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
+const DEMO_ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
 
-const ORDER_OF_USE = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'call', 'tools', 'client-config', 'serve'];
+const HELP_ORDER = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'call', 'tools', 'client-config', 'serve'];
 
 /** These do the same for any settings. They still take --settings, so that an alias or a script can give it to every command. */
-const NEED_NO_SETTINGS = ['demo', 'http-token', 'unblock', 'completion'];
+const COMMANDS_WITHOUT_SETTINGS = ['demo', 'http-token', 'unblock', 'completion'];
 
 /** Runs the command given in `argv`. A command's code is only loaded when it runs. */
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   let code: ExitCode = EXIT.ok;
   const program = new Command('mcp-proxmox')
     .description('Read-only MCP server for Proxmox VE and Proxmox Backup Server.')
-    .configureHelp({ visibleCommands: inOrderOfUse, subcommandTerm: (command) => command.name() })
+    .configureHelp({ visibleCommands: listCommandsForHelp, subcommandTerm: (command) => command.name() })
     .addHelpText(
       'after',
       `\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.\nStart with: ${ownCommand('setup')}\nIs everything OK? ${ownCommand('call check_health')}`,
@@ -39,8 +39,8 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   const serving = serveCommand().copyInheritedSettings(program);
   program.addCommand(serving);
   serving.action(async (flags: ServeFlags) => {
-    const stray = strayHttpFlag(serving);
-    if (stray !== undefined) serving.error(`mcp-proxmox: ${stray} works only with --http`);
+    const strayFlag = strayHttpFlag(serving);
+    if (strayFlag !== undefined) serving.error(`mcp-proxmox: ${strayFlag} works only with --http`);
     const { serve } = await import('./serve.ts');
     code = await serve(flags);
   });
@@ -56,7 +56,9 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .addOption(new Option('--env-file <path>').hideHelp())
     .option('--config <path>', 'JSON file with one or more clusters')
     .option('--cluster <name>', 'only this configured cluster, and no backup server')
-    .addOption(new Option('--demo [token]', 'check the demo cluster, with one of its tokens').choices(ROLES).preset('auditor'))
+    .addOption(
+      new Option('--demo [token]', 'check the demo cluster, with one of its tokens').choices(DEMO_ROLES).preset('auditor'),
+    )
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .addHelpText(
       'after',
@@ -109,11 +111,11 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   addAcceptCommand(program, done);
   addShellCommands(program, done);
   for (const command of program.commands)
-    if (NEED_NO_SETTINGS.includes(command.name())) command.addOption(new Option('--settings <path>').hideHelp());
-  program.on('command:*', ([word = '']: string[]) => program.error(unknownCommand(word, program)));
+    if (COMMANDS_WITHOUT_SETTINGS.includes(command.name())) command.addOption(new Option('--settings <path>').hideHelp());
+  program.on('command:*', ([word = '']: string[]) => program.error(describeUnknownCommand(word, program)));
 
   try {
-    await program.parseAsync(withCommand(argv), { from: 'user' });
+    await program.parseAsync(withDefaultCommand(argv), { from: 'user' });
   } catch (thrown) {
     if (thrown instanceof UnusableFile) {
       process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
@@ -130,20 +132,20 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
 }
 
 /** Without a command it serves, as MCP clients expect. Someone who only asks for help wants the commands. */
-function withCommand(argv: readonly string[]): readonly string[] {
+function withDefaultCommand(argv: readonly string[]): readonly string[] {
   const [first] = argv;
   if (first === '--help') return argv;
   return first === undefined || first.startsWith('--') ? ['serve', ...argv] : argv;
 }
 
-function unknownCommand(word: string, program: Command): string {
-  const names = inOrderOfUse(program).map((command) => command.name());
+function describeUnknownCommand(word: string, program: Command): string {
+  const names = listCommandsForHelp(program).map((command) => command.name());
   const tool = word.includes('_') ? word : 'check_health';
   return `error: unknown command '${word}'. Try: ${ownCommand(closest(word, names) ?? `call ${tool}`)}`;
 }
 
-function inOrderOfUse(parent: Command): Command[] {
+function listCommandsForHelp(parent: Command): Command[] {
   const visible = new Help().visibleCommands(parent);
-  const often = ORDER_OF_USE.flatMap((name) => visible.filter((command) => command.name() === name));
-  return [...new Set([...often, ...visible])];
+  const leadingCommands = HELP_ORDER.flatMap((name) => visible.filter((command) => command.name() === name));
+  return [...new Set([...leadingCommands, ...visible])];
 }

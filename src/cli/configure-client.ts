@@ -48,13 +48,13 @@ export async function runClientConfig(id: string, flags: ClientConfigFlags): Pro
     printLine(`mcp-proxmox client-config: use one of ${CLIENT_IDS.join(', ')}`);
     return EXIT.usage;
   }
-  const snippet = snippetOf(client, flags);
+  const snippet = buildSnippet(client, flags);
   if (typeof snippet === 'string') {
     printLine(`mcp-proxmox client-config: ${snippet}`);
     return EXIT.usage;
   }
-  const passed = [...Object.keys(snippet.entry.env ?? {}), ...(snippet.entry.env_vars ?? [])];
-  if (passed.includes('PROXMOX_URL') && !passed.includes('PBS_URL'))
+  const variableNames = [...Object.keys(snippet.entry.env ?? {}), ...(snippet.entry.env_vars ?? [])];
+  if (variableNames.includes('PROXMOX_URL') && !variableNames.includes('PBS_URL'))
     printLine('This entry has no backup server. To connect one, add --pbs-url and --pbs-fingerprint.');
   const link = installLink(client.id, snippet);
   if (flags.link === true) {
@@ -68,28 +68,28 @@ export async function runClientConfig(id: string, flags: ClientConfigFlags): Pro
   const file = flags.file === undefined ? client.file(hostEnvironment()) : resolve(flags.file);
   if (flags.write === true || flags.dryRun === true) return writeClientFile(client, snippet, file, flags.dryRun === true);
   process.stdout.write(renderFile(client, snippet));
-  for (const line of hints(client, snippet, file, link)) printLine(line);
+  for (const line of installationHints(client, snippet, file, link)) printLine(line);
   return EXIT.ok;
 }
 
 /** Builds the entry from the flags, or returns an error message if they are invalid. */
-function snippetOf(client: ClientDefinition, flags: ClientConfigFlags): ClientSnippet | string {
+function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): ClientSnippet | string {
   const demo = flags.demo === true;
   const name = flags.name ?? (demo ? 'proxmox-demo' : 'proxmox');
   if (!/^[A-Za-z0-9_-]{1,40}$/.test(name)) return '--name: use letters, digits, hyphens and underscores';
-  const values = plainValues(flags);
-  const given = Object.keys(values).length > 0;
+  const values = nonSecretValues(flags);
+  const hasValueFlags = Object.keys(values).length > 0;
   const file = flags.settings ?? flags.envFile;
-  if (demo && (given || file !== undefined || flags.secret !== undefined)) {
+  if (demo && (hasValueFlags || file !== undefined || flags.secret !== undefined)) {
     return '--demo uses the demo cluster and takes no settings';
   }
   if (file !== undefined && (flags.secret ?? 'file') !== 'file') return `--settings conflicts with --secret ${flags.secret}`;
-  const prompts = given && file === undefined && client.secretBy.includes('prompt');
-  const secretBy = flags.secret ?? (prompts ? 'prompt' : 'file');
+  const defaultsToPrompt = hasValueFlags && file === undefined && client.secretBy.includes('prompt');
+  const secretBy = flags.secret ?? (defaultsToPrompt ? 'prompt' : 'file');
   if (!client.secretBy.includes(secretBy)) {
     return `--secret: ${client.title} does not support ${secretBy}; use ${client.secretBy.join(' or ')}`;
   }
-  if (given && secretBy === 'file')
+  if (hasValueFlags && secretBy === 'file')
     return '--url, --token-id, --ca-file, --fingerprint and the --pbs flags belong in the settings file (or use --secret env)';
   return clientSnippet(client, {
     name,
@@ -102,7 +102,7 @@ function snippetOf(client: ClientDefinition, flags: ClientConfigFlags): ClientSn
   });
 }
 
-function plainValues(flags: ClientConfigFlags): EntryOptions['values'] {
+function nonSecretValues(flags: ClientConfigFlags): EntryOptions['values'] {
   const values: Record<PlainVariable, string | undefined> = {
     PROXMOX_URL: flags.url,
     PROXMOX_TOKEN_ID: flags.tokenId,
@@ -127,7 +127,12 @@ function allProjectsHint(client: ClientDefinition, { name, entry }: ClientSnippe
   return [`or, for all your projects: claude mcp add --scope user ${name} -- ${commandLine(entry, [])}`];
 }
 
-function hints(client: ClientDefinition, snippet: ClientSnippet, file: string, link: string | undefined): readonly string[] {
+function installationHints(
+  client: ClientDefinition,
+  snippet: ClientSnippet,
+  file: string,
+  link: string | undefined,
+): readonly string[] {
   return [
     '',
     `${client.title}: ${file}`,

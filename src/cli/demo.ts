@@ -35,12 +35,12 @@ export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
   const demo = await startDemo(flags.fault, printLine, { systemLog: true });
   const folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-demo-'));
   try {
-    const client = await connect(script, demo, folder);
+    const client = await startServerAndConnect(script, demo, folder);
     try {
-      const failed = await walk(client, flags);
+      const failureCount = await askQuestions(client, flags);
       process.stdout.write(nextStepsText(paintFor(process.stdout, process.env)));
-      if (failed > 0) printLine(`${failed} of ${QUESTIONS.length} answers failed`);
-      return failed === 0 ? EXIT.ok : EXIT.failed;
+      if (failureCount > 0) printLine(`${failureCount} of ${QUESTIONS.length} answers failed`);
+      return failureCount === 0 ? EXIT.ok : EXIT.failed;
     } finally {
       await client.close();
     }
@@ -50,7 +50,7 @@ export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
   }
 }
 
-async function connect(script: string, demo: Demo, folder: string): Promise<Client> {
+async function startServerAndConnect(script: string, demo: Demo, folder: string): Promise<Client> {
   const [{ Client }, { getDefaultEnvironment, StdioClientTransport }] = await Promise.all([
     import('@modelcontextprotocol/client'),
     import('@modelcontextprotocol/client/stdio'),
@@ -85,26 +85,26 @@ async function connect(script: string, demo: Demo, folder: string): Promise<Clie
 }
 
 /** Runs the demo questions and prints each answer as it arrives. Returns the number of failures. */
-async function walk(client: Client, flags: DemoFlags): Promise<number> {
+async function askQuestions(client: Client, flags: DemoFlags): Promise<number> {
   const paint = paintFor(process.stdout, process.env);
   const width = Math.min(MAX_COLUMNS, widthOf(process.stdout)) - INDENT.length;
   const print = (line: string): void => void process.stdout.write(`${line}\n`);
   const intro = 'An assistant asks about a made-up cluster with many faults. The answers come from the real server.';
   print(paint.strong(`mcp-proxmox ${VERSION}`));
   for (const line of wrapWords(intro, width + INDENT.length)) print(line);
-  let failed = 0;
+  let failureCount = 0;
   for (const { ask, tool, args, shown } of QUESTIONS) {
     print(paint.strong(`\n> ${ask}`));
     for (const line of wrapWords(callText(tool, args), width)) print(paint.faint(INDENT + line));
     const result = await callOrFail(client, tool, args);
     const isError = result.isError === true;
     // What is missing from an answer is the point of a simulated outage.
-    const isWhole = flags.full === true || flags.fault !== undefined || isError;
-    for (const line of answerForTerminal(withoutCursor(textOf(result)), width, isWhole ? undefined : shown))
+    const showsWholeAnswer = flags.full === true || flags.fault !== undefined || isError;
+    for (const line of answerForTerminal(withoutCursor(textOf(result)), width, showsWholeAnswer ? undefined : shown))
       print((INDENT + (isError ? paint.bad(line) : paintLine(line, paint))).trimEnd());
-    if (isError) failed += 1;
+    if (isError) failureCount += 1;
   }
-  return failed;
+  return failureCount;
 }
 
 /** A protocol error (an unknown tool, a server that died) counts as a failed answer. */

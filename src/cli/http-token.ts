@@ -27,8 +27,8 @@ export function makeHttpToken(
   const toolsets = flags.toolsets?.split(',').map((part) => part.trim().toLowerCase());
   const fault = toolsets && selectToolsets(toolsets).fault;
   if (fault !== undefined) return { wrong: `--toolsets ${fault.what}; use ${fault.accepts}` };
-  const end = flags.expires === undefined ? undefined : expiryIn(flags.expires, now);
-  if (end !== undefined && 'wrong' in end) return { wrong: `--expires: ${end.wrong}` };
+  const expiry = flags.expires === undefined ? undefined : parseExpiry(flags.expires, now);
+  if (expiry !== undefined && 'wrong' in expiry) return { wrong: `--expires: ${expiry.wrong}` };
   const token = PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
   return {
     token,
@@ -37,13 +37,13 @@ export function makeHttpToken(
       sha256: createHash('sha256').update(token).digest('hex'),
       ...(clusters === undefined ? {} : { clusters }),
       ...(toolsets === undefined ? {} : { toolsets }),
-      ...(end === undefined ? {} : { expires: new Date(end.ms).toISOString() }),
+      ...(expiry === undefined ? {} : { expires: new Date(expiry.ms).toISOString() }),
     },
   };
 }
 
 /** Also takes a time of day, as the callers file does. */
-function expiryIn(typed: string, now: number): ReturnType<typeof endIn> {
+function parseExpiry(typed: string, now: number): ReturnType<typeof endIn> {
   // A date alone goes to endIn, which refuses 30 February where Date.parse makes it 2 March.
   const ms = typed.includes('T') ? parseExpiryTime(typed) : Number.NaN;
   return Number.isNaN(ms) ? endIn(typed, now) : { ms };
@@ -51,20 +51,20 @@ function expiryIn(typed: string, now: number): ReturnType<typeof endIn> {
 
 /** Prints a new token and its auth file entry. The entry contains only the hash, so the token can't be shown again. */
 export function runHttpToken(name: string, flags: HttpTokenFlags): ExitCode {
-  const made = makeHttpToken(name, flags, systemClock.now());
-  if ('wrong' in made) {
-    process.stderr.write(`mcp-proxmox: ${made.wrong}\n`);
+  const result = makeHttpToken(name, flags, systemClock.now());
+  if ('wrong' in result) {
+    process.stderr.write(`mcp-proxmox: ${result.wrong}\n`);
     return EXIT.usage;
   }
   process.stdout.write(
     [
       `Token for ${name}, shown only once (the client sends it as "Authorization: Bearer ..."):`,
       '',
-      `  ${made.token}`,
+      `  ${result.token}`,
       '',
       'Add this to the "callers" list in the --auth-file:',
       '',
-      `  ${JSON.stringify(made.entry)}`,
+      `  ${JSON.stringify(result.entry)}`,
       '',
     ].join('\n'),
   );

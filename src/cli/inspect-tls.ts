@@ -8,7 +8,7 @@ import { systemClock } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 
 /** A server's leaf certificate. The text fields come from the server, so they are sanitised. */
-export type Leaf = Readonly<NonNullable<ReturnType<typeof leafOf>>>;
+export type Leaf = Readonly<NonNullable<ReturnType<typeof parseLeaf>>>;
 
 /**
  * Whether and how a server's certificate is trusted.
@@ -37,7 +37,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMI
   const host = hostname.replace(/^\[|\]$/g, '');
   const servername = tls.servername ?? (isIP(host) === 0 ? host : '');
   return new Promise((resolve) => {
-    const failed = (why: string): void => resolve({ state: 'failed', by: undefined, why, leaf: undefined });
+    const resolveAsFailed = (why: string): void => resolve({ state: 'failed', by: undefined, why, leaf: undefined });
     const socket = connect({
       host,
       port: port === '' ? 443 : Number(port),
@@ -48,20 +48,20 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMI
     });
     // Use a hard deadline: a server that trickles bytes would never trigger an idle timeout.
     const cancelTimer = systemClock.after(timeoutMs, () => {
-      failed(`no TLS handshake within ${timeoutMs / 1000} s`);
+      resolveAsFailed(`no TLS handshake within ${timeoutMs / 1000} s`);
       socket.destroy();
     });
     socket.on('error', (error) => {
-      failed([error.message, localNetworkHint(error)].filter(Boolean).join('. '));
+      resolveAsFailed([error.message, localNetworkHint(error)].filter(Boolean).join('. '));
       socket.destroy();
     });
     // Handles a server that closes the connection without an error. Has no effect if the promise has already been resolved.
     socket.once('close', () => {
       cancelTimer();
-      failed('the server closed the connection');
+      resolveAsFailed('the server closed the connection');
     });
     socket.once('secureConnect', () => {
-      const leaf = leafOf(socket.getPeerCertificate());
+      const leaf = parseLeaf(socket.getPeerCertificate());
       const fault = socket.authorized ? undefined : String(socket.authorizationError ?? 'unknown');
       resolve({ ...judge(tls, leaf, fault), leaf });
       socket.destroy();
@@ -82,15 +82,15 @@ export function judge(tls: TlsSettings, leaf: Leaf | undefined, fault: string | 
   return fault === undefined ? { state: 'verified', by, why: undefined } : { state: 'untrusted', by, why: fault };
 }
 
-function leafOf(certificate: PeerCertificate) {
+function parseLeaf(certificate: PeerCertificate) {
   // Without a certificate, Node returns an empty object.
   if (certificate.fingerprint256 === undefined) return undefined;
   const until = Date.parse(certificate.valid_to);
   return {
     /** SHA-256 as colon-separated upper-case hex, the format used by PROXMOX_TLS_FINGERPRINT. */
     fingerprint: certificate.fingerprint256,
-    subject: nameOf(certificate.subject),
-    issuer: nameOf(certificate.issuer),
+    subject: formatDistinguishedName(certificate.subject),
+    issuer: formatDistinguishedName(certificate.issuer),
     /** The certificate's subject alternative names, such as `DNS:pve1` and `IP:192.0.2.1`. */
     names: cleanText(certificate.subjectaltname ?? '')
       .split(/,\s*/)
@@ -104,10 +104,10 @@ function leafOf(certificate: PeerCertificate) {
  * Formats a distinguished name, common name first: `CN=pve1, O=Proxmox Virtual Environment`. Node returns repeated attributes as an
  * array.
  */
-function nameOf(parts: object): string {
-  const named = Object.entries(parts).map(
+function formatDistinguishedName(parts: object): string {
+  const attributes = Object.entries(parts).map(
     ([key, value]) => [key, Array.isArray(value) ? value.join('+') : String(value)] as const,
   );
-  const sorted = [...named.filter(([key]) => key === 'CN'), ...named.filter(([key]) => key !== 'CN')];
+  const sorted = [...attributes.filter(([key]) => key === 'CN'), ...attributes.filter(([key]) => key !== 'CN')];
   return cleanText(sorted.map(([key, value]) => `${key}=${value}`).join(', '));
 }

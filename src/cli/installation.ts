@@ -28,7 +28,7 @@ export interface Installation {
 const SCRIPT_IN_IMAGE = '/app/mcp-proxmox.mjs';
 
 /** Folders that last only as long as one shell or one npm command. */
-const SHORT_LIVED = /fnm_multishells|[\\/]node_modules[\\/]/;
+const SHORT_LIVED_FOLDER = /fnm_multishells|[\\/]node_modules[\\/]/;
 
 export function thisInstallation(): Installation {
   return {
@@ -43,15 +43,17 @@ export function thisInstallation(): Installation {
 
 /** @param argv the arguments of this run */
 export function invocationOf(installation: Installation, argv: readonly string[]): Invocation {
-  const file = { type: 'string' } as const;
-  const options = { settings: file, 'env-file': file, config: file };
+  const stringOption = { type: 'string' } as const;
+  const options = { settings: stringOption, 'env-file': stringOption, config: stringOption };
   const { values } = parseArgs({ args: [...argv], options, strict: false });
   // Callers over HTTP are on other machines, and must not learn this one's paths.
   if (values['http'] !== undefined) return { ...ANYWHERE, isRemote: true };
   const files = Object.entries({ '--settings': values.settings ?? values['env-file'], '--config': values.config });
-  const fileFlags = files.flatMap(([flag, path]) => (typeof path === 'string' ? [flag, pathWord(installation, path)] : []));
+  const fileFlags = files.flatMap(([flag, path]) =>
+    typeof path === 'string' ? [flag, formatPathForShell(installation, path)] : [],
+  );
   return {
-    program: programOf(installation),
+    program: formatProgramCommand(installation),
     settingsFlags: values['demo'] === undefined ? fileFlags : ['--demo'],
     platform: installation.platform,
   };
@@ -61,23 +63,23 @@ export function isImage({ isContainer, script }: Installation): boolean {
   return isContainer && script === SCRIPT_IN_IMAGE;
 }
 
-function programOf(installation: Installation): string {
+function formatProgramCommand(installation: Installation): string {
   const { platform, node, script, runs } = installation;
   // A container can't see the options that it was started with.
   if (isImage(installation)) return 'docker run -it --rm OPTIONS mcp-proxmox';
   // PowerShell blocks npm's launchers by default, and takes a quoted path at the start of a line for a string.
-  if (platform === 'win32') return `node ${pathWord(installation, script)}`;
+  if (platform === 'win32') return `node ${formatPathForShell(installation, script)}`;
   if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
-  const runtime = node === undefined || runs('node', node) ? 'node' : pathWord(installation, node);
-  return `${runtime} ${pathWord(installation, script)}`;
+  const runtime = node === undefined || runs('node', node) ? 'node' : formatPathForShell(installation, node);
+  return `${runtime} ${formatPathForShell(installation, script)}`;
 }
 
 /** A path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */
-function pathWord({ platform, home }: Installation, path: string): string {
-  const full = /^(?:~|[a-z]:)[\\/]/i.test(path) ? path : resolve(path);
-  const homePrefix = [`${home}/`, '~/'].find((prefix) => full.startsWith(prefix));
-  if (platform === 'win32' || homePrefix === undefined) return wordFor(platform, full);
-  return `~/${shellWord(full.slice(homePrefix.length))}`;
+function formatPathForShell({ platform, home }: Installation, path: string): string {
+  const fullPath = /^(?:~|[a-z]:)[\\/]/i.test(path) ? path : resolve(path);
+  const homePrefix = [`${home}/`, '~/'].find((prefix) => fullPath.startsWith(prefix));
+  if (platform === 'win32' || homePrefix === undefined) return wordFor(platform, fullPath);
+  return `~/${shellWord(fullPath.slice(homePrefix.length))}`;
 }
 
 /**
@@ -104,8 +106,8 @@ function ownScript(): string {
  * Desktop clients don't read the shell's profile, so they need an absolute path. A link on the PATH, such as Homebrew's, survives
  * an upgrade of Node.js; the versioned file behind it doesn't.
  */
-export function lastingNodePath(running: string, path: string): string {
-  return linksOnPath(basename(running), path).find((link) => isSameFile(link, running)) ?? running;
+export function lastingNodePath(runningNode: string, searchPath: string): string {
+  return linksOnPath(basename(runningNode), searchPath).find((link) => isSameFile(link, runningNode)) ?? runningNode;
 }
 
 /** Whether a path of Node.js lasts only as long as its version, like `~/.nvm/versions/node/v22.1.0/…` and `/snap/node/123/…`. */
@@ -113,9 +115,9 @@ export function isVersionedPath(path: string): boolean {
   return /\d+\.\d+\.\d+|\/snap\/node\/\d+\//.test(path);
 }
 
-export function linksOnPath(name: string, path: string): readonly string[] {
-  const links = path.split(delimiter).map((folder) => join(folder, name));
-  return links.filter((link) => isAbsolute(link) && !SHORT_LIVED.test(link) && existsSync(link));
+export function linksOnPath(name: string, searchPath: string): readonly string[] {
+  const links = searchPath.split(delimiter).map((folder) => join(folder, name));
+  return links.filter((link) => isAbsolute(link) && !SHORT_LIVED_FOLDER.test(link) && existsSync(link));
 }
 
 function isSameFile(link: string | undefined, file: string): boolean {

@@ -8,7 +8,7 @@ import { run } from './run.ts';
 // Node 22 and later start faster with a compile cache. Keep it in the user's cache folder, because anyone who can write to the
 // shared temporary folder could make this program run their code.
 const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
-const cache = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
-if (cache) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cache, 'mcp-proxmox'));
+const cacheFolder = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
+if (cacheFolder) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cacheFolder, 'mcp-proxmox'));
 
 await run(process.argv.slice(2));

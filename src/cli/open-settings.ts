@@ -54,32 +54,32 @@ export async function openSettings(
     import('./demo-settings.ts'),
   ]);
   const isRecommended = role === 'recommended';
-  const embedded = await startDemo(fault, printLine, { systemLog: isRecommended });
-  const cluster = demoClusterSettings(embedded, isRecommended ? 'auditor' : role);
-  const server = demoServerSettings(embedded.backupServer);
+  const demo = await startDemo(fault, printLine, { systemLog: isRecommended });
+  const cluster = demoClusterSettings(demo, isRecommended ? 'auditor' : role);
+  const server = demoServerSettings(demo.backupServer);
   const connections = { clusters: new Map([[cluster.name, cluster]]), backupServers: new Map([[server.name, server]]) };
   try {
     const settings = await loadSettings({ ...options, ...connections });
-    return { settings: await withAcceptedFindings(settings, DEMO_ACCEPTED_FILE, printLine), close: embedded.close };
+    return { settings: await withAcceptedFindings(settings, DEMO_ACCEPTED_FILE, printLine), close: demo.close };
   } catch (thrown) {
     // An open demo cluster would keep the process alive after the error.
-    await embedded.close();
+    await demo.close();
     throw thrown;
   }
 }
 
 export function ownStateFolder(): string {
   // systemd sets this for a unit with StateDirectory=, whose user may have no home.
-  const [ofService] = process.env['STATE_DIRECTORY']?.split(delimiter) ?? [];
-  return ofService || resolvePath(STATE_FOLDER, process.cwd());
+  const [serviceFolder] = process.env['STATE_DIRECTORY']?.split(delimiter) ?? [];
+  return serviceFolder || resolvePath(STATE_FOLDER, process.cwd());
 }
 
 function withStateFolder(settings: Settings): Settings {
   const stateFolder = ownStateFolder();
   return {
     ...settings,
-    clusters: new Map([...settings.clusters].map(([name, one]) => [name, { ...one, stateFolder }])),
-    backupServers: new Map([...settings.backupServers].map(([name, one]) => [name, { ...one, stateFolder }])),
+    clusters: new Map([...settings.clusters].map(([name, connection]) => [name, { ...connection, stateFolder }])),
+    backupServers: new Map([...settings.backupServers].map(([name, connection]) => [name, { ...connection, stateFolder }])),
   };
 }
 
@@ -90,7 +90,7 @@ export async function withUsualFile(flags: ConfigFlags, printLine: (line: string
   const envFile = resolvePath(DEFAULT_ENV_FILE, process.cwd());
   if (!existsSync(envFile)) return flags;
   const config = flags.config ?? (isSet(env['PROXMOX_CONFIG']) ? env['PROXMOX_CONFIG'] : undefined);
-  if (config !== undefined && !(await leavesConnectionsOut(config))) return flags;
+  if (config !== undefined && !(await definesNoConnections(config))) return flags;
   printLine(`reading the settings from ${envFile}`);
   return { ...flags, envFile, config };
 }
@@ -109,7 +109,7 @@ export function reportIgnoredFile(flags: ConfigFlags, printLine: (line: string) 
 }
 
 /** A file that can't be read may be meant to define them; loading it then says what is wrong. */
-async function leavesConnectionsOut(config: string): Promise<boolean> {
+async function definesNoConnections(config: string): Promise<boolean> {
   const { parseJsonFile } = await import('../config/json-file.ts');
   const { lacksConnections } = await import('../config/from-file.ts');
   const file = readNamedFile(readFileFromDisk, { text: config.trim(), base: process.cwd() }, '').value;

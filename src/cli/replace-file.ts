@@ -24,7 +24,7 @@ export interface ReplaceOptions {
 
 const ANY_WRITE_BIT = 0o222;
 /** These can lead to a file that the shell has opened, and may be appending to. */
-const DESCRIPTOR = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
+const DESCRIPTOR_PATH = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
 
 /**
  * Writes beside the file, and renames. A link's target is replaced, the owner and the mode stay, and a read-only file is refused,
@@ -34,10 +34,10 @@ const DESCRIPTOR = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
  */
 export async function replaceFile(path: string, text: string, { newMode = 0o666 }: ReplaceOptions = {}): Promise<void> {
   try {
-    const old = await unlessMissing(stat(path));
-    if (old?.isFile() === false || DESCRIPTOR.test(path)) return await writeFile(path, text);
-    if (old !== undefined) await requireWritable(path, old);
-    await writeAndRename(await targetOf(path), text, old, newMode);
+    const oldStats = await undefinedIfMissing(stat(path));
+    if (oldStats?.isFile() === false || DESCRIPTOR_PATH.test(path)) return await writeFile(path, text);
+    if (oldStats !== undefined) await requireWritable(path, oldStats);
+    await writeAndRename(await resolveLinks(path), text, oldStats, newMode);
   } catch (thrown) {
     const code = codeOf(thrown);
     throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`, { cause: thrown });
@@ -51,43 +51,43 @@ async function requireWritable(path: string, { mode }: Stats): Promise<void> {
 }
 
 /** Follows links, also to a file that doesn't exist yet. */
-async function targetOf(path: string): Promise<string> {
-  const existing = await unlessMissing(realpath(path));
+async function resolveLinks(path: string): Promise<string> {
+  const existing = await undefinedIfMissing(realpath(path));
   if (existing !== undefined) return existing;
-  const link = await unlessMissing(readlink(path));
-  return link === undefined ? path : targetOf(resolve(await realpath(dirname(path)), link));
+  const link = await undefinedIfMissing(readlink(path));
+  return link === undefined ? path : resolveLinks(resolve(await realpath(dirname(path)), link));
 }
 
-async function writeAndRename(target: string, text: string, old: Stats | undefined, newMode: number): Promise<void> {
-  const draft = `${target}.${randomBytes(6).toString('hex')}.tmp`;
-  const file = await open(draft, 'wx', old === undefined ? newMode : 0o600);
+async function writeAndRename(target: string, text: string, oldStats: Stats | undefined, newMode: number): Promise<void> {
+  const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
+  const file = await open(draftPath, 'wx', oldStats === undefined ? newMode : 0o600);
   try {
     try {
       await file.writeFile(text);
-      if (old !== undefined) await copyOwnerAndMode(old, file, target);
+      if (oldStats !== undefined) await copyOwnerAndMode(oldStats, file, target);
       await file.sync();
     } finally {
       await file.close();
     }
-    await rename(draft, target);
+    await rename(draftPath, target);
   } catch (thrown) {
-    await rm(draft, { force: true });
+    await rm(draftPath, { force: true });
     throw thrown;
   }
 }
 
 async function copyOwnerAndMode({ uid, gid, mode }: Stats, file: FileHandle, target: string): Promise<void> {
-  const own = await file.stat();
+  const draftStats = await file.stat();
   try {
-    if (own.uid !== uid || own.gid !== gid) await file.chown(uid, gid);
+    if (draftStats.uid !== uid || draftStats.gid !== gid) await file.chown(uid, gid);
   } catch (thrown) {
     if (codeOf(thrown) !== 'EPERM') throw thrown;
     throw new UnusableFile(target, `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`);
   }
-  if (own.mode !== mode) await file.chmod(mode);
+  if (draftStats.mode !== mode) await file.chmod(mode);
 }
 
-async function unlessMissing<T>(result: Promise<T>): Promise<T | undefined> {
+async function undefinedIfMissing<T>(result: Promise<T>): Promise<T | undefined> {
   try {
     return await result;
   } catch (thrown) {

@@ -7,9 +7,11 @@ import { invocationOf, thisInstallation } from './installation.ts';
 export async function run(argv: readonly string[]): Promise<void> {
   // A client or cron may use another Node.js than the build did. An old one would start, and then fail in the middle of a call.
   // Only the major version counts, so that an upgrade stops no scheduled report that works.
-  const needed = manifest.engines.node.replace('>=', '');
-  if (Number.parseInt(process.versions.node, 10) < Number.parseInt(needed, 10)) {
-    process.stderr.write(`mcp-proxmox: Node.js ${needed} or newer is needed; ${process.execPath} is ${process.versions.node}.\n`);
+  const minimumVersion = manifest.engines.node.replace('>=', '');
+  if (Number.parseInt(process.versions.node, 10) < Number.parseInt(minimumVersion, 10)) {
+    process.stderr.write(
+      `mcp-proxmox: Node.js ${minimumVersion} or newer is needed; ${process.execPath} is ${process.versions.node}.\n`,
+    );
     process.exitCode = EXIT.failed;
     return;
   }

@@ -2,9 +2,9 @@ import { Command, Option } from 'commander';
 import { VARIABLES } from '../config/variables.ts';
 import { VERSION } from '../server/version.ts';
 
-const HTTP = 'With --http:';
-const WHO = 'With --http, choose who can connect:';
-const several = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
+const HTTP_HEADING = 'With --http:';
+const AUTH_HEADING = 'With --http, choose who can connect:';
+const collectRepeated = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
 /** The flags of `serve`, which is also what runs without a command. Apart from serve.ts, so that completion needn't load it. */
 export function serveCommand(): Command {
@@ -26,18 +26,18 @@ export function serveCommand(): Command {
     .option('--demo', 'use the demo cluster; needs no settings')
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--http [host:port]', 'serve at /mcp (default 127.0.0.1:8765)')
-    .optionsGroup(WHO)
+    .optionsGroup(AUTH_HEADING)
     .option('--auth-file <file>', 'callers and the hashes of their tokens (see the http-token command)')
     .option('--oauth-issuer <url>', 'with --auth-file: also accept logins at this identity provider')
     .option('--public-url <url>', 'with --oauth-issuer: the URL that clients use, such as https://mcp.example.com/mcp')
     .option('--oauth-audience <name>', "the tokens' aud claim, if it isn't the public URL")
-    .option('--oauth-scope <name>', 'a scope that clients should ask for; can be repeated', several)
+    .option('--oauth-scope <name>', 'a scope that clients should ask for; can be repeated', collectRepeated)
     .option('--trust-proxy-header <name>', "take the caller's name from this header, set by a proxy at --trusted-proxy")
-    .option('--trusted-proxy <address>', 'address or range of such a proxy; can be repeated', several)
+    .option('--trusted-proxy <address>', 'address or range of such a proxy; can be repeated', collectRepeated)
     .option('--no-auth', 'no authentication; loopback addresses only')
-    .optionsGroup(HTTP)
-    .option('--allowed-host <name>', 'a name under which clients reach this server; can be repeated', several)
-    .option('--allowed-origin <origin>', 'a web page that can call this server; can be repeated', several)
+    .optionsGroup(HTTP_HEADING)
+    .option('--allowed-host <name>', 'a name under which clients reach this server; can be repeated', collectRepeated)
+    .option('--allowed-origin <origin>', 'a web page that can call this server; can be repeated', collectRepeated)
     .option('--tls-cert <file>', 'serve HTTPS with this certificate chain')
     .option('--tls-key <file>', "the certificate's key")
     .option('--caller-proxmox-token', 'callers can send their own Proxmox token (X-Proxmox-Token)')
@@ -52,6 +52,7 @@ export function strayHttpFlag(command: Command): string | undefined {
   if (command.getOptionValue('http') !== undefined) return undefined;
   return command.options.find(
     (option) =>
-      [HTTP, WHO].includes(option.helpGroupHeading ?? '') && command.getOptionValueSource(option.attributeName()) === 'cli',
+      [HTTP_HEADING, AUTH_HEADING].includes(option.helpGroupHeading ?? '') &&
+      command.getOptionValueSource(option.attributeName()) === 'cli',
   )?.long;
 }

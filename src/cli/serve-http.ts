@@ -12,19 +12,23 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
   const options = httpOptions(flags);
   for (const warning of options.warnings) printLine(`warning: ${warning}`);
   const server = await serveHttp({ settings, options, printLine });
-  const who = { none: 'no authentication (--no-auth)', bearer: 'bearer tokens', proxy: 'callers identified by a proxy' };
+  const authDescriptions = {
+    none: 'no authentication (--no-auth)',
+    bearer: 'bearer tokens',
+    proxy: 'callers identified by a proxy',
+  };
   printLine(
-    `serving MCP at ${server.url}, ${settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`}; ${who[options.auth.kind]}`,
+    `serving MCP at ${server.url}, ${settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`}; ${authDescriptions[options.auth.kind]}`,
   );
   if (server.metricsUrl !== undefined) printLine(`metrics at ${server.metricsUrl}`);
   const signal = await new Promise<string>((resolve) => {
     const signals = ['SIGTERM', 'SIGINT'] as const;
     const stop = (name: NodeJS.Signals): void => {
       // Remove the listeners, so that a second SIGTERM or SIGINT kills the process immediately.
-      for (const each of signals) process.off(each, stop);
+      for (const signal of signals) process.off(signal, stop);
       resolve(name);
     };
-    for (const each of signals) process.on(each, stop);
+    for (const signal of signals) process.on(signal, stop);
   });
   printLine(`${signal}: stopping`);
   await server.close();

@@ -24,24 +24,24 @@ const printLine = linePrinter();
 /** Serves until the client disconnects or, over HTTP, until the process is stopped. Doesn't start if the settings are invalid. */
 export async function serve(flags: ServeFlags): Promise<ExitCode> {
   try {
-    const { settings, close } = await settingsOf(flags);
+    const { settings, close } = await openServeSettings(flags);
     for (const warning of settings.warnings) printLine(`warning: ${warning}`);
-    let serving = false;
+    let isServingStdio = false;
     try {
       if (flags.http !== undefined) {
         const { runHttp } = await import('./serve-http.ts');
-        return await runHttp(settings, httpFlags(flags), printLine);
+        return await runHttp(settings, toHttpFlags(flags), printLine);
       }
       const log = await openLog(flags.auditLog, settings);
       process.stdin.once('end', () => void Promise.all([close(), log?.close()]));
       serveOverStdio(settings, printLine, log?.record);
       if (process.stdin.isTTY)
         printLine(`waiting for an MCP client; Ctrl+C stops it. For the commands, run: ${ownCommand('--help')}`);
-      serving = true;
+      isServingStdio = true;
       return EXIT.ok;
     } finally {
       // An open demo cluster would keep the process alive.
-      if (!serving) await close();
+      if (!isServingStdio) await close();
     }
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
@@ -54,8 +54,8 @@ export async function serve(flags: ServeFlags): Promise<ExitCode> {
   }
 }
 
-function httpFlags({ http, metrics, auth, ...rest }: ServeFlags): HttpFlags {
-  return { ...rest, http: typeof http === 'string' ? http : '', metrics: metrics === true ? '' : metrics, noAuth: !auth };
+function toHttpFlags({ http, metrics, auth, ...otherFlags }: ServeFlags): HttpFlags {
+  return { ...otherFlags, http: typeof http === 'string' ? http : '', metrics: metrics === true ? '' : metrics, noAuth: !auth };
 }
 
 async function openLog(path: string | undefined, settings: Settings): Promise<AuditLog | undefined> {
@@ -64,10 +64,10 @@ async function openLog(path: string | undefined, settings: Settings): Promise<Au
   return openAuditLog(path, settings, printLine);
 }
 
-async function settingsOf(flags: ServeFlags): Promise<OpenedSettings> {
-  const given = { ...flags, envFile: flags.settings ?? flags.envFile };
+async function openServeSettings(flags: ServeFlags): Promise<OpenedSettings> {
+  const configFlags = { ...flags, envFile: flags.settings ?? flags.envFile };
   const opened = await openSettings(
-    given,
+    configFlags,
     { role: flags.demo === true ? 'recommended' : undefined, fault: flags.fault },
     printLine,
   );

@@ -6,7 +6,7 @@ import { SHELLS, type Shell } from './shell/completion-scripts.ts';
 import type { ToolsFlags } from './shell/tools.ts';
 
 /** Registers the commands for shell use and client configuration. Each command's code is loaded on demand. */
-export function addShellCommands(program: Command, done: (code: ExitCode) => void): void {
+export function addShellCommands(program: Command, setExitCode: (code: ExitCode) => void): void {
   // It isn't an error if the pipe is closed early (`| head`).
   process.stdout.once('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error;
@@ -23,7 +23,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .argument('[words...]')
     .action(async (words: string[]) => {
       const { runCall } = await import('./shell/call.ts');
-      done(await runCall(words));
+      setExitCode(await runCall(words));
     });
 
   program
@@ -34,7 +34,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--settings <path>', 'read the settings from this file')
     .action(async (flags: ToolsFlags) => {
       const { runTools } = await import('./shell/tools.ts');
-      done(await runTools(flags));
+      setExitCode(await runTools(flags));
     });
 
   program
@@ -44,7 +44,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--settings <path>', 'the settings file to create or update (default: ~/.config/mcp-proxmox.env)')
     .action(async (flags: { readonly settings?: string }) => {
       const { runSetup } = await import('./setup/setup.ts');
-      done(await runSetup(flags.settings));
+      setExitCode(await runSetup(flags.settings));
     });
 
   program
@@ -81,7 +81,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--file <path>', "use this file instead of the client's own")
     .action(async (client: string, flags: ClientConfigFlags) => {
       const { runClientConfig } = await import('./configure-client.ts');
-      done(await runClientConfig(client, flags));
+      setExitCode(await runClientConfig(client, flags));
     });
 
   program
@@ -91,7 +91,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .action(async (shell: Shell) => {
       const { COMPLETION_SCRIPTS } = await import('./shell/completion-scripts.ts');
       process.stdout.write(COMPLETION_SCRIPTS[shell]);
-      done(EXIT.ok);
+      setExitCode(EXIT.ok);
     });
 
   program
@@ -100,6 +100,6 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .action(async (words: string[]) => {
       const { completions } = await import('./shell/complete.ts');
       for (const word of completions(words, program)) process.stdout.write(`${word}\n`);
-      done(EXIT.ok);
+      setExitCode(EXIT.ok);
     });
 }

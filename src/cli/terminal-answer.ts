@@ -6,13 +6,13 @@ import { alignColumns, hangingColumns, type Paint, wrapWords } from './terminal.
 type Table = readonly (readonly string[])[];
 
 /** A longer cell is read as a sentence, and not compared with those above it. */
-const SHORT_CELL = 40;
+const MAX_SHORT_CELL_CHARS = 40;
 const COMMAND_COLUMNS = ['command', 'accept'];
 const IN_BACKTICKS = /`[^`]+`/g;
 const TOOL_CALL = /\b[a-z]+_\w+(?: \w+=(?:"[^"]*"|\S+))+/g;
 const SHELL_COMMAND = /\b(?:journalctl|systemctl|pveum|pvecm|ha-manager|proxmox-backup-manager) .*?(?=[,;.] | shows |$)/g;
 /** Stands for a space at which no line may break. No cell has a tab of its own. */
-const GLUE = '\t';
+const UNBREAKABLE_SPACE = '\t';
 
 /** A part of an answer, without its remarks. */
 export interface Excerpt {
@@ -23,23 +23,23 @@ export interface Excerpt {
 
 /** @param shown undefined keeps everything */
 export function answerForTerminal(text: string, width: number, shown?: Excerpt): readonly string[] {
-  const all = linesOf(text);
+  const all = splitLines(text);
   const firstRemark = all.find(isLabelledLine);
   const lines: string[] = [];
   let table: string[][] = [];
-  for (const line of [...(shown === undefined ? all : excerpt(all, shown.sections)), '']) {
+  for (const line of [...(shown === undefined ? all : keepSections(all, shown.sections)), '']) {
     if (line.includes('\t')) {
-      table.push(line.split('\t').map((cell, column) => glueCommands(cell, table[0]?.[column])));
+      table.push(line.split('\t').map((cell, column) => makeCommandsUnbreakable(cell, table[0]?.[column])));
       continue;
     }
     const isKept = (column: number): boolean => shown?.columns.includes(table[0]?.[column] ?? '') ?? true;
     const rows = table.map((row) => row.filter((_, column) => isKept(column)));
-    lines.push(...tableLines(rows, width));
+    lines.push(...layOutTable(rows, width));
     if (sectionTitled(line) !== undefined || line === firstRemark) lines.push('');
-    lines.push(...wrapWords(glueCommands(line), width));
+    lines.push(...wrapWords(makeCommandsUnbreakable(line), width));
     table = [];
   }
-  return lines.map((line) => line.replaceAll(GLUE, ' '));
+  return lines.map((line) => line.replaceAll(UNBREAKABLE_SPACE, ' '));
 }
 
 /** Colours a line of the layout. A severity counts only as a cell of its own, or after its number. */
@@ -52,7 +52,7 @@ export function paintLine(line: string, paint: Paint): string {
 }
 
 /** A tab in a quoted log makes no table. */
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
   let isQuoted = false;
   return text.split('\n').map((line) => {
     if (isFenceLine(line)) isQuoted = !isQuoted;
@@ -60,24 +60,24 @@ function linesOf(text: string): readonly string[] {
   });
 }
 
-function glueCommands(text: string, column = ''): string {
-  const glue = (command: string): string => command.replaceAll(' ', GLUE);
+function makeCommandsUnbreakable(text: string, column = ''): string {
+  const glue = (command: string): string => command.replaceAll(' ', UNBREAKABLE_SPACE);
   const start = COMMAND_COLUMNS.includes(column) ? 0 : text.indexOf(ownCommand(''));
   const glued = start < 0 ? text : text.slice(0, start) + glue(text.slice(start));
   return glued.replace(IN_BACKTICKS, glue).replace(TOOL_CALL, glue).replace(SHELL_COMMAND, glue);
 }
 
-function excerpt(lines: readonly string[], shown: readonly string[]): readonly string[] {
+function keepSections(lines: readonly string[], sectionNames: readonly string[]): readonly string[] {
   let isShown = true;
   return lines.filter((line) => {
     const section = sectionTitled(line);
-    if (section !== undefined) isShown = shown.includes(section);
+    if (section !== undefined) isShown = sectionNames.includes(section);
     return isShown && section === undefined && !isLabelledLine(line) && !isFenceLine(line);
   });
 }
 
 /** Columns that don't fit go under their row, or into a second table if they are short and the first column names each row. */
-function tableLines(table: Table, width: number): readonly string[] {
+function layOutTable(table: Table, width: number): readonly string[] {
   const fits = (lines: readonly string[]): boolean => lines.every((line) => line.length <= width);
   const whole = hangingColumns(table, width).flat();
   if (fits(whole)) return whole;
@@ -86,10 +86,10 @@ function tableLines(table: Table, width: number): readonly string[] {
   let count = header.length;
   while (count > 1 && !fits(firstColumns(count))) count -= 1;
   const rest = table.map((row) => row.toSpliced(1, count - 1));
-  const longRows = rest.filter((row) => row.some((cell) => cell.length > SHORT_CELL));
+  const longRows = rest.filter((row) => row.some((cell) => cell.length > MAX_SHORT_CELL_CHARS));
   const isShort = longRows.length < table.length / 4;
   const hasKey = new Set(firstColumns(1)).size === table.length;
-  if (count > 1 && isShort && hasKey) return [...firstColumns(count), '', ...tableLines(rest, width)];
+  if (count > 1 && isShort && hasKey) return [...firstColumns(count), '', ...layOutTable(rest, width)];
   return firstColumns(count).flatMap((line, at) => {
     const labelled = header.map((name, column) => [`  ${name}:`, table[at]?.[column] ?? '']).slice(count);
     const below = labelled.filter(([, cell]) => at > 0 && cell !== '');

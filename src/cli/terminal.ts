@@ -19,9 +19,9 @@ const DEFAULT_COLUMNS = 100;
 const MIN_COLUMNS = 40;
 
 export function paintFor(screen: Screen, env: Readonly<Record<string, string | undefined>>): Paint {
-  const on = screen.isTTY === true && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
+  const usesColour = screen.isTTY === true && (env['NO_COLOR'] ?? '') === '' && env['TERM'] !== 'dumb';
   const style = (format: Parameters<typeof styleText>[0]) => (text: string) =>
-    on ? styleText(format, text, { validateStream: false }) : text;
+    usesColour ? styleText(format, text, { validateStream: false }) : text;
   return { strong: style('bold'), faint: style('dim'), good: style('green'), bad: style('red'), warn: style('yellow') };
 }
 
@@ -61,14 +61,20 @@ export function wrapWords(text: string, width: number): readonly string[] {
   return line === '' ? lines : [...lines, line];
 }
 
-const MIN_LAST_COLUMN = 30;
+const MIN_LAST_COLUMN_CHARS = 30;
 
 /** Aligns rows in columns, wrapping the last column to fit `width`. Returns an array of lines per row. */
 export function hangingColumns(rows: readonly (readonly string[])[], width: number): readonly (readonly string[])[] {
-  const lefts = alignColumns(rows.map((row) => row.slice(0, -1)));
-  const column = Math.max(0, ...lefts.map((left) => left.length)) + 2;
+  const leadingTexts = alignColumns(rows.map((row) => row.slice(0, -1)));
+  const lastColumnStart = Math.max(0, ...leadingTexts.map((text) => text.length)) + 2;
   return rows.map((row, i) => {
-    const [first = '', ...rest] = wrapWords(row.at(-1) ?? '', Math.max(MIN_LAST_COLUMN, width - column));
-    return [`${(lefts[i] ?? '').padEnd(column)}${first}`.trimEnd(), ...rest.map((line) => ' '.repeat(column) + line)];
+    const [firstLine = '', ...furtherLines] = wrapWords(
+      row.at(-1) ?? '',
+      Math.max(MIN_LAST_COLUMN_CHARS, width - lastColumnStart),
+    );
+    return [
+      `${(leadingTexts[i] ?? '').padEnd(lastColumnStart)}${firstLine}`.trimEnd(),
+      ...furtherLines.map((line) => ' '.repeat(lastColumnStart) + line),
+    ];
   });
 }

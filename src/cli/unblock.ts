@@ -24,33 +24,41 @@ export function runUnblock(name: string | undefined): ExitCode {
 
 /** Forgets the lost requests to the server of that name. Without a name that fits, it only lists them. */
 export function unblock(folder: string, name: string | undefined, clock: Clock): { code: ExitCode; lines: readonly string[] } {
-  const lost = inFolder(folder, () => readLost(folder, clock));
-  if (lost.length === 0) {
+  const lostRequests = withFolderErrors(folder, () => readLostRequests(folder, clock));
+  if (lostRequests.length === 0) {
     const hint = 'If mcp-proxmox runs as another user or as a service, set STATE_DIRECTORY to its state folder.';
     return { code: EXIT.ok, lines: [`Nothing is blocked: ${folder} records no lost request.`, hint] };
   }
-  const blocks = groupBy(lost, (request) => uniqueName(request, lost));
-  const list = [...blocks].flatMap(([own, requests]) => [unblockCommand(own), ...requests.map(describe)]);
-  const choices = ['Once nothing hangs on a server, run its command:', ...list, RISK];
+  const requestsByServer = groupBy(lostRequests, (request) => uniqueServerName(request, lostRequests));
+  const serverLines = [...requestsByServer].flatMap(([serverName, requests]) => [
+    unblockCommand(serverName),
+    ...requests.map(describeRequest),
+  ]);
+  const choices = ['Once nothing hangs on a server, run its command:', ...serverLines, RISK];
   if (name === undefined) return { code: EXIT.ok, lines: choices };
 
-  const chosen = lost.filter((request) => name === uniqueName(request, lost) || name === longName(request));
-  if (chosen.length === 0) {
-    const isAmbiguous = lost.some((request) => blockedName(request) === name);
+  const chosenRequests = lostRequests.filter(
+    (request) => name === uniqueServerName(request, lostRequests) || name === nameWithUrlHash(request),
+  );
+  if (chosenRequests.length === 0) {
+    const isAmbiguous = lostRequests.some((request) => blockedName(request) === name);
     const why = isAmbiguous ? 'is blocked at several addresses' : 'has no lost request';
     return { code: EXIT.usage, lines: [`Nothing was unblocked: ${name} ${why}.`, ...choices] };
   }
-  for (const request of chosen) inFolder(folder, () => rmSync(join(folder, request.name), { force: true }));
-  return { code: EXIT.ok, lines: [`Unblocked ${name}. These requests no longer count as lost:`, ...chosen.map(describe), RISK] };
+  for (const request of chosenRequests) withFolderErrors(folder, () => rmSync(join(folder, request.name), { force: true }));
+  return {
+    code: EXIT.ok,
+    lines: [`Unblocked ${name}. These requests no longer count as lost:`, ...chosenRequests.map(describeRequest), RISK],
+  };
 }
 
-function readLost(folder: string, clock: Clock): readonly RecordedRequest[] {
+function readLostRequests(folder: string, clock: Clock): readonly RecordedRequest[] {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   const requests = names.flatMap((name) => readRequestFile(folder, name, clock) ?? []);
   return requests.filter((request) => isLost(request) && !isBounded(request)).sort((a, b) => a.sentAt - b.sentAt);
 }
 
-function inFolder<T>(folder: string, action: () => T): T {
+function withFolderErrors<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (thrown) {
@@ -59,16 +67,16 @@ function inFolder<T>(folder: string, action: () => T): T {
 }
 
 /** Nodes of different clusters can have the same name, and only one of them may have recovered. */
-function uniqueName(request: RecordedRequest, all: readonly RecordedRequest[]): string {
-  const namesakes = all.filter((other) => blockedName(other) === blockedName(request));
-  return new Set(namesakes.map(longName)).size > 1 ? longName(request) : blockedName(request);
+function uniqueServerName(request: RecordedRequest, allRequests: readonly RecordedRequest[]): string {
+  const namesakes = allRequests.filter((other) => blockedName(other) === blockedName(request));
+  return new Set(namesakes.map(nameWithUrlHash)).size > 1 ? nameWithUrlHash(request) : blockedName(request);
 }
 
-function longName(request: RecordedRequest): string {
+function nameWithUrlHash(request: RecordedRequest): string {
   return `${blockedName(request)}@${request.urls[0]?.slice(0, 6) ?? 'unknown'}`;
 }
 
-function describe({ detail, sentAt }: RecordedRequest): string {
+function describeRequest({ detail, sentAt }: RecordedRequest): string {
   if (sentAt === 0) return '  a request whose record is damaged';
   const what = textOf(detail['key']) ?? `datastore ${commaList(detail['stores']).join(', ')}`;
   return `  ${what}, sent at ${isoTime(sentAt / 1000)}`;

@@ -24,7 +24,7 @@ export function withoutSendCommand(error: string, argv: readonly string[]): stri
 }
 
 /** Adds the `view` and `report` commands. Their code is only loaded when they run. */
-export function addViewCommands(program: Command, done: (code: ExitCode) => void): void {
+export function addViewCommands(program: Command, setExitCode: (code: ExitCode) => void): void {
   withClusterOptions(program.command('view'))
     .summary('Show the cluster in a browser.')
     .description('Show the cluster or backup server in a browser on this machine.')
@@ -32,7 +32,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--no-open', 'print the URL without opening a browser')
     .action(async (flags: ViewFlags) => {
       const { runView } = await import('./view.ts');
-      done(await runView(flags));
+      setExitCode(await runView(flags));
     });
 
   withClusterOptions(program.command('report'))
@@ -63,6 +63,6 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     )
     .action(async (flags: ReportFlags) => {
       const { runReport } = await import('./report/report.ts');
-      done(await runReport(flags));
+      setExitCode(await runReport(flags));
     });
 }

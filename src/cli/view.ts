@@ -31,9 +31,9 @@ export interface OneCluster extends OpenedSettings {
  * @throws ConfigErrors
  */
 export async function openOneCluster(flags: ClusterFlags, printLine: (line: string) => void): Promise<OneCluster> {
-  const given = { toolsets: 'all', envFile: flags.settings, config: flags.config };
+  const configFlags = { toolsets: 'all', envFile: flags.settings, config: flags.config };
   const opened = await openSettings(
-    given,
+    configFlags,
     { role: flags.demo === true ? 'recommended' : undefined, fault: flags.fault },
     printLine,
   );
@@ -88,14 +88,14 @@ function explainUnusablePort(thrown: unknown): never {
   throw new ConfigErrors([new ConfigError('--port', { what, accepts: 'another port, or 0 for any free one' })]);
 }
 
-const OPENERS: Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>> = {
+const BROWSER_COMMANDS: Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>> = {
   darwin: ['open'],
   win32: ['rundll32', 'url.dll,FileProtocolHandler'],
 };
 
 /** Opens a browser if one is available. The URL is printed either way. */
 function openBrowser(url: string): void {
-  const [command, ...args] = OPENERS[process.platform] ?? ['xdg-open'];
+  const [command, ...args] = BROWSER_COMMANDS[process.platform] ?? ['xdg-open'];
   const opener = spawn(command, [...args, url], { stdio: 'ignore', detached: true });
   opener.once('error', () => undefined);
   opener.unref();

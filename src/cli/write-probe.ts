@@ -58,10 +58,10 @@ interface Probe {
 /** Builds the ten probe requests, with their paths filled in. */
 export function writeProbes(targets: ProbeTargets): readonly Probe[] {
   const { node, storage, qemu, lxc } = targets;
-  const onNode = (name: string): string => `/nodes/${checkSegment('node', name)}`;
-  const content = storage && `${onNode(storage.node)}/storage/${checkSegment('storage', storage.storage)}/content`;
-  const snapshot = (type: 'qemu' | 'lxc', guest: ProbeTargets['qemu']): string | undefined =>
-    guest && `${onNode(guest.node)}/${type}/${checkSegment('vmid', guest.vmid)}/snapshot`;
+  const nodePath = (name: string): string => `/nodes/${checkSegment('node', name)}`;
+  const contentPath = storage && `${nodePath(storage.node)}/storage/${checkSegment('storage', storage.storage)}/content`;
+  const snapshotPath = (type: 'qemu' | 'lxc', guest: ProbeTargets['qemu']): string | undefined =>
+    guest && `${nodePath(guest.node)}/${type}/${checkSegment('vmid', guest.vmid)}/snapshot`;
   const probeAt = (template: string, path: string | undefined): Probe => ({ method: 'POST', template, path });
   const post = (path: string): Probe => probeAt(path, path);
   return [
@@ -71,10 +71,10 @@ export function writeProbes(targets: ProbeTargets): readonly Probe[] {
     post('/cluster/firewall/rules'),
     post('/cluster/backup'),
     post('/cluster/ha/resources'),
-    probeAt('/nodes/{node}/network', node && `${onNode(node)}/network`),
-    probeAt('/nodes/{node}/storage/{storage}/content', content),
-    probeAt('/nodes/{node}/qemu/{vmid}/snapshot', snapshot('qemu', qemu)),
-    probeAt('/nodes/{node}/lxc/{vmid}/snapshot', snapshot('lxc', lxc)),
+    probeAt('/nodes/{node}/network', node && `${nodePath(node)}/network`),
+    probeAt('/nodes/{node}/storage/{storage}/content', contentPath),
+    probeAt('/nodes/{node}/qemu/{vmid}/snapshot', snapshotPath('qemu', qemu)),
+    probeAt('/nodes/{node}/lxc/{vmid}/snapshot', snapshotPath('lxc', lxc)),
   ];
 }
 
@@ -91,14 +91,14 @@ export async function probeWrites(
   const connections = openConnections(settings.tls, pve.help);
   try {
     const results: ProbeResult[] = [];
-    for (const probe of writeProbes(targets)) results.push(await send(connections, url, settings, probe));
+    for (const probe of writeProbes(targets)) results.push(await sendProbe(connections, url, settings, probe));
     return results;
   } finally {
     connections.close();
   }
 }
 
-async function send(
+async function sendProbe(
   connections: Connections,
   url: string,
   settings: ClusterSettings,
@@ -114,7 +114,7 @@ async function send(
     };
   }
   try {
-    const wanted: AbortableRequestOptions = {
+    const requestOptions: AbortableRequestOptions = {
       agent: connections.agentFor(url),
       method,
       headers: {
@@ -124,9 +124,9 @@ async function send(
       },
       stop: abortAfter(systemClock, LIMIT_MS.writeProbe),
     };
-    const question = request(new URL(`${url}/api2/json${path}`), wanted);
-    question.write(UNKNOWN_PARAMETER);
-    const response = await readResponse(await responseTo(question, wanted.stop));
+    const probeRequest = request(new URL(`${url}/api2/json${path}`), requestOptions);
+    probeRequest.write(UNKNOWN_PARAMETER);
+    const response = await readResponse(await responseTo(probeRequest, requestOptions.stop));
     const { status, reason } = response;
     // A proxy's refusal says nothing about the token's privileges.
     if (proxyError(response, pve.help) !== undefined)
