@@ -21,9 +21,32 @@ const HELP_ORDER = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'call'
 /** These do the same for any settings. They still take --settings, so that an alias or a script can give it to every command. */
 const COMMANDS_WITHOUT_SETTINGS = ['demo', 'http-token', 'unblock', 'completion'];
 
+type SetExitCode = (code: ExitCode) => void;
+
 /** Runs the command given in `argv`. A command's code is only loaded when it runs. */
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
-  let code: ExitCode = EXIT.ok;
+  let exitCode: ExitCode = EXIT.ok;
+  const program = buildProgram(argv, (code) => {
+    exitCode = code;
+  });
+  try {
+    await program.parseAsync(withDefaultCommand(argv), { from: 'user' });
+  } catch (thrown) {
+    if (thrown instanceof UnusableFile) {
+      process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
+      return EXIT.failed;
+    }
+    if (thrown instanceof ConfigErrors) {
+      process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
+      return EXIT.usage;
+    }
+    if (!(thrown instanceof CommanderError)) throw thrown;
+    return thrown.exitCode === 0 ? EXIT.ok : EXIT.usage;
+  }
+  return exitCode;
+}
+
+function buildProgram(argv: readonly string[], setExitCode: SetExitCode): Command {
   const program = new Command('mcp-proxmox')
     .description('Read-only MCP server for Proxmox VE and Proxmox Backup Server.')
     .configureHelp({ visibleCommands: listCommandsForHelp, subcommandTerm: (command) => command.name() })
@@ -36,15 +59,32 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .showHelpAfterError('(--help shows the flags)')
     .exitOverride();
 
+  addServeCommand(program, setExitCode);
+  addCheckCommand(program, setExitCode);
+  addDemoCommand(program, setExitCode);
+  addHttpTokenCommand(program, setExitCode);
+  addUnblockCommand(program, setExitCode);
+  addViewCommands(program, setExitCode);
+  addAcceptCommand(program, setExitCode);
+  addShellCommands(program, setExitCode);
+  for (const command of program.commands)
+    if (COMMANDS_WITHOUT_SETTINGS.includes(command.name())) command.addOption(new Option('--settings <path>').hideHelp());
+  program.on('command:*', ([word = '']: string[]) => program.error(describeUnknownCommand(word, program)));
+  return program;
+}
+
+function addServeCommand(program: Command, setExitCode: SetExitCode): void {
   const serving = serveCommand().copyInheritedSettings(program);
   program.addCommand(serving);
   serving.action(async (flags: ServeFlags) => {
     const strayFlag = strayHttpFlag(serving);
     if (strayFlag !== undefined) serving.error(`mcp-proxmox: ${strayFlag} works only with --http`);
     const { serve } = await import('./serve.ts');
-    code = await serve(flags);
+    setExitCode(await serve(flags));
   });
+}
 
+function addCheckCommand(program: Command, setExitCode: SetExitCode): void {
   program
     .command('check')
     .summary('Check the connection, the certificate and the token.')
@@ -66,9 +106,11 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     )
     .action(async (flags: CheckFlags & { settings?: string }) => {
       const { runCheck } = await import('./check.ts');
-      code = await runCheck({ ...flags, envFile: flags.settings ?? flags.envFile });
+      setExitCode(await runCheck({ ...flags, envFile: flags.settings ?? flags.envFile }));
     });
+}
 
+function addDemoCommand(program: Command, setExitCode: SetExitCode): void {
   program
     .command('demo')
     .summary('Show a few answers about a made-up cluster.')
@@ -77,9 +119,11 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .option('--fault <name>', 'simulate an outage; --fault list shows the choices')
     .action(async (flags: DemoFlags) => {
       const { runDemo } = await import('./demo.ts');
-      code = await runDemo(flags);
+      setExitCode(await runDemo(flags));
     });
+}
 
+function addHttpTokenCommand(program: Command, setExitCode: SetExitCode): void {
   program
     .command('http-token <name>')
     .summary('Create a token for a caller of serve --http.')
@@ -89,9 +133,11 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .option('--expires <when>', 'date such as 2027-01-31, or a period such as 90d')
     .action(async (name: string, flags: HttpTokenFlags) => {
       const { runHttpToken } = await import('./http-token.ts');
-      code = runHttpToken(name, flags);
+      setExitCode(runHttpToken(name, flags));
     });
+}
 
+function addUnblockCommand(program: Command, setExitCode: SetExitCode): void {
   program
     .command('unblock')
     .summary('Read a node or backup server again after a hang.')
@@ -101,34 +147,8 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .argument('[name]', "a node's name, or backup-server; without it, list what is blocked")
     .action(async (name: string | undefined) => {
       const { runUnblock } = await import('./unblock.ts');
-      code = runUnblock(name);
+      setExitCode(runUnblock(name));
     });
-
-  const done = (given: ExitCode): void => {
-    code = given;
-  };
-  addViewCommands(program, done);
-  addAcceptCommand(program, done);
-  addShellCommands(program, done);
-  for (const command of program.commands)
-    if (COMMANDS_WITHOUT_SETTINGS.includes(command.name())) command.addOption(new Option('--settings <path>').hideHelp());
-  program.on('command:*', ([word = '']: string[]) => program.error(describeUnknownCommand(word, program)));
-
-  try {
-    await program.parseAsync(withDefaultCommand(argv), { from: 'user' });
-  } catch (thrown) {
-    if (thrown instanceof UnusableFile) {
-      process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
-      return EXIT.failed;
-    }
-    if (thrown instanceof ConfigErrors) {
-      process.stderr.write(`mcp-proxmox: ${thrown.message}\n`);
-      return EXIT.usage;
-    }
-    if (!(thrown instanceof CommanderError)) throw thrown;
-    return thrown.exitCode === 0 ? EXIT.ok : EXIT.usage;
-  }
-  return code;
 }
 
 /** Without a command it serves, as MCP clients expect. Someone who only asks for help wants the commands. */

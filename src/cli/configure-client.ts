@@ -83,7 +83,8 @@ function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): Clien
   if (demo && (hasValueFlags || file !== undefined || flags.secret !== undefined)) {
     return '--demo uses the demo cluster and takes no settings';
   }
-  if (file !== undefined && (flags.secret ?? 'file') !== 'file') return `--settings conflicts with --secret ${flags.secret}`;
+  if (file !== undefined && flags.secret !== undefined && flags.secret !== 'file')
+    return `--settings conflicts with --secret ${flags.secret}`;
   const defaultsToPrompt = hasValueFlags && file === undefined && client.secretBy.includes('prompt');
   const secretBy = flags.secret ?? (defaultsToPrompt ? 'prompt' : 'file');
   if (!client.secretBy.includes(secretBy)) {

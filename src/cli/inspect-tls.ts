@@ -76,8 +76,8 @@ export function judge(tls: TlsSettings, leaf: Leaf | undefined, fault: string | 
   if (tls.fingerprints.length > 0) {
     if (leaf === undefined || !tls.fingerprints.includes(leaf.fingerprint))
       return { state: 'untrusted', by: undefined, why: 'pin' };
-    if (tls.caPem === undefined || fault === undefined)
-      return { state: 'pinned', by: tls.caPem === undefined ? undefined : 'ca', why: undefined };
+    if (tls.caPem === undefined) return { state: 'pinned', by: undefined, why: undefined };
+    if (fault === undefined) return { state: 'pinned', by: 'ca', why: undefined };
   }
   return fault === undefined ? { state: 'verified', by, why: undefined } : { state: 'untrusted', by, why: fault };
 }

@@ -39,16 +39,21 @@ export async function openSettings(
   { role, fault }: DemoChoice,
   printLine: (line: string) => void,
 ): Promise<OpenedSettings> {
-  const options = { env: process.env, flags };
-  if (role === undefined) {
-    if (fault !== undefined)
-      throw new ConfigErrors([
-        new ConfigError('--fault', { what: 'works only with the demo cluster', accepts: 'it with --demo' }),
-      ]);
-    const loadOptions = { ...options, flags: await withUsualFile(flags, printLine), recordsOrigin: true };
-    const settings = withStateFolder(await loadSettings(loadOptions));
-    return { settings: await withAcceptedFindings(settings, USUAL_ACCEPTED_FILE, printLine), close: async () => undefined };
-  }
+  if (role !== undefined) return openDemoSettings(flags, role, fault, printLine);
+  if (fault !== undefined)
+    throw new ConfigErrors([new ConfigError('--fault', { what: 'works only with the demo cluster', accepts: 'it with --demo' })]);
+  const loadOptions = { env: process.env, flags: await withUsualFile(flags, printLine), recordsOrigin: true };
+  const settings = withStateFolder(await loadSettings(loadOptions));
+  return { settings: await withAcceptedFindings(settings, USUAL_ACCEPTED_FILE, printLine), close: async () => undefined };
+}
+
+/** Starts the demo cluster, and returns settings that connect to it. */
+async function openDemoSettings(
+  flags: ConfigFlags,
+  role: NonNullable<DemoChoice['role']>,
+  fault: string | undefined,
+  printLine: (line: string) => void,
+): Promise<OpenedSettings> {
   const [{ startDemo }, { demoClusterSettings, demoServerSettings }] = await Promise.all([
     import('./start-demo.ts'),
     import('./demo-settings.ts'),
@@ -59,7 +64,7 @@ export async function openSettings(
   const server = demoServerSettings(demo.backupServer);
   const connections = { clusters: new Map([[cluster.name, cluster]]), backupServers: new Map([[server.name, server]]) };
   try {
-    const settings = await loadSettings({ ...options, ...connections });
+    const settings = await loadSettings({ env: process.env, flags, ...connections });
     return { settings: await withAcceptedFindings(settings, DEMO_ACCEPTED_FILE, printLine), close: demo.close };
   } catch (thrown) {
     // An open demo cluster would keep the process alive after the error.

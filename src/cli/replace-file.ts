@@ -35,7 +35,8 @@ const DESCRIPTOR_PATH = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
 export async function replaceFile(path: string, text: string, { newMode = 0o666 }: ReplaceOptions = {}): Promise<void> {
   try {
     const oldStats = await undefinedIfMissing(stat(path));
-    if (oldStats?.isFile() === false || DESCRIPTOR_PATH.test(path)) return await writeFile(path, text);
+    const isSpecialFile = oldStats !== undefined && !oldStats.isFile();
+    if (isSpecialFile || DESCRIPTOR_PATH.test(path)) return await writeFile(path, text);
     if (oldStats !== undefined) await requireWritable(path, oldStats);
     await writeAndRename(await resolveLinks(path), text, oldStats, newMode);
   } catch (thrown) {

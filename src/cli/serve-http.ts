@@ -17,11 +17,17 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
     bearer: 'bearer tokens',
     proxy: 'callers identified by a proxy',
   };
-  printLine(
-    `serving MCP at ${server.url}, ${settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`}; ${authDescriptions[options.auth.kind]}`,
-  );
+  const clusters = settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`;
+  printLine(`serving MCP at ${server.url}, ${clusters}; ${authDescriptions[options.auth.kind]}`);
   if (server.metricsUrl !== undefined) printLine(`metrics at ${server.metricsUrl}`);
-  const signal = await new Promise<string>((resolve) => {
+  const signal = await waitForStopSignal();
+  printLine(`${signal}: stopping`);
+  await server.close();
+  return EXIT.ok;
+}
+
+function waitForStopSignal(): Promise<NodeJS.Signals> {
+  return new Promise((resolve) => {
     const signals = ['SIGTERM', 'SIGINT'] as const;
     const stop = (name: NodeJS.Signals): void => {
       // Remove the listeners, so that a second SIGTERM or SIGINT kills the process immediately.
@@ -30,7 +36,4 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
     };
     for (const signal of signals) process.on(signal, stop);
   });
-  printLine(`${signal}: stopping`);
-  await server.close();
-  return EXIT.ok;
 }

@@ -46,14 +46,19 @@ export async function serve(flags: ServeFlags): Promise<ExitCode> {
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     printLine(thrown.message);
-    const hasSettings = flags.demo ?? flags.settings ?? flags.envFile ?? flags.config;
-    if (hasSettings === undefined && Object.keys(process.env).every((name) => !/^(?:PROXMOX|PBS)_/.test(name))) {
+    const settingsFlag = flags.demo ?? flags.settings ?? flags.envFile ?? flags.config;
+    if (settingsFlag === undefined && !hasProxmoxVariables()) {
       printLine(`No cluster? Add --demo to try a made-up one. To connect yours, run: ${ownCommand('setup')}`);
     }
     return EXIT.usage;
   }
 }
 
+function hasProxmoxVariables(): boolean {
+  return Object.keys(process.env).some((name) => /^(?:PROXMOX|PBS)_/.test(name));
+}
+
+/** Converts Commander's values. `--http` or `--metrics` without an address becomes an empty string, meaning the default. */
 function toHttpFlags({ http, metrics, auth, ...otherFlags }: ServeFlags): HttpFlags {
   return { ...otherFlags, http: typeof http === 'string' ? http : '', metrics: metrics === true ? '' : metrics, noAuth: !auth };
 }

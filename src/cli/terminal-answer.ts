@@ -23,32 +23,41 @@ export interface Excerpt {
 
 /** @param shown undefined keeps everything */
 export function answerForTerminal(text: string, width: number, shown?: Excerpt): readonly string[] {
-  const all = splitLines(text);
-  const firstRemark = all.find(isLabelledLine);
-  const lines: string[] = [];
+  const allLines = splitLines(text);
+  const firstRemark = allLines.find(isLabelledLine);
+  const shownLines = shown === undefined ? allLines : keepSections(allLines, shown.sections);
+  const output: string[] = [];
   let table: string[][] = [];
-  for (const line of [...(shown === undefined ? all : keepSections(all, shown.sections)), '']) {
+  // A table is printed at the first line after it, so an empty line is added for a table at the very end.
+  for (const line of [...shownLines, '']) {
     if (line.includes('\t')) {
-      table.push(line.split('\t').map((cell, column) => makeCommandsUnbreakable(cell, table[0]?.[column])));
+      const [header] = table;
+      table.push(line.split('\t').map((cell, column) => makeCommandsUnbreakable(cell, header?.[column])));
       continue;
     }
-    const isKept = (column: number): boolean => shown?.columns.includes(table[0]?.[column] ?? '') ?? true;
-    const rows = table.map((row) => row.filter((_, column) => isKept(column)));
-    lines.push(...layOutTable(rows, width));
-    if (sectionTitled(line) !== undefined || line === firstRemark) lines.push('');
-    lines.push(...wrapWords(makeCommandsUnbreakable(line), width));
+    output.push(...layOutTable(shown === undefined ? table : keepColumns(table, shown.columns), width));
     table = [];
+    if (sectionTitled(line) !== undefined || line === firstRemark) output.push('');
+    output.push(...wrapWords(makeCommandsUnbreakable(line), width));
   }
-  return lines.map((line) => line.replaceAll(UNBREAKABLE_SPACE, ' '));
+  return output.map((line) => line.replaceAll(UNBREAKABLE_SPACE, ' '));
 }
+
+function keepColumns(table: Table, columnNames: readonly string[]): Table {
+  const [header = []] = table;
+  return table.map((row) => row.filter((_, column) => columnNames.includes(header[column] ?? '')));
+}
+
+/** Matches a cell that is just `critical` or `error`, a count such as `2 critical`, and the label `Error`. */
+const CRITICAL_TEXT = /(?<=^| {2})(?:critical|error)(?= {2}|$)|\b[1-9]\d* critical\b|^Error(?= \()/g;
+/** Matches a cell that is just `warning`, a count such as `3 warnings`, and the label `Problem`. */
+const WARNING_TEXT = /(?<=^| {2})warning(?= {2}|$)|\b[1-9]\d* warnings?\b|^Problem(?=:| \()/g;
 
 /** Colours a line of the layout. A severity counts only as a cell of its own, or after its number. */
 export function paintLine(line: string, paint: Paint): string {
   if (sectionTitled(line) !== undefined) return paint.strong(line);
   if (isFenceLine(line)) return paint.faint(line);
-  return line
-    .replace(/(?<=^| {2})(?:critical|error)(?= {2}|$)|\b[1-9]\d* critical\b|^Error(?= \()/g, paint.bad)
-    .replace(/(?<=^| {2})warning(?= {2}|$)|\b[1-9]\d* warnings?\b|^Problem(?=:| \()/g, paint.warn);
+  return line.replace(CRITICAL_TEXT, paint.bad).replace(WARNING_TEXT, paint.warn);
 }
 
 /** A tab in a quoted log makes no table. */
@@ -61,10 +70,11 @@ function splitLines(text: string): readonly string[] {
 }
 
 function makeCommandsUnbreakable(text: string, column = ''): string {
-  const glue = (command: string): string => command.replaceAll(' ', UNBREAKABLE_SPACE);
-  const start = COMMAND_COLUMNS.includes(column) ? 0 : text.indexOf(ownCommand(''));
-  const glued = start < 0 ? text : text.slice(0, start) + glue(text.slice(start));
-  return glued.replace(IN_BACKTICKS, glue).replace(TOOL_CALL, glue).replace(SHELL_COMMAND, glue);
+  const protect = (command: string): string => command.replaceAll(' ', UNBREAKABLE_SPACE);
+  // A cell of a command column is one command. Elsewhere, a command of this program runs to the end of the text.
+  const commandStart = COMMAND_COLUMNS.includes(column) ? 0 : text.indexOf(ownCommand(''));
+  const protectedText = commandStart < 0 ? text : text.slice(0, commandStart) + protect(text.slice(commandStart));
+  return protectedText.replace(IN_BACKTICKS, protect).replace(TOOL_CALL, protect).replace(SHELL_COMMAND, protect);
 }
 
 function keepSections(lines: readonly string[], sectionNames: readonly string[]): readonly string[] {
@@ -79,21 +89,29 @@ function keepSections(lines: readonly string[], sectionNames: readonly string[])
 /** Columns that don't fit go under their row, or into a second table if they are short and the first column names each row. */
 function layOutTable(table: Table, width: number): readonly string[] {
   const fits = (lines: readonly string[]): boolean => lines.every((line) => line.length <= width);
-  const whole = hangingColumns(table, width).flat();
-  if (fits(whole)) return whole;
+  const wholeTable = hangingColumns(table, width).flat();
+  if (fits(wholeTable)) return wholeTable;
+
   const [header = []] = table;
-  const firstColumns = (count: number) => alignColumns(table.map((row) => row.slice(0, count)));
-  let count = header.length;
-  while (count > 1 && !fits(firstColumns(count))) count -= 1;
-  const rest = table.map((row) => row.toSpliced(1, count - 1));
-  const longRows = rest.filter((row) => row.some((cell) => cell.length > MAX_SHORT_CELL_CHARS));
-  const isShort = longRows.length < table.length / 4;
-  const hasKey = new Set(firstColumns(1)).size === table.length;
-  if (count > 1 && isShort && hasKey) return [...firstColumns(count), '', ...layOutTable(rest, width)];
-  return firstColumns(count).flatMap((line, at) => {
-    const labelled = header.map((name, column) => [`  ${name}:`, table[at]?.[column] ?? '']).slice(count);
-    const below = labelled.filter(([, cell]) => at > 0 && cell !== '');
-    return [...wrapWords(line, width), ...hangingColumns(below, width).flat()];
+  const alignFirstColumns = (count: number) => alignColumns(table.map((row) => row.slice(0, count)));
+  let fittingColumns = header.length;
+  while (fittingColumns > 1 && !fits(alignFirstColumns(fittingColumns))) fittingColumns -= 1;
+  const firstTableLines = alignFirstColumns(fittingColumns);
+
+  // A second table repeats the first column, followed by those that didn't fit.
+  const secondTable = table.map((row) => row.toSpliced(1, fittingColumns - 1));
+  const longRows = secondTable.filter((row) => row.some((cell) => cell.length > MAX_SHORT_CELL_CHARS));
+  const isMostlyShort = longRows.length < table.length / 4;
+  const isFirstColumnUnique = new Set(alignFirstColumns(1)).size === table.length;
+  if (fittingColumns > 1 && isMostlyShort && isFirstColumnUnique)
+    return [...firstTableLines, '', ...layOutTable(secondTable, width)];
+
+  return firstTableLines.flatMap((line, rowIndex) => {
+    const isHeader = rowIndex === 0;
+    if (isHeader) return wrapWords(line, width);
+    const labelledCells = header.map((name, column) => [`  ${name}:`, table[rowIndex]?.[column] ?? '']);
+    const overflowCells = labelledCells.slice(fittingColumns).filter(([, cell]) => cell !== '');
+    return [...wrapWords(line, width), ...hangingColumns(overflowCells, width).flat()];
   });
 }
 

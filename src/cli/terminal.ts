@@ -38,9 +38,10 @@ export function alignColumns(rows: readonly (readonly string[])[]): readonly str
       if (i < row.length - 1) widths[i] = Math.max(widths[i] ?? 0, [...cell].length);
     });
   }
+  const pad = (cell: string, width: number): string => cell + ' '.repeat(Math.max(0, width - [...cell].length));
   return rows.map((row) =>
     row
-      .map((cell, i) => (i === row.length - 1 ? cell : cell + ' '.repeat(Math.max(0, (widths[i] ?? 0) - [...cell].length))))
+      .map((cell, i) => (i === row.length - 1 ? cell : pad(cell, widths[i] ?? 0)))
       .join('  ')
       .trimEnd(),
   );

@@ -17,9 +17,12 @@ export function withClusterOptions(command: Command): Command {
  * later word can be a part of it.
  */
 export function withoutSendCommand(error: string, argv: readonly string[]): string {
-  const at = argv.findIndex((word) => /^--send\b/.test(word));
-  const later = at < 0 ? [] : argv.slice(at).filter((word) => !/^--[a-z-]+$/.test(word));
-  if (!later.some((word) => error.includes(`'${word}'`))) return error.replace(/(unknown option '--[\w-]+)=.*'/s, "$1'");
+  const sendIndex = argv.findIndex((word) => /^--send\b/.test(word));
+  const isBareFlag = (word: string): boolean => /^--[a-z-]+$/.test(word);
+  const sensitiveWords = sendIndex < 0 ? [] : argv.slice(sendIndex).filter((word) => !isBareFlag(word));
+  const quotesSensitiveWord = sensitiveWords.some((word) => error.includes(`'${word}'`));
+  // The flag may be misspelt, as in `--sned=...`, so the value of an unknown option is dropped too.
+  if (!quotesSensitiveWord) return error.replace(/(unknown option '--[\w-]+)=.*'/s, "$1'");
   return "error: an argument from --send on is wrong; it isn't shown, because it may hold a key. Put the whole command in quotation marks\n";
 }
 
