@@ -18,6 +18,7 @@ import { wrapWords } from './terminal.ts';
 
 export interface CheckFlags {
   readonly checkWriteDenied?: boolean | undefined;
+  /** Also show the commands that grant optional privileges. */
   readonly optional?: boolean | undefined;
   readonly json?: boolean | undefined;
   readonly envFile?: string | undefined;
@@ -32,7 +33,10 @@ export interface CheckFlags {
 
 const printLine = linePrinter('check');
 
-/** `mcp-proxmox check`: prints the report to standard output and progress to standard error. */
+/**
+ * `mcp-proxmox check`: tests the connection, certificate and token of each cluster and backup server. Prints the report to
+ * standard output and progress to standard error.
+ */
 export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
   if (flags.demo !== undefined) printLine(`starting the demo cluster, with its token "${flags.demo}"; nothing in it is real`);
   else reportIgnoredFile(flags, printLine);
@@ -58,6 +62,10 @@ export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
   }
 }
 
+/**
+ * Returns the cluster that `--cluster` names, or all without that flag. For an unknown name, prints an error and returns
+ * undefined.
+ */
 function selectClusters(settings: Settings, name: string | undefined): readonly ClusterSettings[] | undefined {
   if (name === undefined) return [...settings.clusters.values()];
   const namedCluster = settings.clusters.get(name);
@@ -75,7 +83,7 @@ async function checkAll(
   flags: CheckFlags,
   settings: Settings,
 ): Promise<ExitCode> {
-  // It goes over the whole report, because strings from the API could contain a secret.
+  // The whole report is redacted, because strings from the API could contain a secret.
   const redactor = knownSecrets(configuredSecrets(settings));
   const reports: { clusters: ClusterReport[]; servers: ServerReport[] } = { clusters: [], servers: [] };
   const options = { ...optionsForStdout(), showsOptional: flags.optional, quotesLogs: settings.logExcerpts };
@@ -102,12 +110,16 @@ async function checkAll(
   return exitOf(reports);
 }
 
+/** The verdict on one cluster or backup server, with its rendered report. */
 interface Outcome extends Verdict {
   readonly name: string;
   readonly text: string;
 }
 
-/** Only the end stays on the screen, so what the user must act on comes after any report's "All good.". */
+/**
+ * Joins the reports, and adds closing warnings. What the user must act on comes last, because only the end stays on the
+ * screen.
+ */
 function joinReports(outcomes: readonly Outcome[], width: number): string {
   const withPermissions = outcomes.filter(({ hasNoPermissions }) => !hasNoPermissions);
   const withoutPermissions = outcomes.filter(({ hasNoPermissions }) => hasNoPermissions);

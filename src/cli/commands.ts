@@ -16,9 +16,10 @@ import { addViewCommands, withoutSendCommand } from './view-commands.ts';
 
 const DEMO_ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
 
+/** The commands that `--help` lists first. */
 const HELP_ORDER = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'call', 'tools', 'client-config', 'serve'];
 
-/** These do the same for any settings. They still take --settings, so that an alias or a script can give it to every command. */
+/** Commands that ignore the settings. They still take --settings, so that an alias or a script can give it to every command. */
 const COMMANDS_WITHOUT_SETTINGS = ['demo', 'http-token', 'unblock', 'completion'];
 
 type SetExitCode = (code: ExitCode) => void;
@@ -151,7 +152,7 @@ function addUnblockCommand(program: Command, setExitCode: SetExitCode): void {
     });
 }
 
-/** Without a command it serves, as MCP clients expect. Someone who only asks for help wants the commands. */
+/** Puts `serve` first if no command is given, as MCP clients expect. A leading `--help` still lists all commands. */
 function withDefaultCommand(argv: readonly string[]): readonly string[] {
   const [first] = argv;
   if (first === '--help') return argv;
@@ -160,6 +161,7 @@ function withDefaultCommand(argv: readonly string[]): readonly string[] {
 
 function describeUnknownCommand(word: string, program: Command): string {
   const names = listCommandsForHelp(program).map((command) => command.name());
+  // A word with an underscore, such as `list_guests`, is probably a tool's name.
   const tool = word.includes('_') ? word : 'check_health';
   return `error: unknown command '${word}'. Try: ${ownCommand(closest(word, names) ?? `call ${tool}`)}`;
 }

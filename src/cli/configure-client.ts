@@ -122,7 +122,7 @@ export function absolute(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
 
-/** Claude Code's file applies to one folder only. */
+/** For Claude Code, whose file applies to one folder only, returns the command that adds the server to all projects. */
 function allProjectsHint(client: ClientDefinition, { name, entry }: ClientSnippet): readonly string[] {
   if (client.id !== 'claude-code' || entry.env !== undefined) return [];
   return [`or, for all your projects: claude mcp add --scope user ${name} -- ${commandLine(entry, [])}`];

@@ -1,5 +1,6 @@
 import type { Excerpt } from './terminal-answer.ts';
 
+/** A question of `mcp-proxmox demo`: the user's words (`ask`), and the tool call that answers them. */
 export interface Question {
   readonly ask: string;
   readonly tool: string;
@@ -22,7 +23,7 @@ const REBOOT_QUESTION: Question = {
   shown: { sections: ['events'], columns: ['time', 'what'] },
 };
 
-/** An administrator's Monday morning. */
+/** The questions that the demo asks, in order. */
 export const QUESTIONS: readonly Question[] = [
   {
     ask: 'What should I fix first?',

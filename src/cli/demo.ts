@@ -98,7 +98,7 @@ async function askQuestions(client: Client, flags: DemoFlags): Promise<number> {
     for (const line of wrapWords(callText(tool, args), width)) print(paint.faint(INDENT + line));
     const result = await callOrFail(client, tool, args);
     const isError = result.isError === true;
-    // What is missing from an answer is the point of a simulated outage.
+    // A simulated outage is meant to show the answer's gaps, which an excerpt would leave out.
     const showsWholeAnswer = flags.full === true || flags.fault !== undefined || isError;
     for (const line of answerForTerminal(withoutCursor(textOf(result)), width, showsWholeAnswer ? undefined : shown))
       print((INDENT + (isError ? paint.bad(line) : paintLine(line, paint))).trimEnd());
@@ -107,7 +107,7 @@ async function askQuestions(client: Client, flags: DemoFlags): Promise<number> {
   return failureCount;
 }
 
-/** A protocol error (an unknown tool, a server that died) counts as a failed answer. */
+/** Calls a tool, and never throws. A protocol error (an unknown tool, a server that died) counts as a failed answer. */
 async function callOrFail(client: Client, name: string, args: Readonly<Record<string, unknown>>): Promise<CallToolResult> {
   try {
     return await client.callTool({ name, arguments: { ...args } });

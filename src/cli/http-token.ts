@@ -1,3 +1,5 @@
+/** `mcp-proxmox http-token`: creates a bearer token with which a caller authenticates to `serve --http`. */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { selectToolsets } from '../config/toolsets.ts';
 import { CALLER_NAME, parseExpiryTime } from '../server/http/auth-file.ts';
@@ -42,9 +44,9 @@ export function makeHttpToken(
   };
 }
 
-/** Also takes a time of day, as the callers file does. */
+/** Parses `--expires`: a date, a period such as `90d`, or a date with a time of day, as in the --auth-file. */
 function parseExpiry(typed: string, now: number): ReturnType<typeof endIn> {
-  // A date alone goes to endIn, which refuses 30 February where Date.parse makes it 2 March.
+  // A date without a time needs the stricter parser, which refuses 30 February. Date.parse would make it 2 March.
   const ms = typed.includes('T') ? parseExpiryTime(typed) : Number.NaN;
   return Number.isNaN(ms) ? endIn(typed, now) : { ms };
 }

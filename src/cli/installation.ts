@@ -16,8 +16,9 @@ export interface Launch {
 export interface Installation {
   readonly platform: string;
   readonly home: string;
-  /** The running Node.js. It is undefined in a bundle, which the client runs with its own built-in one. */
+  /** The path of the running Node.js. Undefined if a desktop client runs the program as a bundle, with its built-in Node.js. */
   readonly node: string | undefined;
+  /** The real path of this program's main file. */
   readonly script: string;
   readonly isContainer: boolean;
   /** Whether typing this name in a shell runs this file. */
@@ -41,7 +42,10 @@ export function thisInstallation(): Installation {
   };
 }
 
-/** @param argv the arguments of this run */
+/**
+ * Works out how the user can run this program again with the same settings, for the commands that messages suggest.
+ * @param argv the arguments of this run
+ */
 export function invocationOf(installation: Installation, argv: readonly string[]): Invocation {
   const stringOption = { type: 'string' } as const;
   const options = { settings: stringOption, 'env-file': stringOption, config: stringOption };
@@ -63,6 +67,7 @@ export function isImage({ isContainer, script }: Installation): boolean {
   return isContainer && script === SCRIPT_IN_IMAGE;
 }
 
+/** Returns what the user types to start this program, such as `mcp-proxmox` or `node ~/app/mcp-proxmox.mjs`. */
 function formatProgramCommand(installation: Installation): string {
   const { platform, node, script, runs } = installation;
   // A container can't see the options that it was started with.
@@ -74,7 +79,7 @@ function formatProgramCommand(installation: Installation): string {
   return `${runtime} ${formatPathForShell(installation, script)}`;
 }
 
-/** A path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */
+/** Returns a quoted path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */
 function formatPathForShell({ platform, home }: Installation, path: string): string {
   const fullPath = /^(?:~|[a-z]:)[\\/]/i.test(path) ? path : resolve(path);
   const homePrefix = [`${home}/`, '~/'].find((prefix) => fullPath.startsWith(prefix));
@@ -98,13 +103,14 @@ export function commandLine({ command, args }: Launch, flags: readonly string[],
 function ownScript(): string {
   const script = process.argv[1];
   if (script === undefined) throw new Error('the path of mcp-proxmox is not known');
-  // A globally installed command is a symbolic link into the package. The old command for `check` lies beside the main one.
+  // A globally installed command is a symbolic link into the package. `mcp-proxmox-check.mjs` lies beside the main file.
   return realpathSync(script).replace(/-check\.mjs$/, '.mjs');
 }
 
 /**
- * Desktop clients don't read the shell's profile, so they need an absolute path. A link on the PATH, such as Homebrew's, survives
- * an upgrade of Node.js; the versioned file behind it doesn't.
+ * Returns a link on the PATH to the running Node.js, or else its own path. Desktop clients don't read the shell's profile,
+ * so they need an absolute path. A link on the PATH, such as Homebrew's, survives an upgrade of Node.js; the versioned file
+ * behind it doesn't.
  */
 export function lastingNodePath(runningNode: string, searchPath: string): string {
   return linksOnPath(basename(runningNode), searchPath).find((link) => isSameFile(link, runningNode)) ?? runningNode;
@@ -115,6 +121,7 @@ export function isVersionedPath(path: string): boolean {
   return /\d+\.\d+\.\d+|\/snap\/node\/\d+\//.test(path);
 }
 
+/** Returns every file of this name in the folders of a PATH, except in relative and short-lived folders. */
 export function linksOnPath(name: string, searchPath: string): readonly string[] {
   const links = searchPath.split(delimiter).map((folder) => join(folder, name));
   return links.filter((link) => isAbsolute(link) && !SHORT_LIVED_FOLDER.test(link) && existsSync(link));

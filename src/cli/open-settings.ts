@@ -11,7 +11,10 @@ import { asksFor, BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, isSet } from '.
 import { DEMO_ACCEPTED_FILE, USUAL_ACCEPTED_FILE, withAcceptedFindings } from './accepted-findings.ts';
 import { DEFAULT_ENV_FILE } from './clients/entry.ts';
 
-/** Not XDG_STATE_HOME: clients and cron don't pass it on, and all of a user's processes must agree. */
+/**
+ * Where processes share their records of requests. XDG_STATE_HOME is ignored, because clients and cron don't pass it on, and
+ * all of a user's processes must use the same folder.
+ */
 const STATE_FOLDER = '~/.local/state/mcp-proxmox';
 
 /** The settings; call `close` after use. */
@@ -88,7 +91,10 @@ function withStateFolder(settings: Settings): Settings {
   };
 }
 
-/** Falls back on the file that `setup` writes. Any part of another connection rules that out, so that two are never mixed. */
+/**
+ * Adds the settings file that `setup` writes to the flags, if it exists. The file is left out if any part of a connection is
+ * given in another way, so that two connections are never mixed.
+ */
 export async function withUsualFile(flags: ConfigFlags, printLine: (line: string) => void): Promise<ConfigFlags> {
   const { env } = process;
   if (flags.envFile !== undefined || isConnectionInEnvironment()) return flags;
@@ -104,7 +110,7 @@ function isConnectionInEnvironment(): boolean {
   return [PROXMOX_VE, BACKUP_SERVER].some((product) => asksFor(product, (name) => isSet(process.env[name])));
 }
 
-/** Says so if variables keep the file that `setup` wrote from being read. */
+/** Prints a notice if the file that `setup` wrote is ignored because the environment defines a connection. */
 export function reportIgnoredFile(flags: ConfigFlags, printLine: (line: string) => void): void {
   if (flags.envFile !== undefined || !isConnectionInEnvironment()) return;
   const file = resolvePath(DEFAULT_ENV_FILE, process.cwd());
@@ -113,7 +119,10 @@ export function reportIgnoredFile(flags: ConfigFlags, printLine: (line: string) 
   printLine(`ignoring ${file}, because the environment sets ${names.join(', ')}; to use that file, give it with --settings`);
 }
 
-/** A file that can't be read may be meant to define them; loading it then says what is wrong. */
+/**
+ * Whether a configuration file defines no connections. False if it can't be read, since it may be meant to define some;
+ * loading it then reports the problem.
+ */
 async function definesNoConnections(config: string): Promise<boolean> {
   const { parseJsonFile } = await import('../config/json-file.ts');
   const { lacksConnections } = await import('../config/from-file.ts');

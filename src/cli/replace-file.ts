@@ -23,12 +23,18 @@ export interface ReplaceOptions {
 }
 
 const ANY_WRITE_BIT = 0o222;
-/** These can lead to a file that the shell has opened, and may be appending to. */
+/**
+ * Matches paths such as `/dev/stdout` and `/dev/fd/3`, which can lead to a file that the shell has opened and may be
+ * appending to.
+ */
 const DESCRIPTOR_PATH = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
 
 /**
- * Writes beside the file, and renames. A link's target is replaced, the owner and the mode stay, and a read-only file is refused,
- * also to root. A device or a pipe is simply written to. The folder must exist.
+ * Writes a temporary file in the same folder, which must exist, and renames it into place.
+ * - The owner and the mode stay the same.
+ * - If the path is a link, its target is replaced.
+ * - A read-only file is refused, even for root.
+ * - A device or a pipe is written to directly.
  *
  * @throws UnusableFile
  */
@@ -45,7 +51,7 @@ export async function replaceFile(path: string, text: string, { newMode = 0o666 
   }
 }
 
-/** Renaming needs only the folder's permission, so it would get round the file's. */
+/** Throws unless the file itself is writable. Renaming needs only the folder's permission, so it would get round the file's. */
 async function requireWritable(path: string, { mode }: Stats): Promise<void> {
   if ((mode & ANY_WRITE_BIT) === 0) throw new UnusableFile(path, 'is read-only; it was left as it is');
   await access(path, constants.W_OK);

@@ -3,10 +3,10 @@ import { setInvocation } from '../util/words/own-command.ts';
 import { EXIT } from './exit-codes.ts';
 import { invocationOf, thisInstallation } from './installation.ts';
 
-/** Runs the program as this process. The commands are loaded last, because their texts name the program. */
+/** Checks the version of Node.js, runs the command, and sets the exit code of the process. */
 export async function run(argv: readonly string[]): Promise<void> {
-  // A client or cron may use another Node.js than the build did. An old one would start, and then fail in the middle of a call.
-  // Only the major version counts, so that an upgrade stops no scheduled report that works.
+  // A client or cron may use an older Node.js than the build did, which would start and then fail in the middle of a call.
+  // Only the major version is compared, so that upgrading this program doesn't stop a scheduled report that works.
   const minimumVersion = manifest.engines.node.replace('>=', '');
   if (Number.parseInt(process.versions.node, 10) < Number.parseInt(minimumVersion, 10)) {
     process.stderr.write(
@@ -16,6 +16,7 @@ export async function run(argv: readonly string[]): Promise<void> {
     return;
   }
   setInvocation(invocationOf(thisInstallation(), argv));
+  // Imported only now, because the commands' texts include the invocation, which is how the user starts this program.
   const { runCommand } = await import('./commands.ts');
   process.exitCode = await runCommand(argv);
 }

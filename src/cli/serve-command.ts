@@ -6,7 +6,10 @@ const HTTP_HEADING = 'With --http:';
 const AUTH_HEADING = 'With --http, choose who can connect:';
 const collectRepeated = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
 
-/** The flags of `serve`, which is also what runs without a command. Apart from serve.ts, so that completion needn't load it. */
+/**
+ * Defines `serve`, the default command, and its flags. It is separate from serve.ts, so that shell completion needn't load
+ * the server.
+ */
 export function serveCommand(): Command {
   const command = new Command('serve')
     .summary('Serve an MCP client or, with --http, a team.')

@@ -21,7 +21,10 @@ export interface ServeFlags extends ConfigFlags, Omit<HttpFlags, 'http' | 'metri
 
 const printLine = linePrinter();
 
-/** Serves until the client disconnects or, over HTTP, until the process is stopped. Doesn't start if the settings are invalid. */
+/**
+ * Starts the server, unless the settings are invalid. Over HTTP, returns when the process is told to stop. Over stdio,
+ * returns at once, and the server runs until the client disconnects.
+ */
 export async function serve(flags: ServeFlags): Promise<ExitCode> {
   try {
     const { settings, close } = await openServeSettings(flags);
@@ -40,7 +43,7 @@ export async function serve(flags: ServeFlags): Promise<ExitCode> {
       isServingStdio = true;
       return EXIT.ok;
     } finally {
-      // An open demo cluster would keep the process alive.
+      // An open demo cluster would keep the process alive. A stdio server still needs it, and closes it when its input ends.
       if (!isServingStdio) await close();
     }
   } catch (thrown) {

@@ -1,4 +1,7 @@
-/** Lays a text answer out for a terminal. Nothing is cut, and what a person would copy stays on one line, however long. */
+/**
+ * Lays a text answer out for a terminal. Nothing is cut, and what a person would copy stays on one line, however long. In
+ * the answer, a table is a run of lines with tab-separated cells, the first of which is its header.
+ */
 import { isFenceLine, isLabelledLine, sectionTitled } from '../answer/text-lines.ts';
 import { ownCommand } from '../util/words/own-command.ts';
 import { alignColumns, hangingColumns, type Paint, wrapWords } from './terminal.ts';
@@ -9,12 +12,14 @@ type Table = readonly (readonly string[])[];
 const MAX_SHORT_CELL_CHARS = 40;
 const COMMAND_COLUMNS = ['command', 'accept'];
 const IN_BACKTICKS = /`[^`]+`/g;
+/** Matches a call such as `list_guests status=running`. */
 const TOOL_CALL = /\b[a-z]+_\w+(?: \w+=(?:"[^"]*"|\S+))+/g;
+/** Matches a command such as `pvecm status`, up to the end of its clause. */
 const SHELL_COMMAND = /\b(?:journalctl|systemctl|pveum|pvecm|ha-manager|proxmox-backup-manager) .*?(?=[,;.] | shows |$)/g;
 /** Stands for a space at which no line may break. No cell has a tab of its own. */
 const UNBREAKABLE_SPACE = '\t';
 
-/** A part of an answer, without its remarks. */
+/** The sections and columns of an answer to show. Its closing remarks, such as `Note:` and `Next:`, are left out. */
 export interface Excerpt {
   /** A section without a title is always kept. */
   readonly sections: readonly string[];
@@ -53,14 +58,14 @@ const CRITICAL_TEXT = /(?<=^| {2})(?:critical|error)(?= {2}|$)|\b[1-9]\d* critic
 /** Matches a cell that is just `warning`, a count such as `3 warnings`, and the label `Problem`. */
 const WARNING_TEXT = /(?<=^| {2})warning(?= {2}|$)|\b[1-9]\d* warnings?\b|^Problem(?=:| \()/g;
 
-/** Colours a line of the layout. A severity counts only as a cell of its own, or after its number. */
+/** Colours a line that has been laid out. */
 export function paintLine(line: string, paint: Paint): string {
   if (sectionTitled(line) !== undefined) return paint.strong(line);
   if (isFenceLine(line)) return paint.faint(line);
   return line.replace(CRITICAL_TEXT, paint.bad).replace(WARNING_TEXT, paint.warn);
 }
 
-/** A tab in a quoted log makes no table. */
+/** Splits an answer into lines. Tabs in a quoted log become spaces, so that it isn't mistaken for a table. */
 function splitLines(text: string): readonly string[] {
   let isQuoted = false;
   return text.split('\n').map((line) => {
@@ -77,6 +82,7 @@ function makeCommandsUnbreakable(text: string, column = ''): string {
   return protectedText.replace(IN_BACKTICKS, protect).replace(TOOL_CALL, protect).replace(SHELL_COMMAND, protect);
 }
 
+/** Returns the opening lines and the named sections, without titles, remarks, or the markers around quoted text. */
 function keepSections(lines: readonly string[], sectionNames: readonly string[]): readonly string[] {
   let isShown = true;
   return lines.filter((line) => {
@@ -86,7 +92,10 @@ function keepSections(lines: readonly string[], sectionNames: readonly string[])
   });
 }
 
-/** Columns that don't fit go under their row, or into a second table if they are short and the first column names each row. */
+/**
+ * Aligns a table within `width`. Columns that don't fit go under their row, or into a second table if they are short and the
+ * first column names each row.
+ */
 function layOutTable(table: Table, width: number): readonly string[] {
   const fits = (lines: readonly string[]): boolean => lines.every((line) => line.length <= width);
   const wholeTable = hangingColumns(table, width).flat();

@@ -51,6 +51,7 @@ export function alignColumns(rows: readonly (readonly string[])[]): readonly str
 export function wrapWords(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';
+  // Split at every space that isn't part of the indentation.
   for (const word of text.split(/(?<!^ *) /)) {
     if (line !== '' && line.length + 1 + word.length > width) {
       lines.push(line);

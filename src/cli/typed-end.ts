@@ -1,13 +1,18 @@
+/** Parses the end time that a user gives to flags such as `--until` and `--expires`. */
+
 import { DAY } from '../util/time/durations.ts';
 import { ambiguityText, daysMeant, secondsIn } from '../util/time/typed-times.ts';
 
-/** How long `accept --all-warnings` accepts a finding that passes by itself. */
+/** How long `accept --all-warnings` accepts a temporary finding, which clears up without help. */
 export const TRANSIENT_DAYS = 30;
 
-/** A longer period is a slip, and its end might not be a date with four digits. */
+/** A longer period is taken for a typing mistake; its end might not have a four-digit year. */
 const MAX_PERIOD_SECONDS = 10_000 * DAY;
 
-/** When something ends, typed as a date or as a period from now. A date gives the start of that day, in epoch milliseconds. */
+/**
+ * Parses a date (`2027-01-31`) or a period from now (`90d`) into epoch milliseconds. A date gives the start of that day. If
+ * the text is invalid or ambiguous, `wrong` is the error message.
+ */
 export function endIn(typed: string, nowMs: number): { readonly ms: number } | { readonly wrong: string } {
   const [, ambiguousAmount] = /^(\d+)\s*m$/i.exec(typed.trim()) ?? [];
   if (ambiguousAmount !== undefined)

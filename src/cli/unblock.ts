@@ -1,4 +1,10 @@
-/** `mcp-proxmox unblock` works on the state folder alone, so it needs no token, and running servers see the result at once. */
+/**
+ * `mcp-proxmox unblock`. A request is lost if we gave up waiting for it. It may still occupy one of the server's few
+ * workers, so further requests that could hang are blocked. This command deletes the records of lost requests, which lifts
+ * the block.
+ *
+ * It works on the state folder alone, so it needs no token, and running servers see the result at once.
+ */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isoTime } from '../answer/units.ts';
@@ -52,12 +58,14 @@ export function unblock(folder: string, name: string | undefined, clock: Clock):
   };
 }
 
+/** Returns the lost requests, oldest first, except those that the node itself times out. */
 function readLostRequests(folder: string, clock: Clock): readonly RecordedRequest[] {
   const names = existsSync(folder) ? readdirSync(folder) : [];
   const requests = names.flatMap((name) => readRequestFile(folder, name, clock) ?? []);
   return requests.filter((request) => isLost(request) && !isBounded(request)).sort((a, b) => a.sentAt - b.sentAt);
 }
 
+/** Runs an action on the state folder, and turns any failure into an error for the user. */
 function withFolderErrors<T>(folder: string, action: () => T): T {
   try {
     return action();
@@ -66,7 +74,10 @@ function withFolderErrors<T>(folder: string, action: () => T): T {
   }
 }
 
-/** Nodes of different clusters can have the same name, and only one of them may have recovered. */
+/**
+ * Returns the name of the request's server, with a hash if the name is ambiguous: `pve1@3fa2c1`. Nodes of different clusters
+ * can have the same name, and only one of them may have recovered.
+ */
 function uniqueServerName(request: RecordedRequest, allRequests: readonly RecordedRequest[]): string {
   const namesakes = allRequests.filter((other) => blockedName(other) === blockedName(request));
   return new Set(namesakes.map(nameWithUrlHash)).size > 1 ? nameWithUrlHash(request) : blockedName(request);

@@ -13,8 +13,8 @@ export function withClusterOptions(command: Command): Command {
 }
 
 /**
- * Commander's errors quote what was typed, and the command of `--send` may hold a key. If its quotation marks are missing, any
- * later word can be a part of it.
+ * Removes possible secrets from an error message. Commander's errors quote what was typed, and the command of `--send` may
+ * hold a key. If its quotation marks are missing, any later word can be a part of it.
  */
 export function withoutSendCommand(error: string, argv: readonly string[]): string {
   const sendIndex = argv.findIndex((word) => /^--send\b/.test(word));

@@ -18,15 +18,20 @@ export interface ClusterFlags {
   readonly cluster?: string | undefined;
 }
 
+/** Settings that have been narrowed to one cluster. */
 export interface OneCluster extends OpenedSettings {
   /** The names of the clusters that were left out. */
   readonly others: readonly string[];
-  /** Includes those of the clusters that were left out. Undefined for the demo, which doesn't read the real ones. */
+  /**
+   * The secrets to redact, including those of the clusters that were left out. Undefined for the demo, which doesn't read
+   * the real ones.
+   */
   readonly secrets: readonly Secret[] | undefined;
 }
 
 /**
- * Loads the settings and selects the cluster given by `--cluster`, or the only one configured. A backup server needs none.
+ * Loads the settings and selects the cluster given by `--cluster`, or the only one configured. If there are only backup
+ * servers, no cluster is selected.
  *
  * @throws ConfigErrors
  */
