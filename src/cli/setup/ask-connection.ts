@@ -52,33 +52,33 @@ const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 /** Prompts for the URL, and asks again until a trusted connection can be made. Only TLS handshakes are sent. */
 export async function askConnection(
   ui: Dialog,
-  asked: SetupTarget,
+  expectedTarget: SetupTarget,
   proposal?: Proposal,
   suggestedUrl = proposal?.url,
 ): Promise<ConnectionAnswers> {
   let initial = suggestedUrl;
   for (;;) {
     const typed = await ui.text({
-      message: asked.whereQuestion,
-      placeholder: asked.exampleUrl,
+      message: expectedTarget.whereQuestion,
+      placeholder: expectedTarget.exampleUrl,
       ...(initial === undefined ? {} : { initial }),
-      fault: (text) => parseBaseUrls(withScheme(text), asked.product).fault?.what,
+      fault: (text) => parseBaseUrls(withScheme(text), expectedTarget.product).fault?.what,
     });
     initial = typed;
-    const subject = await subjectAt(ui, withScheme(typed), asked);
+    const subject = await identifyTarget(ui, withScheme(typed), expectedTarget);
     const { value: urls = [] } = parseBaseUrls(withScheme(typed), subject.product);
-    const found = await askHowToTrust(ui, subject, urls, proposal);
-    if (found === 'url') continue;
-    const tls = found === 'untested' ? pinOf(proposal) : found;
-    return { subject, variables: { URL: urls.join(','), ...tls }, responds: found !== 'untested' };
+    const trust = await askHowToTrust(ui, subject, urls, proposal);
+    if (trust === 'url') continue;
+    const tls = trust === 'untested' ? proposedPin(proposal) : trust;
+    return { subject, variables: { URL: urls.join(','), ...tls }, responds: trust !== 'untested' };
   }
 }
 
-async function subjectAt(ui: Dialog, address: string, asked: SetupTarget): Promise<SetupTarget> {
-  if (asked.orElse === undefined) return asked;
-  if (!(await isBackupServer(address, (url) => inspectTls(url, SYSTEM_TRUST)))) return asked;
+async function identifyTarget(ui: Dialog, address: string, expectedTarget: SetupTarget): Promise<SetupTarget> {
+  if (expectedTarget.orElse === undefined) return expectedTarget;
+  if (!(await isBackupServer(address, (url) => inspectTls(url, SYSTEM_TRUST)))) return expectedTarget;
   ui.info('This is a Proxmox Backup Server. It works without a cluster.');
-  return asked.orElse;
+  return expectedTarget.orElse;
 }
 
 /** Works out the TLS settings for these URLs, unless the user wants to enter others or to go on without a connection. */
@@ -89,8 +89,8 @@ export async function askHowToTrust(
   proposal: Proposal | undefined,
 ): Promise<TlsAnswers | 'url' | 'untested'> {
   for (;;) {
-    const seen = await inspectNodes(urls, SYSTEM_TRUST);
-    const failed = seen.filter(({ tls }) => tls.state === 'failed');
+    const nodes = await inspectNodes(urls, SYSTEM_TRUST);
+    const failed = nodes.filter(({ tls }) => tls.state === 'failed');
     for (const { url, tls } of failed) ui.error(`${url}: ${tls.why ?? 'no answer'}`);
     if (failed.length > 0) {
       const portHint = suggestProxyPort(
@@ -102,8 +102,8 @@ export async function askHowToTrust(
       if (next === 'again') continue;
       return next;
     }
-    const doubtful = seen.filter(({ tls }) => tls.state === 'untrusted');
-    for (const { url, tls } of seen) {
+    const doubtful = nodes.filter(({ tls }) => tls.state === 'untrusted');
+    for (const { url, tls } of nodes) {
       if (tls.state === 'verified') ui.success(`${new URL(url).host} has a certificate that this machine already trusts.`);
       if (tls.state === 'none') ui.warn(`${url} is plain http on this machine: there is no certificate to check.`);
     }
@@ -112,14 +112,14 @@ export async function askHowToTrust(
       if (tls.leaf !== undefined)
         ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, systemClock.now()));
     }
-    if (await acceptsStoragePin(ui, seen, proposal)) return pinOf(proposal);
+    if (await acceptsStoragePin(ui, nodes, proposal)) return proposedPin(proposal);
     const method = await ui.choose('How do you want to trust it?', [
       { value: 'pin', label: 'Pin it', hint: `if the ${subject.host} itself shows the same fingerprint` },
       { value: 'ca', ...subject.caChoice },
       { value: 'url', label: 'Change the URL' },
     ]);
     if (method === 'url') return method;
-    const answers = method === 'pin' ? await pin(ui, subject, seen) : await certificateAuthority(ui, subject, urls);
+    const answers = method === 'pin' ? await askToPin(ui, subject, nodes) : await askForCaFile(ui, subject, urls);
     if (answers !== undefined) return answers;
   }
 }
@@ -129,31 +129,31 @@ async function askAfterFailure(
   subject: SetupTarget,
   proposal: Proposal | undefined,
 ): Promise<'url' | 'again' | 'untested'> {
-  const trusting =
+  const trustHint =
     proposal?.fingerprint === undefined ? 'needs a certificate that this machine trusts' : "pins the storage's fingerprint";
-  const untested = { value: 'untested', label: 'It is switched off: go on without a test', hint: trusting } as const;
+  const untested = { value: 'untested', label: 'It is switched off: go on without a test', hint: trustHint } as const;
   const choices = [
     { value: 'url', label: 'Change the URL' },
     { value: 'again', label: 'Try again' },
     ...(subject.isOptional ? ([untested, SKIP] as const) : []),
   ] as const;
   // The cluster may know its backup server by an address that this machine can't reach, and Enter would only try it again.
-  const first = subject.isOptional && proposal !== undefined ? 'skip' : 'url';
-  const next = await ui.choose('No connection. What next?', choices, first);
+  const preselected = subject.isOptional && proposal !== undefined ? 'skip' : 'url';
+  const next = await ui.choose('No connection. What next?', choices, preselected);
   if (next === 'skip') throw new Skipped();
   return next;
 }
 
 /** The cluster was reached over a trusted connection, so its word for the fingerprint counts. */
-async function acceptsStoragePin(ui: Dialog, seen: readonly InspectedNode[], proposal: Proposal | undefined): Promise<boolean> {
+async function acceptsStoragePin(ui: Dialog, nodes: readonly InspectedNode[], proposal: Proposal | undefined): Promise<boolean> {
   if (proposal?.fingerprint === undefined) return false;
-  if (seen.every(({ tls }) => tls.leaf?.fingerprint === proposal.fingerprint))
+  if (nodes.every(({ tls }) => tls.leaf?.fingerprint === proposal.fingerprint))
     return ui.confirm(`The cluster's storage ${proposal.storage} pins the same certificate. Pin it here too?`);
   ui.warn(`The cluster's storage ${proposal.storage} pins a different certificate: ${proposal.fingerprint}`);
   return false;
 }
 
-function pinOf(proposal: Proposal | undefined): TlsAnswers {
+function proposedPin(proposal: Proposal | undefined): TlsAnswers {
   return proposal?.fingerprint === undefined ? {} : { TLS_FINGERPRINT: proposal.fingerprint };
 }
 
@@ -175,9 +175,9 @@ export function certificateLines(leaf: Leaf, now: number): readonly string[] {
  * Without a CA file, fingerprint pinning replaces all other checks, so every node must be pinned, even one with a trusted
  * certificate.
  */
-async function pin(ui: Dialog, subject: SetupTarget, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
+async function askToPin(ui: Dialog, subject: SetupTarget, nodes: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
   if (!(await confirmFingerprint(ui, subject))) return undefined;
-  const pins = new Set(seen.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
+  const pins = new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
   return { TLS_FINGERPRINT: [...pins].join(',') };
 }
 
@@ -189,32 +189,34 @@ export async function confirmFingerprint(ui: Dialog, subject: SetupTarget): Prom
   return isSame;
 }
 
-async function certificateAuthority(ui: Dialog, subject: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
+async function askForCaFile(ui: Dialog, subject: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
   const path = await ui.text({
     message: 'Path of the CA file',
     placeholder: subject.exampleCaFile,
     fault: (text) => (text === '' ? 'enter the path of a file' : readCa(text).fault),
   });
   const { pem: caPem = '' } = readCa(path);
-  const seen = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem });
-  const bad = seen.find(({ tls }) => tls.state !== 'verified');
+  const nodes = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem });
+  const unverifiedNode = nodes.find(({ tls }) => tls.state !== 'verified');
   const answers = { CA_FILE: absolute(path) };
-  if (bad === undefined) {
+  if (unverifiedNode === undefined) {
     ui.success('The certificate is signed by this CA.');
     return answers;
   }
-  if (bad.tls.why !== 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    ui.error(`${new URL(bad.url).host} has a certificate that this CA did not sign (${bad.tls.why ?? bad.tls.state}).`);
+  if (unverifiedNode.tls.why !== 'ERR_TLS_CERT_ALTNAME_INVALID') {
+    ui.error(
+      `${new URL(unverifiedNode.url).host} has a certificate that this CA did not sign (${unverifiedNode.tls.why ?? unverifiedNode.tls.state}).`,
+    );
     return undefined;
   }
-  return askName(ui, urls, caPem, bad.tls.leaf, answers);
+  return askServername(ui, urls, caPem, unverifiedNode.tls.leaf, answers);
 }
 
 /**
  * If the certificate is valid but doesn't match the URL's host name, asks the user to choose one of the names in the certificate to
  * verify against.
  */
-async function askName(
+async function askServername(
   ui: Dialog,
   urls: readonly string[],
   caPem: string,
@@ -223,15 +225,17 @@ async function askName(
 ): Promise<TlsAnswers | undefined> {
   const names = leaf?.names.flatMap((name) => (name.startsWith('DNS:') ? [name.slice(4)] : [])) ?? [];
   ui.warn('The certificate is signed by this CA, but not for the name in the URL.');
-  const chosen = await ui.choose('Which of its names should be checked instead?', [
+  const chosenName = await ui.choose('Which of its names should be checked instead?', [
     ...names.map((name) => ({ value: name, label: name })),
     { value: '', label: 'None of them: change the URL' },
   ]);
-  if (chosen === '') return undefined;
-  const seen = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem, servername: chosen });
-  const bad = seen.find(({ tls }) => tls.state !== 'verified');
-  if (bad === undefined) return { ...answers, TLS_SERVERNAME: chosen };
-  ui.error(`${new URL(bad.url).host} has no certificate for ${chosen} (${bad.tls.why ?? bad.tls.state}).`);
+  if (chosenName === '') return undefined;
+  const nodes = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem, servername: chosenName });
+  const unverifiedNode = nodes.find(({ tls }) => tls.state !== 'verified');
+  if (unverifiedNode === undefined) return { ...answers, TLS_SERVERNAME: chosenName };
+  ui.error(
+    `${new URL(unverifiedNode.url).host} has no certificate for ${chosenName} (${unverifiedNode.tls.why ?? unverifiedNode.tls.state}).`,
+  );
   return undefined;
 }
 
@@ -250,14 +254,14 @@ export function withScheme(typed: string): string {
 
 /** @param inspect shakes hands with a URL */
 export async function isBackupServer(typed: string, inspect: (url: string) => Promise<TlsState>): Promise<boolean> {
-  const [asCluster] = parseBaseUrls(typed, PROXMOX_VE).value ?? [];
-  const [asServer] = parseBaseUrls(typed, BACKUP_SERVER).value ?? [];
-  if (asCluster === undefined || asServer === undefined) return false;
-  const { state, leaf } = await inspect(asCluster);
+  const [clusterUrl] = parseBaseUrls(typed, PROXMOX_VE).value ?? [];
+  const [serverUrl] = parseBaseUrls(typed, BACKUP_SERVER).value ?? [];
+  if (clusterUrl === undefined || serverUrl === undefined) return false;
+  const { state, leaf } = await inspect(clusterUrl);
   // A certificate that the installer made names its product.
   if (leaf?.subject.includes('O=Proxmox Backup Server')) return true;
   if (leaf?.subject.includes('O=Proxmox Virtual Environment')) return false;
-  if (asCluster === asServer) return new URL(asServer).port === String(BACKUP_SERVER.port);
+  if (clusterUrl === serverUrl) return new URL(serverUrl).port === String(BACKUP_SERVER.port);
   // Without a port, it is whichever product answers on its own.
-  return state === 'failed' && (await inspect(asServer)).state !== 'failed';
+  return state === 'failed' && (await inspect(serverUrl)).state !== 'failed';
 }

@@ -18,22 +18,22 @@ export async function configureClients(
   { isPreselected = true } = {},
 ): Promise<readonly string[] | undefined> {
   const host = hostEnvironment();
-  const installed = CLIENTS.filter((client) => isInstalled(client, host));
+  const installedClients = CLIENTS.filter((client) => isInstalled(client, host));
   const choices = CLIENTS.map((client) => ({
     value: client.id,
     label: client.title,
-    ...(installed.includes(client) && { hint: 'found on this machine' }),
+    ...(installedClients.includes(client) && { hint: 'found on this machine' }),
   }));
-  const left = new Map<ClientDefinition, string>();
-  const preselected = isPreselected ? installed[0] : undefined;
+  const remainingSteps = new Map<ClientDefinition, string>();
+  const preselected = isPreselected ? installedClients[0] : undefined;
   let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], preselected?.id ?? 'none');
   for (let client = clientOf(id); client !== undefined; client = clientOf(id)) {
-    const forAllFolders = { ...client, ...client.userScope };
-    const step = await configure(ui, forAllFolders, forAllFolders.file(host), envFile);
-    if (step !== undefined) left.set(client, `${client.title}: ${step}`);
+    const userWideClient = { ...client, ...client.userScope };
+    const step = await configureClient(ui, userWideClient, userWideClient.file(host), envFile);
+    if (step !== undefined) remainingSteps.set(client, `${client.title}: ${step}`);
     id = await ui.choose('Another one?', [...choices, { value: 'none', label: 'No, done' }], 'none');
   }
-  return left.size === 0 ? undefined : [...left.values()];
+  return remainingSteps.size === 0 ? undefined : [...remainingSteps.values()];
 }
 
 /** A client makes the folder of its file when it first runs. Claude Code's file is in the home folder, which proves nothing. */
@@ -44,7 +44,7 @@ function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
 }
 
 /** Returns what is left to do, or undefined if the user left the client alone. */
-async function configure(ui: Dialog, client: ClientDefinition, file: string, envFile: string): Promise<string | undefined> {
+async function configureClient(ui: Dialog, client: ClientDefinition, file: string, envFile: string): Promise<string | undefined> {
   const snippet = clientSnippet(client, {
     name: 'proxmox',
     launch: ownLaunch(),
@@ -54,21 +54,21 @@ async function configure(ui: Dialog, client: ClientDefinition, file: string, env
     toolsets: undefined,
     values: {},
   });
-  const byHand = (): string => {
+  const printForManualEdit = (): string => {
     process.stdout.write(`\n${renderFile(client, snippet)}\n`);
     return `Add the entry above to ${file}. ${client.after}`;
   };
-  const how = await ui.choose(`${client.title}: ${file}`, [
+  const method = await ui.choose(`${client.title}: ${file}`, [
     { value: 'merge', label: 'Add it', hint: 'shows the change and asks first; keeps a backup and everything else in the file' },
     { value: 'print', label: 'Print the entry' },
     { value: 'no', label: 'Leave it' },
   ]);
-  if (how === 'no') return undefined;
-  if (how === 'print') return byHand();
+  if (method === 'no') return undefined;
+  if (method === 'print') return printForManualEdit();
   const change = await planChange(client, snippet, file);
   if (change.kind === 'refused') {
     ui.error(`${file} was not changed: ${change.why}. Add this by hand:`);
-    return byHand();
+    return printForManualEdit();
   }
   if (change.kind === 'none') {
     ui.success(`${file} already has this entry.`);

@@ -33,12 +33,12 @@ export interface Connected {
  *
  * @throws Skipped only if the subject is optional
  */
-export async function connect(ui: Dialog, asked: SetupTarget, options: ConnectOptions): Promise<Connected> {
-  let connection = await askConnection(ui, asked, options.proposal);
+export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: ConnectOptions): Promise<Connected> {
+  let connection = await askConnection(ui, expectedTarget, options.proposal);
   let token = await askToken(ui, connection.subject);
   for (;;) {
     const { subject } = connection;
-    const variables = variablesOf(subject, connection, token);
+    const variables = toVariables(subject, connection, token);
     if (!connection.responds) return { subject, variables, checked: undefined };
     const checked = await testAnswers(ui, subject, variables, options.saved);
     if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
@@ -49,12 +49,12 @@ export async function connect(ui: Dialog, asked: SetupTarget, options: ConnectOp
       return { subject, variables, checked };
     }
     ui.warn(checked.reasons.join('; '));
-    const next = await askNext(ui, subject, checked);
+    const next = await askNextStep(ui, subject, checked);
     if (next === 'skip') throw new Skipped();
     if (next === 'go') return { subject, variables, checked };
     if (next === 'secret') token = { ...token, secret: await askSecret(ui) };
     if (next === 'token') token = await askToken(ui, subject, token.id);
-    if (next === 'connection') connection = await askConnection(ui, asked, options.proposal);
+    if (next === 'connection') connection = await askConnection(ui, expectedTarget, options.proposal);
     if (next === 'other') connection = { ...connection, subject: subject.orElse ?? subject };
     if (connection.subject !== subject) token = await askToken(ui, connection.subject);
   }
@@ -67,8 +67,8 @@ export function loadAnswers(
   saved: SettingsFile | undefined,
 ): Promise<Settings> {
   // A proxy's credentials are sent only to the address for which they were saved.
-  const proxy = saved !== undefined && hasUrls(saved, product, variables) ? keptIn(saved, product) : {};
-  return loadSettings({ env: { ...proxy, ...variables }, ...(saved && { cwd: dirname(saved.path) }) });
+  const proxyVariables = saved !== undefined && hasUrls(saved, product, variables) ? keptIn(saved, product) : {};
+  return loadSettings({ env: { ...proxyVariables, ...variables }, ...(saved && { cwd: dirname(saved.path) }) });
 }
 
 export async function testAnswers(
@@ -85,18 +85,18 @@ export async function testAnswers(
   }
 }
 
-type Next = 'again' | 'go' | 'secret' | 'token' | 'connection' | 'other' | 'skip';
+type NextStep = 'again' | 'go' | 'secret' | 'token' | 'connection' | 'other' | 'skip';
 
-function likelyCure({ exit, isRefused, hasNoPermissions }: Checked): Next {
+function suggestNextStep({ exit, isRefused, hasNoPermissions }: Checked): NextStep {
   if (hasNoPermissions === true) return 'again';
   if (exit === EXIT.failed) return 'go';
   return isRefused === true ? 'secret' : 'connection';
 }
 
-function askNext(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: Checked): Promise<Next> {
+function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: Checked): Promise<NextStep> {
   const works = isWorking(checked);
-  const isIdentified = checked.exit === EXIT.failed;
-  return ui.choose<Next>(
+  const isProductConfirmed = checked.exit === EXIT.failed;
+  return ui.choose<NextStep>(
     works ? 'It works, but the check found problems. What next?' : 'The check failed. What next?',
     [
       { value: 'again', label: 'Check again', hint: `after a change on the ${host}` },
@@ -105,14 +105,14 @@ function askNext(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked:
       { value: 'token', label: 'Enter another token' },
       { value: 'connection', label: 'Enter another URL' },
       // Behind a proxy, nothing but the user can tell.
-      ...(orElse === undefined || isIdentified ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
+      ...(orElse === undefined || isProductConfirmed ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
       ...(isOptional ? [SKIP] : []),
     ],
-    likelyCure(checked),
+    suggestNextStep(checked),
   );
 }
 
-function variablesOf({ product }: SetupTarget, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
+function toVariables({ product }: SetupTarget, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
   return withAnswers({}, product, { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() });
 }
 

@@ -20,8 +20,8 @@ export interface Dialog {
   text(question: TextQuestion): Promise<string>;
   /** Prompts for a secret without echoing it. */
   secret(message: string, fault: (text: string) => string | undefined): Promise<string>;
-  choose<T extends string>(message: string, choices: readonly Choice<T>[], first?: T): Promise<T>;
-  confirm(message: string, yes?: boolean): Promise<boolean>;
+  choose<T extends string>(message: string, choices: readonly Choice<T>[], preselected?: T): Promise<T>;
+  confirm(message: string, defaultAnswer?: boolean): Promise<boolean>;
 }
 
 interface TextQuestion {
@@ -74,26 +74,26 @@ export function terminalDialog(): Dialog {
       );
       return typed.trim();
     },
-    choose: async (message, choices, first) => {
+    choose: async (message, choices, preselected) => {
       const options: { value: string; label: string; hint?: string }[] = [...choices];
-      const initialValue: string | undefined = first;
-      const chosen = await ask((signal) =>
+      const initialValue: string | undefined = preselected;
+      const chosenValue = await ask((signal) =>
         clack.select({ message, signal, options, ...(initialValue === undefined ? {} : { initialValue }) }),
       );
-      const found = choices.find(({ value }) => value === chosen);
-      if (found === undefined) throw new Error('a choice that was not offered');
-      return found.value;
+      const choice = choices.find(({ value }) => value === chosenValue);
+      if (choice === undefined) throw new Error('a choice that was not offered');
+      return choice.value;
     },
-    confirm: (message, yes = true) => ask((signal) => clack.confirm({ message, signal, initialValue: yes })),
+    confirm: (message, defaultAnswer = true) => ask((signal) => clack.confirm({ message, signal, initialValue: defaultAnswer })),
   };
 }
 
 async function ask<T>(prompt: (signal: AbortSignal) => Promise<T | symbol>): Promise<Exclude<T, symbol>> {
-  const asking = new AbortController();
-  const cancel = (): void => asking.abort();
+  const controller = new AbortController();
+  const cancel = (): void => controller.abort();
   // At the end of the input (Ctrl-D), clack stops reading but never returns.
   process.once('beforeExit', cancel);
-  const answer = await prompt(asking.signal);
+  const answer = await prompt(controller.signal);
   process.off('beforeExit', cancel);
   if (clack.isCancel(answer) || typeof answer === 'symbol') throw new Cancelled('cancelled');
   // Safe after the check above. The cast is needed because the compiler can't narrow a type parameter.

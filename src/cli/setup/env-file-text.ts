@@ -6,24 +6,24 @@
  */
 export function setVariables(text: string, values: Readonly<Record<string, string | undefined>>): string {
   const lines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/);
-  const last = new Map<string, number>();
+  const lastLineByName = new Map<string, number>();
   for (const [index, line] of lines.entries()) {
-    const name = variableOf(line);
-    if (name !== undefined) last.set(name, index);
+    const name = assignedVariableName(line);
+    if (name !== undefined) lastLineByName.set(name, index);
   }
-  const kept = lines.flatMap((line, index) => {
-    const name = variableOf(line);
+  const updatedLines = lines.flatMap((line, index) => {
+    const name = assignedVariableName(line);
     if (name === undefined || !Object.hasOwn(values, name)) return [line];
     const value = values[name];
-    return value === undefined || last.get(name) !== index ? [] : [`${name}=${quote(value)}`];
+    return value === undefined || lastLineByName.get(name) !== index ? [] : [`${name}=${quote(value)}`];
   });
-  const added = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined || last.has(name) ? [] : [`${name}=${quote(value)}`],
+  const addedLines = Object.entries(values).flatMap(([name, value]) =>
+    value === undefined || lastLineByName.has(name) ? [] : [`${name}=${quote(value)}`],
   );
-  return `${[...kept, ...added].join('\n')}\n`;
+  return `${[...updatedLines, ...addedLines].join('\n')}\n`;
 }
 
-function variableOf(line: string): string | undefined {
+function assignedVariableName(line: string): string | undefined {
   return /^\s*(?:export\s+)?([A-Z][A-Z0-9_]*)\s*=/.exec(line)?.[1];
 }
 

@@ -28,10 +28,10 @@ export async function offerBackupServer(
   if (proposal === undefined) return;
   try {
     const { variables, checked } = await connect(ui, SERVER, { saved, proposal });
-    const written = await writeSettings(ui, file, BACKUP_SERVER, variables);
-    if (written && checked === undefined)
+    const isWritten = await writeSettings(ui, file, BACKUP_SERVER, variables);
+    if (isWritten && checked === undefined)
       ui.warn(`Once the server is on, test it: ${ownCommand(`check --settings ${ownWord(file)}`)}`);
-    if (written && proposals.length > 1)
+    if (isWritten && proposals.length > 1)
       ui.info('A settings file holds one backup server. For several, see docs/backup-server.md.');
   } catch (thrown) {
     if (!(thrown instanceof Skipped)) throw thrown;
@@ -42,7 +42,7 @@ export async function offerBackupServer(
 async function chooseServer(
   ui: Dialog,
   proposals: readonly Proposal[],
-  hasOne: boolean,
+  hasSavedServer: boolean,
   isPreselected: boolean,
 ): Promise<Proposal | undefined> {
   const chosen = await ui.choose(
@@ -52,16 +52,16 @@ async function chooseServer(
         value: String(index),
         label: `${url ?? 'the server'} (storage ${storage})`,
       })),
-      { value: 'none', label: hasOne ? 'Keep the backup server that is saved' : 'Not now' },
+      { value: 'none', label: hasSavedServer ? 'Keep the backup server that is saved' : 'Not now' },
     ],
-    isPreselected && !hasOne ? '0' : 'none',
+    isPreselected && !hasSavedServer ? '0' : 'none',
   );
   return chosen === 'none' ? undefined : proposals[Number(chosen)];
 }
 
 /** One for each address. Disabled storages count too: people disable them while the server is switched off. */
 export function proposalsFrom(storages: readonly StorageDefinition[]): readonly Proposal[] {
-  const all = storages.flatMap(({ storage, backupServer }): Proposal[] => {
+  const proposals = storages.flatMap(({ storage, backupServer }): Proposal[] => {
     if (backupServer === undefined) return [];
     const { host, port, fingerprint } = backupServer;
     return [
@@ -72,7 +72,7 @@ export function proposalsFrom(storages: readonly StorageDefinition[]): readonly 
       },
     ];
   });
-  return [...groupBy(all, ({ url }) => url).values()].map(
-    (same) => same.find(({ fingerprint }) => fingerprint !== undefined) ?? same[0],
+  return [...groupBy(proposals, ({ url }) => url).values()].map(
+    (sameServer) => sameServer.find(({ fingerprint }) => fingerprint !== undefined) ?? sameServer[0],
   );
 }

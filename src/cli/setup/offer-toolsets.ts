@@ -34,12 +34,12 @@ const OFFERS: readonly Offer[] = [
  * @returns the setting, if it changes
  */
 export async function offerToolsets(ui: Dialog, cluster: Checked | undefined, saved: Environment): Promise<Environment> {
-  const listed = saved['PROXMOX_TOOLSETS'] || 'default';
-  const chosen = parseTools(listed).value;
+  const savedList = saved['PROXMOX_TOOLSETS'] || 'default';
+  const savedChoice = parseTools(savedList).value;
   // The preset for small models can't be added to, and `check` reports a list that is wrong.
-  if (cluster === undefined || chosen === undefined || chosen.small === true) return {};
-  const added: ToolsetName[] = [];
+  if (cluster === undefined || savedChoice === undefined || savedChoice.small === true) return {};
+  const addedToolsets: ToolsetName[] = [];
   for (const { toolset, question, fits } of OFFERS)
-    if (fits(cluster) && !chosen.toolsets.includes(toolset) && (await ui.confirm(question))) added.push(toolset);
-  return added.length === 0 ? {} : { PROXMOX_TOOLSETS: [listed, ...added].join(',') };
+    if (fits(cluster) && !savedChoice.toolsets.includes(toolset) && (await ui.confirm(question))) addedToolsets.push(toolset);
+  return addedToolsets.length === 0 ? {} : { PROXMOX_TOOLSETS: [savedList, ...addedToolsets].join(',') };
 }

@@ -17,7 +17,7 @@ import { type Checked, onlyConnection } from './verify.ts';
 
 type Step = 'test' | 'secret' | 'token' | 'address' | 'keep';
 
-const CHANGES = [
+const CHANGE_CHOICES = [
   { value: 'secret', label: 'Enter a new secret', hint: 'for the same token ID' },
   { value: 'token', label: 'Enter another token', hint: 'shows how to create one' },
   { value: 'address', label: 'Change the URL, or how its certificate is trusted' },
@@ -36,7 +36,7 @@ export async function reconnect(ui: Dialog, subject: SetupTarget, saved: Setting
   let variables = savedAnswers(saved, subject.product);
   const choice = await ui.choose(`Use the saved connection to ${describeConnection(subject, variables)}?`, [
     { value: 'test', label: 'Yes', hint: 'tests it, and asks only for what no longer works' },
-    ...CHANGES,
+    ...CHANGE_CHOICES,
     { value: 'new', label: 'No, set up another' },
   ]);
   if (choice === 'new') return undefined;
@@ -77,7 +77,7 @@ function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Prom
   const needsSecret = checked.isRefused === true && !hasKeptSecret;
   return ui.choose<Step>(
     'The check found problems. What next?',
-    [{ value: 'keep', label: 'Continue with these settings' }, { value: 'test', label: 'Check again' }, ...CHANGES],
+    [{ value: 'keep', label: 'Continue with these settings' }, { value: 'test', label: 'Check again' }, ...CHANGE_CHOICES],
     needsSecret ? 'secret' : 'keep',
   );
 }
@@ -123,8 +123,8 @@ async function replaceAddress(ui: Dialog, subject: SetupTarget, variables: Envir
   const sameProduct = { ...subject, orElse: undefined };
   const { variables: address, responds } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
   // A server that is off can't show its certificate, so the saved pin or CA stays.
-  const dropped = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
-  const newVariables = withAnswers(variables, product, { ...dropped, ...address });
+  const removedVariables = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
+  const newVariables = withAnswers(variables, product, { ...removedVariables, ...address });
   if (isDeepStrictEqual(newVariables, variables)) return variables;
   const keepsToken = await ui.confirm(`Send the saved token's secret to ${address.URL}?`, false);
   return keepsToken ? newVariables : replaceToken(ui, subject, newVariables);

@@ -32,7 +32,7 @@ interface Step {
 const ADDRESS_FILE = 'mcp-proxmox.curl';
 export const HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
-const CRON_BYTES = 998;
+const MAX_CRON_COMMAND_BYTES = 998;
 
 /** Undefined in the image, which has no scheduler, and whose paths mean nothing outside it. */
 export function thisMachine(settingsFile: string): Machine | undefined {
@@ -49,14 +49,14 @@ export function reportJob({ platform, home, launch, settingsFile, curl }: Machin
   const { dir: folder, name } = path.parse(settingsFile);
   const addressFile = path.join(folder, ADDRESS_FILE);
   const page = path.join(home, `${name}.html`);
-  const send = isWindows ? windowsSend(curl) : posixSend(curl, addressFile);
+  const send = isWindows ? windowsSendCommand(curl) : posixSendCommand(curl, addressFile);
   const files = ['--settings', settingsFile, '--out', page, '--previous', page];
   const args = [...launch.args, 'report', ...files, '--remind', '7d', '--heartbeat', '7d', '--brief', '--send', send];
   return { command: launch.command, args, name, folder, addressFile, hasCurl: curl !== undefined };
 }
 
 export function scheduleSteps({ platform, home }: Machine, job: ReportJob): readonly Step[] {
-  if (platform === 'win32') return taskSteps(job);
+  if (platform === 'win32') return windowsTaskSteps(job);
   return platform === 'darwin' ? launchdSteps(job, home) : cronSteps(job);
 }
 
@@ -64,7 +64,7 @@ export function scheduleSteps({ platform, home }: Machine, job: ReportJob): read
 export function testLine({ platform }: Machine, { command, args, folder }: ReportJob): string {
   const testArgs = [...args, '--test'];
   if (platform !== 'win32') return shellLine(command, testArgs);
-  return `Start-Process ${powerShellWord(command)} -NoNewWindow -Wait -WorkingDirectory ${powerShellWord(folder)} -ArgumentList ${windowsArguments(testArgs)}`;
+  return `Start-Process ${quoteForPowerShell(command)} -NoNewWindow -Wait -WorkingDirectory ${quoteForPowerShell(folder)} -ArgumentList ${windowsArguments(testArgs)}`;
 }
 
 function shellLine(command: string, args: readonly string[]): string {
@@ -72,27 +72,27 @@ function shellLine(command: string, args: readonly string[]): string {
 }
 
 /** Without `-f`, curl reports success even if the server refuses the message. */
-function curlCommand(curl: string, addressFile: string, variable: (name: string) => string): string {
-  const headers = `-H "Title: ${variable('MCP_PROXMOX_TITLE')}" -H "Priority: ${variable('MCP_PROXMOX_PRIORITY')}"`;
+function curlCommand(curl: string, addressFile: string, formatVariable: (name: string) => string): string {
+  const headers = `-H "Title: ${formatVariable('MCP_PROXMOX_TITLE')}" -H "Priority: ${formatVariable('MCP_PROXMOX_PRIORITY')}"`;
   return `${curl} -fsS -K ${addressFile} ${headers} --data-binary @-`;
 }
 
-function posixSend(curl: string | undefined, addressFile: string): string {
+function posixSendCommand(curl: string | undefined, addressFile: string): string {
   return curlCommand(shellWord(curl ?? 'curl'), shellWord(addressFile), (name) => `$${name}`);
 }
 
 /** cmd.exe acts on a `%` in a path even between quotation marks, so this runs in the file's folder. */
-function windowsSend(curl: string | undefined): string {
+function windowsSendCommand(curl: string | undefined): string {
   const program = curl !== undefined && /^[\w:\\.]+$/.test(curl) ? curl : 'curl.exe';
   return curlCommand(program, ADDRESS_FILE, (name) => `%${name}%`);
 }
 
 function cronSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
   const line = shellLine(command, args);
-  if (Buffer.byteLength(escapedForCron(line)) <= CRON_BYTES) return [cronStep(line)];
+  if (Buffer.byteLength(escapedForCron(line)) <= MAX_CRON_COMMAND_BYTES) return [cronStep(line)];
   const script = posix.join(folder, `${name}-report.sh`);
-  const saving = { title: `The report's command is too long for cron, so save it as ${script}:`, lines: [line] };
-  return [saving, cronStep(`/bin/sh ${shellWord(script)}`)];
+  const saveStep = { title: `The report's command is too long for cron, so save it as ${script}:`, lines: [line] };
+  return [saveStep, cronStep(`/bin/sh ${shellWord(script)}`)];
 }
 
 function cronStep(line: string): Step {
@@ -110,13 +110,13 @@ function escapedForCron(line: string): string {
 function launchdSteps({ command, args, name }: ReportJob, home: string): readonly Step[] {
   const label = `local.${name}.report`;
   const file = posix.join(home, 'Library/LaunchAgents', `${label}.plist`);
-  const text = (value: string): string => `<string>${escapeHtml(value)}</string>`;
+  const plistString = (value: string): string => `<string>${escapeHtml(value)}</string>`;
   const plist = [
     '<plist version="1.0"><dict>',
-    `<key>Label</key>${text(label)}`,
-    `<key>ProgramArguments</key><array>${[command, ...args].map(text).join('')}</array>`,
+    `<key>Label</key>${plistString(label)}`,
+    `<key>ProgramArguments</key><array>${[command, ...args].map(plistString).join('')}</array>`,
     `<key>StartCalendarInterval</key><dict><key>Hour</key><integer>${HOUR}</integer><key>Minute</key><integer>0</integer></dict>`,
-    `<key>StandardErrorPath</key>${text(posix.join(home, 'Library/Logs', `${name}.log`))}`,
+    `<key>StandardErrorPath</key>${plistString(posix.join(home, 'Library/Logs', `${name}.log`))}`,
     '</dict></plist>',
   ];
   // launchd refuses to load a job over its earlier version.
@@ -127,12 +127,12 @@ function launchdSteps({ command, args, name }: ReportJob, home: string): readonl
   ];
 }
 
-function taskSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
+function windowsTaskSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
   const task = [
-    `$action = New-ScheduledTaskAction -Execute ${powerShellWord(command)} -WorkingDirectory ${powerShellWord(folder)} -Argument ${windowsArguments(args)}`,
+    `$action = New-ScheduledTaskAction -Execute ${quoteForPowerShell(command)} -WorkingDirectory ${quoteForPowerShell(folder)} -Argument ${windowsArguments(args)}`,
     `$trigger = New-ScheduledTaskTrigger -Daily -At ${HOUR}:00`,
     '$settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries',
-    `Register-ScheduledTask -TaskName ${powerShellWord(`${name} report`)} -Action $action -Trigger $trigger -Settings $settings -Force`,
+    `Register-ScheduledTask -TaskName ${quoteForPowerShell(`${name} report`)} -Action $action -Trigger $trigger -Settings $settings -Force`,
   ];
   return [{ title: `For a report at ${HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
 }
@@ -140,10 +140,10 @@ function taskSteps({ command, args, folder, name }: ReportJob): readonly Step[] 
 /** No shell reads these arguments, so only a space needs quoting. */
 function windowsArguments(args: readonly string[]): string {
   const words = args.map((word) => (word.includes(' ') ? `"${word.replaceAll('"', '\\"')}"` : word));
-  return powerShellWord(words.join(' '));
+  return quoteForPowerShell(words.join(' '));
 }
 
 /** Between single quotes PowerShell expands nothing. It takes curly ones for quotes too. */
-function powerShellWord(word: string): string {
+function quoteForPowerShell(word: string): string {
   return `'${word.replace(/['‘’‚‛]/g, '$&$&')}'`;
 }

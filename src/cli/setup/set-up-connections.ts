@@ -31,8 +31,8 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
     ui.error(`${thrown.message}. To keep a connection that is saved there, press Ctrl+C, correct the file, and run setup again.`);
     return undefined;
   });
-  const revisited = saved && (await revisit(ui, absolute(file), saved));
-  return revisited ?? setUpNew(ui, file, saved);
+  const reviewedSetup = saved && (await reviewSavedConnections(ui, absolute(file), saved));
+  return reviewedSetup ?? setUpNew(ui, file, saved);
 }
 
 async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
@@ -45,7 +45,7 @@ async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile |
 }
 
 /** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */
-async function revisit(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
+async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
   const isSaved = (subject: SetupTarget): boolean => describeConnection(subject, saved.env) !== undefined;
   const subject = [CLUSTER, SERVER_ALONE].find(isSaved);
   if (subject === undefined) return offerConfigFile(ui, file, saved);
@@ -54,7 +54,7 @@ async function revisit(ui: Dialog, file: string, saved: SettingsFile): Promise<S
   const works = await saveChanges(ui, saved, connected);
 
   let serverWorks = true;
-  if (subject === CLUSTER && isSaved(SERVER)) serverWorks = await revisitBackupServer(ui, saved);
+  if (subject === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
   else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: false });
 
   const { text } = await readSettingsFile(file);
@@ -69,7 +69,7 @@ async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): P
 }
 
 /** Returns whether the backup server was seen to work. */
-async function revisitBackupServer(ui: Dialog, saved: SettingsFile): Promise<boolean> {
+async function reviewSavedBackupServer(ui: Dialog, saved: SettingsFile): Promise<boolean> {
   ui.info('Next is the backup server.');
   try {
     const connected = (await reconnect(ui, SERVER, saved)) ?? (await connect(ui, SERVER, { saved }));

@@ -15,8 +15,8 @@ export interface SettingsFile {
 }
 
 /** @throws UnusableFile */
-export async function readSettingsFile(typed: string): Promise<SettingsFile> {
-  const path = resolvePath(typed, process.cwd());
+export async function readSettingsFile(typedPath: string): Promise<SettingsFile> {
+  const path = resolvePath(typedPath, process.cwd());
   const bytes = await readIfExists(path);
   const text = bytes === undefined ? undefined : decodeText(bytes);
   const parsed = parseEnvironmentFile(text ?? '');
@@ -28,20 +28,20 @@ export async function readSettingsFile(typed: string): Promise<SettingsFile> {
 /** The wizard doesn't ask about a reverse proxy's credentials or the timeout, so it must not remove them. */
 const NOT_ASKED = /_(?:HEADERS|HEADERS_FILE|CLIENT_CERT_FILE|CLIENT_KEY_FILE|TIMEOUT)$/;
 
-function variablesOf({ prefix }: ProductSettings): readonly string[] {
+function listVariableNames({ prefix }: ProductSettings): readonly string[] {
   return prefix === 'PBS' ? BACKUP_SERVER_VARIABLES : CONNECTION_VARIABLES;
 }
 
 /** Sets or removes every variable that the answers decide, so that a stale fingerprint isn't left alongside a new CA. */
 export function changesFor(product: ProductSettings, answers: Environment): Environment {
-  const decided = variablesOf(product).filter((name) => !NOT_ASKED.test(name));
-  return { ...Object.fromEntries(decided.map((name) => [name, undefined])), ...answers };
+  const askedNames = listVariableNames(product).filter((name) => !NOT_ASKED.test(name));
+  return { ...Object.fromEntries(askedNames.map((name) => [name, undefined])), ...answers };
 }
 
 /** The product's saved variables that the wizard leaves alone. */
 export function keptIn({ env }: SettingsFile, product: ProductSettings): Environment {
-  const kept = variablesOf(product).filter((name) => NOT_ASKED.test(name) && isSet(env[name]));
-  return Object.fromEntries(kept.map((name) => [name, env[name]]));
+  const keptNames = listVariableNames(product).filter((name) => NOT_ASKED.test(name) && isSet(env[name]));
+  return Object.fromEntries(keptNames.map((name) => [name, env[name]]));
 }
 
 /** Whether each of these URLs leads to a host and port that the file has too. */
@@ -53,7 +53,7 @@ export function hasUrls({ env }: SettingsFile, product: ProductSettings, answers
 
 /** Returns the product's saved address, token and TLS settings. */
 export function savedAnswers({ env }: SettingsFile, product: ProductSettings): Environment {
-  const names = variablesOf(product).filter((name) => !NOT_ASKED.test(name) && name !== 'PROXMOX_CONFIG');
+  const names = listVariableNames(product).filter((name) => !NOT_ASKED.test(name) && name !== 'PROXMOX_CONFIG');
   return Object.fromEntries(Object.entries(env).filter(([name]) => names.includes(name)));
 }
 

@@ -9,9 +9,10 @@ export function askAboutSystemLog(ui: Dialog): Promise<boolean> {
 }
 
 /** Setup changes nothing on the cluster, so the token can differ from what was chosen. */
-export function tellIfNotAsChosen(ui: Dialog, tokenId: string, wanted: boolean, held: boolean): void {
-  if (wanted && !held) ui.show("The token can't read the system log yet. To allow it, run on any node:", logGrantLines(tokenId));
-  if (held && !wanted)
+export function tellIfNotAsChosen(ui: Dialog, tokenId: string, wantsAccess: boolean, hasAccess: boolean): void {
+  if (wantsAccess && !hasAccess)
+    ui.show("The token can't read the system log yet. To allow it, run on any node:", logGrantLines(tokenId));
+  if (hasAccess && !wantsAccess)
     ui.warn(
       'This token can read the system log already, so answers will quote it. ' +
         'Take Sys.Syslog from the token, or add PROXMOX_LOG_EXCERPTS=false to the settings file.',

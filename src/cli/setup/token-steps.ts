@@ -2,7 +2,7 @@ import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
 
 /** The parts of `user@realm!name`. */
-function partsOf(tokenId: string) {
+function splitTokenId(tokenId: string) {
   const bang = tokenId.lastIndexOf('!');
   const user = tokenId.slice(0, bang);
   return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenId.slice(bang + 1) };
@@ -10,7 +10,7 @@ function partsOf(tokenId: string) {
 
 /** Returns the commands that create a read-only token, to be run as root on any node. */
 export function pveumLines(tokenId: string): readonly string[] {
-  const { user, name } = partsOf(tokenId);
+  const { user, name } = splitTokenId(tokenId);
   return [
     `pveum user add ${shellQuoted(user)} --comment 'read-only assistant'`,
     `pveum acl modify / --users ${shellQuoted(user)} --roles PVEAuditor`,
@@ -21,7 +21,7 @@ export function pveumLines(tokenId: string): readonly string[] {
 
 /** Returns the steps for creating the same token in the web interface. */
 export function webSteps(tokenId: string): readonly string[] {
-  const { user, realm, name } = partsOf(tokenId);
+  const { user, realm, name } = splitTokenId(tokenId);
   const login = user.slice(0, user.lastIndexOf('@'));
   return [
     `1. Datacenter > Permissions > Users > Add: user name ${login}, realm ${realm}${realm === 'pve' ? ' (Proxmox VE authentication server)' : ''}`,
@@ -38,7 +38,7 @@ export const SYSTEM_LOG_WEB_STEPS = [
 
 /** The steps in the web interface of a backup server. */
 export function serverWebSteps(tokenId: string): readonly string[] {
-  const { user, realm, name } = partsOf(tokenId);
+  const { user, realm, name } = splitTokenId(tokenId);
   const roles = `once for each of the roles ${AUDIT_ROLES.join(', ')}`;
   return [
     `1. Configuration > Access Control > User Management > Add: user name ${user.slice(0, user.lastIndexOf('@'))}, realm ${realm}`,

@@ -32,10 +32,10 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   const cluster = onlyConnection(settings);
   const report = await checkCluster(cluster, { writeProbe: false, progress: ui.info });
   const verdict = clusterVerdictOf(report);
-  if (verdict.exit !== EXIT.ok) show(renderClusterReport(report, optionsForStdout()), settings);
+  if (verdict.exit !== EXIT.ok) printRedacted(renderClusterReport(report, optionsForStdout()), settings);
   if (verdict.hasNoPermissions === true) return { ...verdict, nodes: report.nodes };
-  const canWrite = describeWritePrivileges(verdict);
-  if (canWrite !== undefined) ui.warn(`${canWrite} mcp-proxmox never writes, but someone who steals the token could.`);
+  const writeWarning = describeWritePrivileges(verdict);
+  if (writeWarning !== undefined) ui.warn(`${writeWarning} mcp-proxmox never writes, but someone who steals the token could.`);
   const readsSystemLog = report.access?.excess.some(({ privilege }) => privilege === 'Sys.Syslog');
   if (report.access?.areas.some(({ isByLogs }) => isByLogs)) ui.info(`With this token, ${BACKUPS_BY_LOGS}.`);
   const { nodes, storages, networks } = report;
@@ -46,7 +46,7 @@ async function verifyServer(ui: Dialog, settings: Settings): Promise<Checked> {
   const server = onlyConnection(settings);
   const report = await checkServer(server, ui.info);
   const verdict = serverVerdictOf(report);
-  if (verdict.exit !== EXIT.ok) show(renderServerReport(report, optionsForStdout()), settings);
+  if (verdict.exit !== EXIT.ok) printRedacted(renderServerReport(report, optionsForStdout()), settings);
   return { ...verdict, isRefused: report.failure?.kind === 'unauthenticated' };
 }
 
@@ -56,6 +56,6 @@ export function onlyConnection({ clusters, backupServers }: Settings): Connectio
   return first;
 }
 
-function show(report: string, settings: Settings): void {
+function printRedacted(report: string, settings: Settings): void {
   process.stdout.write(`\n${knownSecrets(configuredSecrets(settings)).text(report).text}`);
 }

@@ -10,8 +10,8 @@ import { ownerOnly } from './protect-file.ts';
 import { changesFor, hasUrls, keptIn, readSettingsFile } from './settings-file.ts';
 import type { Checked } from './verify.ts';
 
-const HEAD = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';
-const MODE = 0o600;
+const NEW_FILE_HEADER = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';
+const OWNER_ONLY_MODE = 0o600;
 
 /**
  * Asks for a file, and writes the product's settings into it.
@@ -26,14 +26,14 @@ export async function askAndWriteSettings(
   checked: Checked | undefined,
 ): Promise<string | undefined> {
   for (;;) {
-    const typed = await ui.text({
+    const typedPath = await ui.text({
       message: 'Where should the settings be saved?',
       initial: suggestedFile,
       fault: (text) => (text === '' ? 'enter the path of a file' : undefined),
     });
     try {
-      const toolsets = await offerToolsets(ui, checked, (await readSettingsFile(typed)).env);
-      return (await writeSettings(ui, typed, product, { ...variables, ...toolsets })) ? absolute(typed) : undefined;
+      const toolsets = await offerToolsets(ui, checked, (await readSettingsFile(typedPath)).env);
+      return (await writeSettings(ui, typedPath, product, { ...variables, ...toolsets })) ? absolute(typedPath) : undefined;
     } catch (thrown) {
       if (!(thrown instanceof UnusableFile)) throw thrown;
       ui.error(`${thrown.message}.`);
@@ -49,40 +49,42 @@ export async function askAndWriteSettings(
  */
 export async function writeSettings(
   ui: Dialog,
-  typed: string,
+  typedPath: string,
   product: ProductSettings,
   variables: Environment,
 ): Promise<boolean> {
-  const file = await readSettingsFile(typed);
-  const { path, text: before } = file;
-  const wanted = { ...changesFor(product, variables) };
+  const file = await readSettingsFile(typedPath);
+  const { path, text: oldText } = file;
+  const wantedValues = { ...changesFor(product, variables) };
   // Beside a saved cluster, a configuration file defines no clusters of its own, so it can stay.
-  if (isSet(file.env['PROXMOX_URL'])) delete wanted['PROXMOX_CONFIG'];
-  const changes = Object.entries(wanted).filter(([name, value]) => value !== file.env[name]);
-  const after = setVariables(before ?? HEAD, Object.fromEntries(changes));
-  if (after === before) {
+  if (isSet(file.env['PROXMOX_URL'])) delete wantedValues['PROXMOX_CONFIG'];
+  const changes = Object.entries(wantedValues).filter(([name, value]) => value !== file.env[name]);
+  const newText = setVariables(oldText ?? NEW_FILE_HEADER, Object.fromEntries(changes));
+  if (newText === oldText) {
     // The content is unchanged, but the file's permissions may still be too open.
     await ownerOnly(path);
     ui.success(`${path} already contains these settings.`);
     return true;
   }
   // Show only the variables being set or removed, because the rest of the file may contain secrets.
-  const gone = Object.keys(wanted).filter((name) => wanted[name] === undefined && file.env[name] !== undefined);
-  const kept = Object.keys(keptIn(file, product));
-  ui.show(before === undefined ? `${path} (new file):` : `${path} (the old file is kept as a backup):`, [
-    ...setVariables('', wanted).trimEnd().split('\n').map(masked),
-    ...gone.map((name) => `(without ${name})`),
-    ...kept.map((name) => `(${name} stays as it is)`),
+  const removedNames = Object.keys(wantedValues).filter(
+    (name) => wantedValues[name] === undefined && file.env[name] !== undefined,
+  );
+  const keptNames = Object.keys(keptIn(file, product));
+  ui.show(oldText === undefined ? `${path} (new file):` : `${path} (the old file is kept as a backup):`, [
+    ...setVariables('', wantedValues).trimEnd().split('\n').map(maskSecret),
+    ...removedNames.map((name) => `(without ${name})`),
+    ...keptNames.map((name) => `(${name} stays as it is)`),
   ]);
-  if (kept.length > 0 && !hasUrls(file, product, variables))
-    ui.warn(`${kept.join(', ')} will now be used with a new address. Remove what was meant for the old one.`);
+  if (keptNames.length > 0 && !hasUrls(file, product, variables))
+    ui.warn(`${keptNames.join(', ')} will now be used with a new address. Remove what was meant for the old one.`);
   if (!(await ui.confirm('Write it?'))) return false;
-  const backup = await backupAndWrite(path, after, { mode: MODE, protect: ownerOnly });
+  const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: ownerOnly });
   ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
   return true;
 }
 
 /** Masks the secret for display. */
-function masked(line: string): string {
+function maskSecret(line: string): string {
   return line.replace(/^(\w*SECRET=).*/, '$1***');
 }
