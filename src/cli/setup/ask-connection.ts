@@ -90,38 +90,54 @@ export async function askHowToTrust(
 ): Promise<TlsAnswers | 'url' | 'untested'> {
   for (;;) {
     const nodes = await inspectNodes(urls, SYSTEM_TRUST);
-    const failed = nodes.filter(({ tls }) => tls.state === 'failed');
-    for (const { url, tls } of failed) ui.error(`${url}: ${tls.why ?? 'no answer'}`);
-    if (failed.length > 0) {
-      const portHint = suggestProxyPort(
-        failed.map(({ url }) => new URL(url)),
-        subject.product.port,
-      );
-      if (portHint !== undefined) ui.info(portHint);
+    const failedNodes = nodes.filter(({ tls }) => tls.state === 'failed');
+    if (failedNodes.length > 0) {
+      showFailures(ui, subject, failedNodes);
       const next = await askAfterFailure(ui, subject, proposal);
       if (next === 'again') continue;
       return next;
     }
-    const doubtful = nodes.filter(({ tls }) => tls.state === 'untrusted');
-    for (const { url, tls } of nodes) {
-      if (tls.state === 'verified') ui.success(`${new URL(url).host} has a certificate that this machine already trusts.`);
-      if (tls.state === 'none') ui.warn(`${url} is plain http on this machine: there is no certificate to check.`);
-    }
-    if (doubtful.length === 0) return {};
-    for (const { url, tls } of doubtful) {
-      if (tls.leaf !== undefined)
-        ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, systemClock.now()));
-    }
+    showCertificates(ui, nodes);
+    if (!nodes.some(({ tls }) => tls.state === 'untrusted')) return {};
     if (await acceptsStoragePin(ui, nodes, proposal)) return proposedPin(proposal);
-    const method = await ui.choose('How do you want to trust it?', [
-      { value: 'pin', label: 'Pin it', hint: `if the ${subject.host} itself shows the same fingerprint` },
-      { value: 'ca', ...subject.caChoice },
-      { value: 'url', label: 'Change the URL' },
-    ]);
-    if (method === 'url') return method;
-    const answers = method === 'pin' ? await askToPin(ui, subject, nodes) : await askForCaFile(ui, subject, urls);
+    const answers = await askTrustMethod(ui, subject, urls, nodes);
     if (answers !== undefined) return answers;
   }
+}
+
+function showFailures(ui: Dialog, { product }: SetupTarget, failedNodes: readonly InspectedNode[]): void {
+  for (const { url, tls } of failedNodes) ui.error(`${url}: ${tls.why ?? 'no answer'}`);
+  const failedUrls = failedNodes.map(({ url }) => new URL(url));
+  const portHint = suggestProxyPort(failedUrls, product.port);
+  if (portHint !== undefined) ui.info(portHint);
+}
+
+/** Names the nodes that need no decision, and then shows each untrusted certificate. */
+function showCertificates(ui: Dialog, nodes: readonly InspectedNode[]): void {
+  for (const { url, tls } of nodes) {
+    if (tls.state === 'verified') ui.success(`${new URL(url).host} has a certificate that this machine already trusts.`);
+    if (tls.state === 'none') ui.warn(`${url} is plain http on this machine: there is no certificate to check.`);
+  }
+  for (const { url, tls } of nodes) {
+    if (tls.state === 'untrusted' && tls.leaf !== undefined)
+      ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, systemClock.now()));
+  }
+}
+
+/** Offers a pin or a CA file. Returns undefined if the chosen method didn't establish trust. */
+async function askTrustMethod(
+  ui: Dialog,
+  subject: SetupTarget,
+  urls: readonly string[],
+  nodes: readonly InspectedNode[],
+): Promise<TlsAnswers | 'url' | undefined> {
+  const method = await ui.choose('How do you want to trust it?', [
+    { value: 'pin', label: 'Pin it', hint: `if the ${subject.host} itself shows the same fingerprint` },
+    { value: 'ca', ...subject.caChoice },
+    { value: 'url', label: 'Change the URL' },
+  ]);
+  if (method === 'url') return method;
+  return method === 'pin' ? askToPin(ui, subject, nodes) : askForCaFile(ui, subject, urls);
 }
 
 async function askAfterFailure(
@@ -223,7 +239,7 @@ async function askServername(
   leaf: Leaf | undefined,
   answers: TlsAnswers,
 ): Promise<TlsAnswers | undefined> {
-  const names = leaf?.names.flatMap((name) => (name.startsWith('DNS:') ? [name.slice(4)] : [])) ?? [];
+  const names = leaf?.names.filter((name) => name.startsWith('DNS:')).map((name) => name.slice('DNS:'.length)) ?? [];
   ui.warn('The certificate is signed by this CA, but not for the name in the URL.');
   const chosenName = await ui.choose('Which of its names should be checked instead?', [
     ...names.map((name) => ({ value: name, label: name })),

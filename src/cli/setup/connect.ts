@@ -43,9 +43,7 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
     const checked = await testAnswers(ui, subject, variables, options.saved);
     if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
     if (checked.exit === EXIT.ok) {
-      const but = token.wantsSystemLog && checked.readsSystemLog === false ? 'Apart from the system log, the' : 'The';
-      if (checked.writePrivileges?.length) ui.info(`${but} token sees everything it should, but it isn't read-only.`);
-      else ui.success(`${but} token is set up correctly: it sees everything it should, and has no extra privileges.`);
+      announceSuccess(ui, token, checked);
       return { subject, variables, checked };
     }
     ui.warn(checked.reasons.join('; '));
@@ -58,6 +56,13 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
     if (next === 'other') connection = { ...connection, subject: subject.orElse ?? subject };
     if (connection.subject !== subject) token = await askToken(ui, connection.subject);
   }
+}
+
+function announceSuccess(ui: Dialog, token: TokenAnswers, checked: Checked): void {
+  const lacksSystemLog = token.wantsSystemLog && checked.readsSystemLog === false;
+  const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
+  if (checked.writePrivileges?.length) ui.info(`${opening} token sees everything it should, but it isn't read-only.`);
+  else ui.success(`${opening} token is set up correctly: it sees everything it should, and has no extra privileges.`);
 }
 
 /** Turns the user's answers into settings. @throws ConfigErrors */

@@ -30,7 +30,8 @@ function assignedVariableName(line: string): string | undefined {
 /** Quotes a value only if it contains whitespace, `#`, a backslash or a quotation mark. */
 function quote(value: string): string {
   if (/^[^\s#"'`\\]*$/.test(value)) return value;
-  const mark = ["'", '"', '`'].find((candidate) => !value.includes(candidate) && !(candidate === '"' && value.includes('\\')));
+  const possibleMarks = value.includes('\\') ? ["'", '`'] : ["'", '"', '`'];
+  const mark = possibleMarks.find((candidate) => !value.includes(candidate));
   if (mark === undefined || value.includes('\n')) throw new TypeError("a settings file can't hold this value");
   return `${mark}${value}${mark}`;
 }

@@ -39,7 +39,9 @@ export async function offerToolsets(ui: Dialog, cluster: Checked | undefined, sa
   // The preset for small models can't be added to, and `check` reports a list that is wrong.
   if (cluster === undefined || savedChoice === undefined || savedChoice.small === true) return {};
   const addedToolsets: ToolsetName[] = [];
-  for (const { toolset, question, fits } of OFFERS)
-    if (fits(cluster) && !savedChoice.toolsets.includes(toolset) && (await ui.confirm(question))) addedToolsets.push(toolset);
+  for (const { toolset, question, fits } of OFFERS) {
+    if (!fits(cluster) || savedChoice.toolsets.includes(toolset)) continue;
+    if (await ui.confirm(question)) addedToolsets.push(toolset);
+  }
   return addedToolsets.length === 0 ? {} : { PROXMOX_TOOLSETS: [savedList, ...addedToolsets].join(',') };
 }

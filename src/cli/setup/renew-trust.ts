@@ -28,7 +28,8 @@ export async function renewTrust(ui: Dialog, subject: SetupTarget, connection: C
   const unusedPins = savedPins.filter((pin) => !currentPins.includes(pin));
   for (const node of untrustedNodes) showCertificate(ui, node, unusedPins);
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
-  if (untrustedNodes.some(({ tls }) => tls.why !== 'pin')) return chooseOtherTrust(ui, subject, respondingUrls);
+  const hasOnlyPinMismatches = untrustedNodes.every(({ tls }) => tls.why === 'pin');
+  if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, subject, respondingUrls);
   if (!(await confirmFingerprint(ui, subject))) return 'untrusted';
 
   // An unused pin may belong to a node that is off, or to another node behind the same address.

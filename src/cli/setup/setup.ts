@@ -41,9 +41,18 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
     return EXIT.ok;
   }
   const { file, subject } = setup;
-  const isNew = setup.change === 'new';
   const clients = await renewClients(ui, file);
-  const newClientSteps = await configureClients(ui, file, { isPreselected: isNew && clients.length === 0 });
+  const newClientSteps = await configureClients(ui, file, { isPreselected: setup.change === 'new' && clients.length === 0 });
+  showAdvice(ui, setup);
+  const steps = [...listRemainingSteps(setup, clients, newClientSteps), ...(await listFileProblems(file))];
+  if (steps.length > 0) ui.show('Left to do:', steps);
+  await scheduleReport(ui, resolvePath(file, process.cwd()));
+  ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
+  return EXIT.ok;
+}
+
+function showAdvice(ui: Dialog, { file, subject, change }: SavedSetup): void {
+  const isNew = change === 'new';
   if (isNew && subject === CLUSTER)
     ui.info(
       'Health checks can wake sleeping disks: they read SMART values and list what is on storages, and the overview lists storages too. ' +
@@ -54,14 +63,9 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
       'The path of Node.js contains its version. After an upgrade, run setup again, or clients and the daily report will stop working.',
     );
   if (!isNew) ui.info(`If you have scheduled the daily report, make sure that it runs ${commandLine(ownLaunch(), ['report'])}`);
-  if (setup.change === 'updated') ui.info('A running client or service uses the new settings only after a restart.');
+  if (change === 'updated') ui.info('A running client or service uses the new settings only after a restart.');
   const commands = [commandFor('view', file), commandFor('check', file)];
   ui.show('To see the cluster in your browser, or to test the connection and the token:', commands);
-  const steps = [...listRemainingSteps(setup, clients, newClientSteps), ...(await listFileProblems(file))];
-  if (steps.length > 0) ui.show('Left to do:', steps);
-  await scheduleReport(ui, resolvePath(file, process.cwd()));
-  ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
-  return EXIT.ok;
 }
 
 /** Builds a command that uses this settings file. Commands find the usual file by themselves. */

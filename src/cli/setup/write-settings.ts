@@ -33,7 +33,8 @@ export async function askAndWriteSettings(
     });
     try {
       const toolsets = await offerToolsets(ui, checked, (await readSettingsFile(typedPath)).env);
-      return (await writeSettings(ui, typedPath, product, { ...variables, ...toolsets })) ? absolute(typedPath) : undefined;
+      const isWritten = await writeSettings(ui, typedPath, product, { ...variables, ...toolsets });
+      return isWritten ? absolute(typedPath) : undefined;
     } catch (thrown) {
       if (!(thrown instanceof UnusableFile)) throw thrown;
       ui.error(`${thrown.message}.`);
