@@ -1,3 +1,5 @@
+/** The wizard's questions about a server's address, and about how to trust its certificate. */
+
 import { formatTime } from '../../answer/units.ts';
 import { suggestProxyPort } from '../../api/unreachable-error.ts';
 import { parseBaseUrls } from '../../config/base-urls.ts';
@@ -19,14 +21,14 @@ interface TlsAnswers {
 }
 
 export interface ConnectionAnswers {
-  /** What the address belongs to. */
+  /** The product that the address turned out to belong to. */
   readonly subject: SetupTarget;
   readonly variables: TlsAnswers & { readonly URL: string };
   /** False if the user chose to go on although nothing responded. */
   readonly responds: boolean;
 }
 
-/** What a cluster's storage says about its backup server. */
+/** A backup server's address and fingerprint, as a storage of the cluster defines them. The wizard suggests these. */
 export interface Proposal {
   readonly storage: string;
   readonly url: string | undefined;
@@ -74,6 +76,7 @@ export async function askConnection(
   }
 }
 
+/** Returns the expected target, unless the user was asked for a cluster and gave a backup server's address. */
 async function identifyTarget(ui: Dialog, address: string, expectedTarget: SetupTarget): Promise<SetupTarget> {
   if (expectedTarget.orElse === undefined) return expectedTarget;
   if (!(await isBackupServer(address, (url) => inspectTls(url, SYSTEM_TRUST)))) return expectedTarget;
@@ -81,7 +84,10 @@ async function identifyTarget(ui: Dialog, address: string, expectedTarget: Setup
   return expectedTarget.orElse;
 }
 
-/** Works out the TLS settings for these URLs, unless the user wants to enter others or to go on without a connection. */
+/**
+ * Works out the TLS settings for these URLs. Returns `url` if the user wants to enter other URLs, and `untested` if they
+ * want to go on without a connection.
+ */
 export async function askHowToTrust(
   ui: Dialog,
   subject: SetupTarget,
@@ -160,7 +166,10 @@ async function askAfterFailure(
   return next;
 }
 
-/** The cluster was reached over a trusted connection, so its word for the fingerprint counts. */
+/**
+ * Offers the fingerprint that the cluster's storage pins, if the server presents it. The user needn't compare it, because
+ * the cluster was reached over a trusted connection.
+ */
 async function acceptsStoragePin(ui: Dialog, nodes: readonly InspectedNode[], proposal: Proposal | undefined): Promise<boolean> {
   if (proposal?.fingerprint === undefined) return false;
   if (nodes.every(({ tls }) => tls.leaf?.fingerprint === proposal.fingerprint))
@@ -188,8 +197,8 @@ export function certificateLines(leaf: Leaf, now: number): readonly string[] {
 }
 
 /**
- * Without a CA file, fingerprint pinning replaces all other checks, so every node must be pinned, even one with a trusted
- * certificate.
+ * Pins all nodes' certificates, if the user confirms the fingerprint. Without a CA file, fingerprint pinning replaces all
+ * other checks, so every node must be pinned, even one with a trusted certificate.
  */
 async function askToPin(ui: Dialog, subject: SetupTarget, nodes: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
   if (!(await confirmFingerprint(ui, subject))) return undefined;
@@ -262,13 +271,17 @@ function readCa(path: string): { readonly pem?: string; readonly fault?: string 
   return pem.fault === undefined ? { pem: pem.value } : { fault: pem.fault.what };
 }
 
-/** People type an address as they would in a browser. */
+/** Adds `https://` to each comma-separated address that has no scheme, because people type them as in a browser. */
 export function withScheme(typed: string): string {
   const entries = typed.split(',').map((entry) => entry.trim());
   return entries.map((entry) => (entry === '' || entry.includes('://') ? entry : `https://${entry}`)).join(',');
 }
 
-/** @param inspect shakes hands with a URL */
+/**
+ * Guesses from the certificate or the port whether an address belongs to a backup server.
+ *
+ * @param inspect performs a TLS handshake with a URL
+ */
 export async function isBackupServer(typed: string, inspect: (url: string) => Promise<TlsState>): Promise<boolean> {
   const [clusterUrl] = parseBaseUrls(typed, PROXMOX_VE).value ?? [];
   const [serverUrl] = parseBaseUrls(typed, BACKUP_SERVER).value ?? [];
@@ -277,7 +290,8 @@ export async function isBackupServer(typed: string, inspect: (url: string) => Pr
   // A certificate that the installer made names its product.
   if (leaf?.subject.includes('O=Proxmox Backup Server')) return true;
   if (leaf?.subject.includes('O=Proxmox Virtual Environment')) return false;
+  // The two URLs are equal if the user typed a port or a path. Otherwise, each has its product's default port.
   if (clusterUrl === serverUrl) return new URL(serverUrl).port === String(BACKUP_SERVER.port);
-  // Without a port, it is whichever product answers on its own.
+  // Assume a backup server if only its default port responds.
   return state === 'failed' && (await inspect(serverUrl)).state !== 'failed';
 }

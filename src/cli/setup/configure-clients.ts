@@ -27,6 +27,7 @@ export async function configureClients(
   const remainingSteps = new Map<ClientDefinition, string>();
   const preselected = isPreselected ? installedClients[0] : undefined;
   let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], preselected?.id ?? 'none');
+  // The choice `none` matches no client, which ends the loop.
   for (let client = clientOf(id); client !== undefined; client = clientOf(id)) {
     const userWideClient = { ...client, ...client.userScope };
     const step = await configureClient(ui, userWideClient, userWideClient.file(host), envFile);
@@ -36,7 +37,10 @@ export async function configureClients(
   return remainingSteps.size === 0 ? undefined : [...remainingSteps.values()];
 }
 
-/** A client makes the folder of its file when it first runs. Claude Code's file is in the home folder, which proves nothing. */
+/**
+ * Whether the folder of the client's file exists; a client creates it when it first runs. Claude Code, the only client with
+ * a `userScope`, keeps its file in the home folder, so its own folder, file and command are looked for instead.
+ */
 function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
   if (client.userScope === undefined) return host.exists(dirname(client.file(host)));
   const commands = linksOnPath('claude', host.env['PATH'] ?? '');

@@ -90,8 +90,10 @@ export async function testAnswers(
   }
 }
 
+/** The choices after a failed test. `go` keeps the settings as they are, and `other` treats the address as a backup server's. */
 type NextStep = 'again' | 'go' | 'secret' | 'token' | 'connection' | 'other' | 'skip';
 
+/** Returns the choice to preselect. `EXIT.failed` means that the token was accepted, but the check found problems. */
 function suggestNextStep({ exit, isRefused, hasNoPermissions }: Checked): NextStep {
   if (hasNoPermissions === true) return 'again';
   if (exit === EXIT.failed) return 'go';
@@ -109,7 +111,7 @@ function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, chec
       { value: 'secret', label: 'Enter the secret again' },
       { value: 'token', label: 'Enter another token' },
       { value: 'connection', label: 'Enter another URL' },
-      // Behind a proxy, nothing but the user can tell.
+      // Behind a proxy, a backup server can't be auto-detected, so the user must say so.
       ...(orElse === undefined || isProductConfirmed ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
       ...(isOptional ? [SKIP] : []),
     ],

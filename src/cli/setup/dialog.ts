@@ -18,7 +18,7 @@ export interface Dialog {
   /** Prints a block of lines verbatim. */
   show(title: string, lines: readonly string[]): void;
   text(question: TextQuestion): Promise<string>;
-  /** Prompts for a secret without echoing it. */
+  /** Prompts for a secret without echoing it. `fault` validates it, as in {@link TextQuestion}. */
   secret(message: string, fault: (text: string) => string | undefined): Promise<string>;
   choose<T extends string>(message: string, choices: readonly Choice<T>[], preselected?: T): Promise<T>;
   confirm(message: string, defaultAnswer?: boolean): Promise<boolean>;
@@ -88,6 +88,7 @@ export function terminalDialog(): Dialog {
   };
 }
 
+/** Runs a prompt of the clack library, and throws {@link Cancelled} if it gets no answer. */
 async function ask<T>(prompt: (signal: AbortSignal) => Promise<T | symbol>): Promise<Exclude<T, symbol>> {
   const controller = new AbortController();
   const cancel = (): void => controller.abort();

@@ -1,15 +1,19 @@
-/** The address of an ntfy topic, as the user types it. */
+/**
+ * ntfy is the push service that brings the daily report to a phone. Messages are posted to a topic:
+ * `https://ntfy.sh/my-topic`.
+ */
 
 type ParsedAddress = { readonly url: URL; readonly fault?: never } | { readonly url?: never; readonly fault: string };
 
-/** A URL's host can hold quotation marks and braces, which curl would act on. */
+/** Matches a plain host name or IP address. A URL's host can hold quotation marks and braces, which curl would act on. */
 const PLAIN_HOST = /^(?:[\w.-]+|\[[\da-f:]+\])$/;
 /** An ntfy server can't run under a path of its own, so the whole path is the topic. */
 const TOPIC = /^[\w-]{1,64}$/;
 const NOT_AN_ADDRESS = { fault: 'enter an address such as https://ntfy.example.com or https://ntfy.example.com/my-topic' };
 
 /**
- * The result has no character that means anything in curl's configuration file.
+ * Parses a topic's address. The result is safe to write to curl's configuration file: it has no character that is special
+ * there.
  *
  * @param suggestedTopic is used if only a server is given
  */

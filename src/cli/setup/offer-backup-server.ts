@@ -39,6 +39,10 @@ export async function offerBackupServer(
   }
 }
 
+/**
+ * Returns the server that the user wants to connect, if any. With `isPreselected`, Enter picks the first, unless one is
+ * saved already.
+ */
 async function chooseServer(
   ui: Dialog,
   proposals: readonly Proposal[],
@@ -59,7 +63,10 @@ async function chooseServer(
   return chosen === 'none' ? undefined : proposals[Number(chosen)];
 }
 
-/** One for each address. Disabled storages count too: people disable them while the server is switched off. */
+/**
+ * Returns one proposal for each backup server that the storages use, preferring a storage that pins a fingerprint. Disabled
+ * storages count too: people disable them while the server is switched off.
+ */
 export function proposalsFrom(storages: readonly StorageDefinition[]): readonly Proposal[] {
   const proposals = storages.flatMap(({ storage, backupServer }): Proposal[] => {
     if (backupServer === undefined) return [];

@@ -1,4 +1,7 @@
-/** Offers to save the address for the report's messages, and to send a test to it. */
+/**
+ * Sets up the daily report's messages, which curl posts to the push service ntfy. The address is saved in a configuration
+ * file for curl.
+ */
 
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -11,7 +14,7 @@ import { ownerOnly } from './protect-file.ts';
 import { HOUR, type ReportJob } from './schedule.ts';
 
 const PUBLIC_SERVER = 'https://ntfy.sh';
-/** By default, curl takes a redirect to HTTPS or to a login page for a delivery. */
+/** Options that make curl fail on a redirect. By default, a redirect to HTTPS or to a login page would count as a delivery. */
 const FAIL_ON_REDIRECT = ['location', 'max-redirs = 0'];
 
 /** Asks whether the user wants the daily report, unless its address is saved already. Ctrl-C counts as no. */
@@ -25,7 +28,8 @@ export async function wantsDailyReport(ui: Dialog, { addressFile }: ReportJob): 
 }
 
 /**
- * The rest of the setup is done by now, so neither a failure nor Ctrl-C here counts against it.
+ * Offers to save an address, and to send a test message to it. The rest of the setup is done by now, so neither a failure
+ * nor Ctrl-C here counts against it.
  *
  * @returns whether a test message was accepted
  */

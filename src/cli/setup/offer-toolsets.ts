@@ -6,6 +6,7 @@ import type { Checked } from './verify.ts';
 interface Offer {
   readonly toolset: ToolsetName;
   readonly question: string;
+  /** Whether the cluster has a use for the toolset. */
   fits(cluster: Checked): boolean;
 }
 

@@ -15,6 +15,7 @@ import { type SettingsFile, savedAnswers, withAnswers } from './settings-file.ts
 import type { SetupTarget } from './subjects.ts';
 import { type Checked, onlyConnection } from './verify.ts';
 
+/** What to do next: test the connection as it is, replace one part of it first, or keep it despite its problems. */
 type Step = 'test' | 'secret' | 'token' | 'address' | 'keep';
 
 const CHANGE_CHOICES = [
@@ -56,7 +57,8 @@ export async function reconnect(ui: Dialog, subject: SetupTarget, saved: Setting
       continue;
     }
     if (trust !== 'trusted') {
-      // The certificates are checked again, because a saved CA can still reject one that was just pinned.
+      // The user has chosen new TLS settings. Check the certificates again, because a saved CA can still reject one that was
+      // just pinned.
       variables = withAnswers(variables, subject.product, trust);
       step = 'test';
       continue;
@@ -72,6 +74,10 @@ export async function reconnect(ui: Dialog, subject: SetupTarget, saved: Setting
   }
 }
 
+/**
+ * Asks how to go on after a failed test. If the token was refused, preselects a new secret, unless the user has just
+ * declined to enter one.
+ */
 function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Promise<Step> {
   ui.warn(checked.reasons.join('; '));
   const needsSecret = checked.isRefused === true && !hasKeptSecret;

@@ -1,3 +1,5 @@
+/** An MCP client starts this server by the full paths of Node.js and of the program, and an upgrade can change either. */
+
 import { decodeText, encodingOf } from '../../config/decode-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
@@ -11,7 +13,7 @@ import type { Dialog } from './dialog.ts';
 export interface ConfiguredClient {
   readonly title: string;
   readonly file: string;
-  /** `unfixed`: the paths are out of date or couldn't be checked, and the user has to see to them. */
+  /** `unfixed`: the paths are out of date or couldn't be checked, so the user has to correct them. */
   readonly paths: 'current' | 'renewed' | 'unfixed';
 }
 
@@ -36,7 +38,7 @@ function reportFailure(ui: Dialog, file: string, thrown: unknown): 'unfixed' {
   return 'unfixed';
 }
 
-/** Returns undefined if none of the file's entries uses the settings file. */
+/** Offers to update the paths in one client's file. Returns undefined if none of the file's entries uses the settings file. */
 async function renewFile(
   ui: Dialog,
   client: ClientDefinition,

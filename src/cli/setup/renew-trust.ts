@@ -14,7 +14,12 @@ import {
 import type { Dialog } from './dialog.ts';
 import type { SetupTarget } from './subjects.ts';
 
-/** An object holds the variables that the user has agreed to change, named without the product's prefix. */
+/**
+ * - `trusted`: the saved settings reject no certificate
+ * - `untrusted`: the user hasn't agreed to trust a new certificate
+ * - `other address`: the user wants to enter another URL
+ * - an object: the variables that the user has agreed to change, named without the product's prefix
+ */
 export type TrustOutcome = 'trusted' | 'untrusted' | 'other address' | Environment;
 
 /** Checks each node's certificate against the settings, and asks about any that doesn't fit. Only TLS handshakes are sent. */
@@ -32,7 +37,8 @@ export async function renewTrust(ui: Dialog, subject: SetupTarget, connection: C
   if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, subject, respondingUrls);
   if (!(await confirmFingerprint(ui, subject))) return 'untrusted';
 
-  // An unused pin may belong to a node that is off, or to another node behind the same address.
+  // Drop the unused pins only if a new one replaces each. Otherwise, one may belong to a node that is off, or to another
+  // node behind the same address.
   const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
   const isEveryNodeSeen = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
   if (isEveryNodeSeen) return { TLS_FINGERPRINT: currentPins.join(',') };

@@ -5,13 +5,16 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import { escapeHtml } from '../../view/tree.ts';
 import { isImage, type Launch, linksOnPath, ownLaunch, thisInstallation } from '../installation.ts';
 
-/** A scheduler has neither the user's PATH nor their current folder, so all paths are full ones. */
+/**
+ * The machine that will run the report. A scheduler has neither the user's PATH nor their current folder, so all paths are
+ * full ones.
+ */
 interface Machine {
   readonly platform: string;
   readonly home: string;
   readonly launch: Launch;
   readonly settingsFile: string;
-  /** Undefined if it isn't installed. */
+  /** The path of curl; undefined if it isn't installed. */
   readonly curl: string | undefined;
 }
 
@@ -23,18 +26,25 @@ export interface ReportJob extends Launch {
   readonly hasCurl: boolean;
 }
 
+/** An instruction to the user, and the text to paste. */
 interface Step {
   readonly title: string;
   readonly lines: readonly string[];
 }
 
-/** For `curl -K`. Anyone who knows a topic's address can read it, so the address stays out of the command line. */
+/**
+ * The file from which `curl -K` reads the address of the ntfy topic that gets the messages. Anyone who knows that address
+ * can read them, so it stays out of the command line.
+ */
 const ADDRESS_FILE = 'mcp-proxmox.curl';
 export const HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
 const MAX_CRON_COMMAND_BYTES = 998;
 
-/** Undefined in the image, which has no scheduler, and whose paths mean nothing outside it. */
+/**
+ * Describes this machine. Returns undefined in the Docker image, which has no scheduler, and whose paths mean nothing
+ * outside it.
+ */
 export function thisMachine(settingsFile: string): Machine | undefined {
   const installation = thisInstallation();
   if (isImage(installation)) return undefined;
@@ -60,7 +70,10 @@ export function scheduleSteps({ platform, home }: Machine, job: ReportJob): read
   return platform === 'darwin' ? launchdSteps(job, home) : cronSteps(job);
 }
 
-/** PowerShell 5 and 7 pass on quotation marks differently, except through Start-Process. */
+/**
+ * Returns the command that sends a test message. PowerShell 5 and 7 pass on quotation marks differently, except through
+ * Start-Process.
+ */
 export function testLine({ platform }: Machine, { command, args, folder }: ReportJob): string {
   const testArgs = [...args, '--test'];
   if (platform !== 'win32') return shellLine(command, testArgs);
@@ -71,7 +84,10 @@ function shellLine(command: string, args: readonly string[]): string {
   return [command, ...args].map(shellWord).join(' ');
 }
 
-/** Without `-f`, curl reports success even if the server refuses the message. */
+/**
+ * Builds the command for `report --send`, which posts its standard input. Without `-f`, curl reports success even if the
+ * server refuses the message.
+ */
 function curlCommand(curl: string, addressFile: string, formatVariable: (name: string) => string): string {
   const headers = `-H "Title: ${formatVariable('MCP_PROXMOX_TITLE')}" -H "Priority: ${formatVariable('MCP_PROXMOX_PRIORITY')}"`;
   return `${curl} -fsS -K ${addressFile} ${headers} --data-binary @-`;
@@ -81,7 +97,10 @@ function posixSendCommand(curl: string | undefined, addressFile: string): string
   return curlCommand(shellWord(curl ?? 'curl'), shellWord(addressFile), (name) => `$${name}`);
 }
 
-/** cmd.exe acts on a `%` in a path even between quotation marks, so this runs in the file's folder. */
+/**
+ * Names the address file without its path, because cmd.exe expands a `%` even between quotation marks. The job runs in that
+ * file's folder.
+ */
 function windowsSendCommand(curl: string | undefined): string {
   const program = curl !== undefined && /^[\w:\\.]+$/.test(curl) ? curl : 'curl.exe';
   return curlCommand(program, ADDRESS_FILE, (name) => `%${name}%`);
@@ -137,13 +156,16 @@ function windowsTaskSteps({ command, args, folder, name }: ReportJob): readonly 
   return [{ title: `For a report at ${HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
 }
 
-/** No shell reads these arguments, so only a space needs quoting. */
+/** Joins arguments into one PowerShell string. No shell reads its contents, so only an argument with a space needs quoting. */
 function windowsArguments(args: readonly string[]): string {
   const words = args.map((word) => (word.includes(' ') ? `"${word.replaceAll('"', '\\"')}"` : word));
   return quoteForPowerShell(words.join(' '));
 }
 
-/** Between single quotes PowerShell expands nothing. It takes curly ones for quotes too. */
+/**
+ * Puts a word in single quotes, in which PowerShell expands nothing. Quotes inside are doubled, including curly ones, which
+ * it treats alike.
+ */
 function quoteForPowerShell(word: string): string {
   return `'${word.replace(/['‘’‚‛]/g, '$&$&')}'`;
 }

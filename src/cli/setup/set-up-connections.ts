@@ -18,13 +18,17 @@ import { askAndWriteSettings, writeSettings } from './write-settings.ts';
 export interface SavedSetup {
   /** The settings file, as a client's entry names it. */
   readonly file: string;
+  /** The main connection: the cluster, or a backup server that is used alone. */
   readonly subject: SetupTarget;
   readonly change: 'new' | 'updated' | 'none';
   /** True unless the connections were seen to work as they are saved. */
   readonly needsTest: boolean;
 }
 
-/** Returns undefined if the user declined to save a new connection. */
+/**
+ * Reviews the connections in the settings file, or sets up a new one. Returns undefined if the user declined to save a new
+ * connection.
+ */
 export async function setUpConnections(ui: Dialog, file: string): Promise<SavedSetup | undefined> {
   const saved = await readSettingsFile(file).catch((thrown: unknown) => {
     if (!(thrown instanceof UnusableFile)) throw thrown;
@@ -88,7 +92,10 @@ async function saveChanges(ui: Dialog, saved: SettingsFile, { subject, variables
   return isSaved && isWorking(checked);
 }
 
-/** Loads the whole settings file as the server will, and returns its errors and warnings. The test of a connection covers only that. */
+/**
+ * Loads the whole settings file as the server will, and returns its errors and warnings. Testing a connection doesn't cover
+ * the other settings.
+ */
 export async function listFileProblems(file: string): Promise<readonly string[]> {
   try {
     const { warnings } = await loadSettings({ env: {}, flags: { envFile: file } });

@@ -1,3 +1,8 @@
+/**
+ * Reads the settings file, and works out which of its variables the setup wizard changes. "Answers" are the values that the
+ * wizard asks the user for: the address, the token and the TLS settings.
+ */
+
 import { parseBaseUrls } from '../../config/base-urls.ts';
 import { decodeText } from '../../config/decode-text.ts';
 import { parseEnvironmentFile } from '../../config/environment-file.ts';
@@ -32,7 +37,10 @@ function listVariableNames({ prefix }: ProductSettings): readonly string[] {
   return prefix === 'PBS' ? BACKUP_SERVER_VARIABLES : CONNECTION_VARIABLES;
 }
 
-/** Sets or removes every variable that the answers decide, so that a stale fingerprint isn't left alongside a new CA. */
+/**
+ * Returns the answers, plus undefined (meaning remove) for the other variables of the address, token and TLS, so that a
+ * stale fingerprint isn't left alongside a new CA.
+ */
 export function changesFor(product: ProductSettings, answers: Environment): Environment {
   const askedNames = listVariableNames(product).filter((name) => !NOT_ASKED.test(name));
   return { ...Object.fromEntries(askedNames.map((name) => [name, undefined])), ...answers };
@@ -44,7 +52,7 @@ export function keptIn({ env }: SettingsFile, product: ProductSettings): Environ
   return Object.fromEntries(keptNames.map((name) => [name, env[name]]));
 }
 
-/** Whether each of these URLs leads to a host and port that the file has too. */
+/** Whether every URL in the answers has a host and port that the file has too. */
 export function hasUrls({ env }: SettingsFile, product: ProductSettings, answers: Environment): boolean {
   const hostsIn = (variables: Environment): readonly string[] =>
     parseBaseUrls(variables[`${product.prefix}_URL`] ?? '', product).value?.map((url) => new URL(url).host) ?? [];

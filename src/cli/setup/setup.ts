@@ -91,7 +91,7 @@ function listRemainingSteps(
   return [...new Set(steps), ...newClientSteps];
 }
 
-/** @param settingsFile its full path */
+/** Offers the daily report, and shows how to schedule it. `settingsFile` must be a full path. */
 async function scheduleReport(ui: Dialog, settingsFile: string): Promise<void> {
   const machine = thisMachine(settingsFile);
   if (machine === undefined) {

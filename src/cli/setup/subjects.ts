@@ -2,29 +2,33 @@ import { BACKUP_SERVER, PROXMOX_VE, type ProductSettings } from '../../config/pr
 import { createTokenLines, SHOW_FINGERPRINT, SUGGESTED_TOKEN } from '../../models/backup-server/token-commands.ts';
 import { pveumLines, serverWebSteps, webSteps } from './token-steps.ts';
 
-/** What differs between connecting a cluster and connecting a backup server. */
+/** What the setup wizard connects to, a cluster or a backup server, with the texts that differ between them. */
 export interface SetupTarget {
   readonly product: ProductSettings;
   /** If true, the user can skip it, or save it while it is switched off. */
   readonly isOptional: boolean;
-  /** One machine that serves the API. */
+  /** The word for one machine that serves the API: `node` or `server`. */
   readonly host: string;
-  /** What the address may turn out to belong to instead. */
+  /** The target to switch to if the address turns out to be a backup server's. */
   readonly orElse?: SetupTarget;
   readonly whereQuestion: string;
   readonly exampleUrl: string;
+  /** Where the user can look up the certificate's real fingerprint. */
   readonly fingerprintPlaces: readonly string[];
   readonly caChoice: { readonly label: string; readonly hint: string };
   readonly exampleCaFile: string;
   readonly suggestedToken: string;
-  /** Whether its token can be given the system log, as a choice. */
+  /** Whether the wizard offers to let the token read the system log. */
   readonly offersSystemLog: boolean;
   readonly commandsTitle: string;
   readonly tokenNote?: string;
+  /** Returns the shell commands that create the token. */
   commands(tokenId: string): readonly string[];
+  /** Returns the steps that create the token in the web interface. */
   webSteps(tokenId: string): readonly string[];
 }
 
+/** A backup server that is added to a cluster. */
 export const SERVER: SetupTarget = {
   product: BACKUP_SERVER,
   isOptional: true,
@@ -41,7 +45,7 @@ export const SERVER: SetupTarget = {
   webSteps: serverWebSteps,
 };
 
-/** A backup server that is the whole set-up. */
+/** A backup server that is used without a cluster. */
 export const SERVER_ALONE: SetupTarget = { ...SERVER, isOptional: false };
 
 export const CLUSTER: SetupTarget = {

@@ -11,13 +11,18 @@ import { clusterVerdictOf, describeWritePrivileges, serverVerdictOf, type Verdic
 import { EXIT } from '../exit-codes.ts';
 import type { Dialog } from './dialog.ts';
 
+/** The result of the setup wizard's test of a connection. For a cluster, it includes what the later questions depend on. */
 export interface Checked extends Verdict, Pick<ClusterReport, 'nodes' | 'storages' | 'networks'> {
-  /** Undefined for a backup server, and if the token has no privileges or they couldn't be read. */
+  /**
+   * Whether the token has Sys.Syslog. Undefined for a backup server, and if the token has no privileges or they couldn't be
+   * read.
+   */
   readonly readsSystemLog?: boolean | undefined;
   /** The server answered, and turned the token down. */
   readonly isRefused?: boolean;
 }
 
+/** Whether the token was accepted and has some permissions. `EXIT.failed` means that the check connected, but found problems. */
 export function isWorking(checked: Checked | undefined): boolean {
   if (checked === undefined || checked.hasNoPermissions === true) return false;
   return checked.exit === EXIT.ok || checked.exit === EXIT.failed;
@@ -36,6 +41,7 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   if (verdict.hasNoPermissions === true) return { ...verdict, nodes: report.nodes };
   const writeWarning = describeWritePrivileges(verdict);
   if (writeWarning !== undefined) ui.warn(`${writeWarning} mcp-proxmox never writes, but someone who steals the token could.`);
+  // `excess` lists the privileges beyond auditing, of which Sys.Syslog is one.
   const readsSystemLog = report.access?.excess.some(({ privilege }) => privilege === 'Sys.Syslog');
   if (report.access?.areas.some(({ isByLogs }) => isByLogs)) ui.info(`With this token, ${BACKUPS_BY_LOGS}.`);
   const { nodes, storages, networks } = report;

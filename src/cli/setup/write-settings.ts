@@ -57,7 +57,8 @@ export async function writeSettings(
   const file = await readSettingsFile(typedPath);
   const { path, text: oldText } = file;
   const wantedValues = { ...changesFor(product, variables) };
-  // Beside a saved cluster, a configuration file defines no clusters of its own, so it can stay.
+  // An undefined value removes its variable. Spare PROXMOX_CONFIG if this file already defines the cluster: the
+  // configuration file that it names then holds no clusters that could conflict.
   if (isSet(file.env['PROXMOX_URL'])) delete wantedValues['PROXMOX_CONFIG'];
   const changes = Object.entries(wantedValues).filter(([name, value]) => value !== file.env[name]);
   const newText = setVariables(oldText ?? NEW_FILE_HEADER, Object.fromEntries(changes));
@@ -85,7 +86,6 @@ export async function writeSettings(
   return true;
 }
 
-/** Masks the secret for display. */
 function maskSecret(line: string): string {
   return line.replace(/^(\w*SECRET=).*/, '$1***');
 }
