@@ -34,23 +34,26 @@ interface CheckOptions {
 
 /** Checks one cluster. Failures are part of the report, never thrown. */
 export async function checkCluster(settings: ClusterSettings, options: CheckOptions): Promise<ClusterReport> {
-  const { report, working } = await checkTargets(pve, settings, options.progress);
-  const [first] = working;
-  if (first === undefined) return report;
-  return withSession(pve, { ...settings, urls: working }, async (session) => {
+  const { report, working: workingUrls } = await checkTargets(pve, settings, options.progress);
+  const [firstUrl] = workingUrls;
+  if (firstUrl === undefined) return report;
+  return withSession(pve, { ...settings, urls: workingUrls }, async (session) => {
     const call = createCall(session, { budgetMs: LIMIT_MS.check });
-    const { inventory, ...read } = await timeRequests(call);
+    const { inventory, ...timedReads } = await timeRequests(call);
     options.progress("reading the token's privileges");
     const nodes = inventory?.nodes.map(({ node, status }) => ({ node, status }));
     const { access, problems } = await readAccess(call);
-    const lost = inventory === undefined ? [] : await readLostRequests(call, inventory);
-    const unread = { problems: [...problems, ...lost], heldBack: lost.flatMap(({ where }) => where.node ?? []) };
-    const known = { ...report, ...read, ...unread, nodes, networks: inventory?.networks, access };
-    if (!options.writeProbe) return known;
+    const lostRequestProblems = inventory === undefined ? [] : await readLostRequests(call, inventory);
+    const gaps = {
+      problems: [...problems, ...lostRequestProblems],
+      heldBack: lostRequestProblems.flatMap(({ where }) => where.node ?? []),
+    };
+    const fullReport = { ...report, ...timedReads, ...gaps, nodes, networks: inventory?.networks, access };
+    if (!options.writeProbe) return fullReport;
     options.progress('checking that writes are denied');
     // Loaded on demand, because it is the only module that sends non-GET requests to the cluster.
     const { probeWrites } = await import('../write-probe.ts');
-    return { ...known, writes: await probeWrites(first, settings, probeTargets(inventory)) };
+    return { ...fullReport, writes: await probeWrites(firstUrl, settings, pickProbeTargets(inventory)) };
   });
 }
 
@@ -106,7 +109,7 @@ async function readLostRequests(call: Call, inventory: Inventory): Promise<reado
  * Picks a node, storage, VM and container for the write probe, using online nodes only. Each is undefined if no candidate is
  * visible to the token.
  */
-function probeTargets(inventory: Inventory | undefined): ProbeTargets {
+function pickProbeTargets(inventory: Inventory | undefined): ProbeTargets {
   const online = new Set(inventory?.nodes.filter((n) => n.status === 'online').map((n) => n.node));
   const guest = (type: 'qemu' | 'lxc') => inventory?.guests.find((g) => g.type === type && online.has(g.node));
   return {

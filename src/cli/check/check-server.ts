@@ -18,10 +18,10 @@ export interface ServerReport extends ConnectionReport {
 
 /** Checks one backup server, with GET requests only. Failures are part of the report, never thrown. */
 export async function checkServer(settings: ConnectionSettings, progress: (what: string) => void): Promise<ServerReport> {
-  const { report, working } = await checkTargets(pbs, settings, progress);
-  if (working.length === 0) return report;
+  const { report, working: workingUrls } = await checkTargets(pbs, settings, progress);
+  if (workingUrls.length === 0) return report;
   progress("reading the token's privileges");
-  return withSession(pbs, { ...settings, urls: working }, async (session) => {
+  return withSession(pbs, { ...settings, urls: workingUrls }, async (session) => {
     const [call] = backupServersOf(createCallContext([session], { budgetMs: LIMIT_MS.check }));
     if (call === undefined) throw new Error('the call has no backup server');
     return { ...report, ...(await readServer(call)) };
@@ -39,7 +39,7 @@ async function readServer(call: ServerCall): Promise<Partial<ServerReport>> {
   await timed('/nodes/localhost/tasks', () => call.get('/nodes/localhost/tasks', {}, { limit: 1 }));
   return {
     timings,
-    version: versionOf(version?.data),
+    version: parseVersion(version?.data),
     clockOffset: version?.clockOffset,
     datastores: datastores?.map((name) => cleanText(name)),
     access: rights && judgeAccess(call.session.identity, rights),
@@ -47,7 +47,7 @@ async function readServer(call: ServerCall): Promise<Partial<ServerReport>> {
 }
 
 /** 4.2.0 reports the version `4.2` and the release `0`. */
-function versionOf(data: unknown): ServerReport['version'] {
+function parseVersion(data: unknown): ServerReport['version'] {
   const [version, patch, repoid] = ['version', 'release', 'repoid'].map((key) => textOf(rawOf(data)[key]));
   if (version === undefined) return undefined;
   return { release: cleanText(patch === undefined ? version : `${version}.${patch}`), repoid: repoid && cleanText(repoid) };

@@ -57,8 +57,8 @@ export async function checkTargets(
   const { name, tokenId, origin, urls } = settings;
   progress(`connecting to ${urls.map((url) => new URL(url).host).join(', ')}`);
   const targets = await Promise.all(urls.map((url) => checkTarget(product, url, settings)));
-  const working = targets.filter((t) => t.failure === undefined).map((t) => t.url);
-  const failure = working.length === 0 ? worstFailure(targets) : undefined;
+  const working = targets.filter((target) => target.failure === undefined).map((target) => target.url);
+  const failure = working.length === 0 ? mostUsefulFailure(targets) : undefined;
   return { report: { name, tokenId, origin, targets, failure, timings: [], problems: [] }, working };
 }
 
@@ -85,17 +85,17 @@ async function checkTarget(product: Product, url: string, settings: ConnectionSe
     });
     return { url, tls, ms: systemClock.now() - started, failure: undefined };
   } catch (thrown) {
-    return { url, tls, ms: undefined, failure: failureOf(toApiError(thrown)) };
+    return { url, tls, ms: undefined, failure: toFailure(toApiError(thrown)) };
   }
 }
 
-function failureOf({ kind, message, hint }: ApiError): Failure {
+function toFailure({ kind, message, hint }: ApiError): Failure {
   return { kind, message, hint: hint?.toString() };
 }
 
 /** Picks the most useful failure when no URL works. A rejected token is more informative than a dead node. */
-function worstFailure(targets: readonly TargetReport[]): Failure {
-  const failures = targets.flatMap((t) => t.failure ?? []);
+function mostUsefulFailure(targets: readonly TargetReport[]): Failure {
+  const failures = targets.flatMap((target) => target.failure ?? []);
   const found = ['unauthenticated', 'tls'].map((kind) => failures.find((f) => f.kind === kind)).find((f) => f !== undefined);
   return found ?? failures[0] ?? { kind: 'unreachable', message: 'No base URL is configured.', hint: undefined };
 }
@@ -112,16 +112,16 @@ export function createStopwatch(): Stopwatch {
     timings,
     async timed(path, read) {
       const started = systemClock.elapsed();
-      const done = (failure?: ApiError): void => {
+      const recordTiming = (failure?: ApiError): void => {
         const ms = Math.round(systemClock.elapsed() - started);
-        timings.push({ path, ms, failure: failure && failureOf(failure), needs: failure?.needs });
+        timings.push({ path, ms, failure: failure && toFailure(failure), needs: failure?.needs });
       };
       try {
         const result = await read();
-        done();
+        recordTiming();
         return result;
       } catch (thrown) {
-        done(toApiError(thrown));
+        recordTiming(toApiError(thrown));
         return undefined;
       }
     },

@@ -32,13 +32,13 @@ export function renderClusterReport(report: ClusterReport, options: ReportOption
   const { access, writes } = report;
   const verdict = clusterVerdictOf(report);
   const title = [options.paint.strong(`${report.name}: ${report.tokenId}`)];
-  const probe = writes === undefined ? [] : [titled('Write probe', writeLines(writes, options), options)];
+  const probeBlocks = writes === undefined ? [] : [titled('Write probe', writeProbeLines(writes, options), options)];
   if (verdict.hasNoPermissions === true) {
     const commands = access?.grants.find(({ everything }) => everything)?.lines ?? [];
-    const cure = { where: 'any node', commands, readsSystemLog: access?.holdsAny };
-    return renderBlocks([title, ...probe, noPermissionsBlock(cure, verdict, options)]);
+    const remedy = { where: 'any node', commands, readsSystemLog: access?.holdsAny };
+    return renderBlocks([title, ...probeBlocks, noPermissionsBlock(remedy, verdict, options)]);
   }
-  const problems = report.problems.map((p) => String(p.message));
+  const problems = report.problems.map((problem) => String(problem.message));
   return renderBlocks([
     title,
     connectionBlock(report, { help: pve.help, trustAdvice: trustAdvice(options) }, options),
@@ -47,7 +47,7 @@ export function renderClusterReport(report: ClusterReport, options: ReportOption
       : []),
     ...(access === undefined ? [] : accessBlocks(access, options)),
     ...(problems.length === 0 ? [] : [titled('Could not be read', problems, options)]),
-    ...probe,
+    ...probeBlocks,
     verdictBlock('The cluster', verdict, options),
   ]);
 }
@@ -69,11 +69,11 @@ function trustAdvice(options: ReportOptions): readonly string[] {
 
 function clusterLines(report: ClusterReport, options: ReportOptions): readonly string[] {
   const { nodes } = report;
-  const offline = nodes?.filter((n) => n.status !== 'online').map((n) => `${n.node} ${n.status}`) ?? [];
-  const which = offline.length === 0 ? '' : ` (${offline.join(', ')})`;
+  const offlineNodes = nodes?.filter((node) => node.status !== 'online').map((node) => `${node.node} ${node.status}`) ?? [];
+  const offlineSuffix = offlineNodes.length === 0 ? '' : ` (${offlineNodes.join(', ')})`;
   return [
     `release  ${releaseText(PROXMOX_VE.name, report)}`,
-    ...(nodes === undefined ? [] : [`nodes    ${nodes.length - offline.length} of ${nodes.length} online${which}`]),
+    ...(nodes === undefined ? [] : [`nodes    ${nodes.length - offlineNodes.length} of ${nodes.length} online${offlineSuffix}`]),
     `clock    ${skewText(report, pve.help.host, options)}`,
   ];
 }
@@ -101,13 +101,13 @@ function journalText({ areas }: TokenAccess, { quotesLogs }: ReportOptions): str
 
 function tokenLines({ identity, owner }: TokenAccess, options: ReportOptions): readonly string[] {
   const { now, paint } = options;
-  const unread = 'hidden: needs Sys.Audit on /access/groups';
+  const hiddenText = 'hidden: needs Sys.Audit on /access/groups';
   const token = owner?.token;
   const rows = [
     ['user', `${identity.user}${ownerText(owner, now)}`],
     ['token', `${identity.name}${token?.comment === undefined ? '' : ` (${token.comment})`}`],
-    ['privsep', owner === undefined ? unread : separationText(token?.privsep)],
-    ['expires', owner === undefined ? unread : (expiryText(token?.expires, now) ?? 'not reported')],
+    ['privsep', owner === undefined ? hiddenText : separationText(token?.privsep)],
+    ['expires', owner === undefined ? hiddenText : (expiryText(token?.expires, now) ?? 'not reported')],
   ];
   const expired = typeof token?.expires === 'number' && token.expires * 1000 < now;
   return alignColumns(rows).map((line, i) => (i === 3 && expired ? paint.bad(line) : line));
@@ -152,11 +152,11 @@ function excessLines(access: TokenAccess, options: ReportOptions): readonly stri
     ? paint.bad('Yes. mcp-proxmox never does, but someone who steals the token could. Beyond reading, it holds:')
     : paint.good('No. Beyond the audit privileges, it holds:');
   const groups = new Map<string, { cells: readonly string[]; names: string[] }>();
-  for (const e of access.excess) {
-    const cells = [e.effect, `on ${pathsText(e.paths)}`, justification(e)];
+  for (const excess of access.excess) {
+    const cells = [excess.effect, `on ${pathsText(excess.paths)}`, justification(excess)];
     const key = cells.join('\t');
     const group = groups.get(key) ?? { cells, names: [] };
-    group.names.push(e.privilege);
+    group.names.push(excess.privilege);
     groups.set(key, group);
   }
   const rows = [...groups.values()].map(({ cells: [effect = '', where = '', why = ''], names }) => [
@@ -176,16 +176,16 @@ const KIND_WORDS: Readonly<Record<Grant['kind'], string>> = { core: 'missing', o
 
 function grantLines(access: TokenAccess, options: ReportOptions): readonly string[] {
   const { paint } = options;
-  const everything = access.grants.some((g) => g.everything);
-  const lines = access.grants.flatMap((g) => {
-    const narrower = everything && !g.everything && g.kind === 'core';
-    const head = g.everything
-      ? `everything that is missing: ${g.opens.join(', ')}`
-      : `${g.areas.join(', ')}, ${narrower ? 'this alone' : KIND_WORDS[g.kind]}: ${g.opens.join(', ')}`;
-    const risk = g.risk === undefined ? [] : paragraph(`Risk: ${g.risk}`, options).map((line) => paint.warn(line));
-    return [...paragraph(head, options), ...risk, ...g.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
+  const everything = access.grants.some((grant) => grant.everything);
+  const lines = access.grants.flatMap((grant) => {
+    const narrower = everything && !grant.everything && grant.kind === 'core';
+    const head = grant.everything
+      ? `everything that is missing: ${grant.opens.join(', ')}`
+      : `${grant.areas.join(', ')}, ${narrower ? 'this alone' : KIND_WORDS[grant.kind]}: ${grant.opens.join(', ')}`;
+    const risk = grant.risk === undefined ? [] : paragraph(`Risk: ${grant.risk}`, options).map((line) => paint.warn(line));
+    return [...paragraph(head, options), ...risk, ...grant.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
   });
-  const notes = [...new Set(access.grants.flatMap((g) => g.notes))].flatMap((note) =>
+  const notes = [...new Set(access.grants.flatMap((grant) => grant.notes))].flatMap((note) =>
     paragraph(`- ${note}`, options).map((line) => paint.faint(line)),
   );
   return titled(
@@ -202,27 +202,27 @@ const OUTCOME_WORDS: Readonly<Record<ProbeResult['outcome'], string>> = {
   'not asked': 'not asked',
 };
 
-function writeLines(writes: readonly ProbeResult[], options: ReportOptions): readonly string[] {
+function writeProbeLines(writes: readonly ProbeResult[], options: ReportOptions): readonly string[] {
   const { paint } = options;
-  const rows = writes.map((w) => [
-    w.status === undefined ? '-' : String(w.status),
-    OUTCOME_WORDS[w.outcome],
-    w.method,
-    `${w.path}${w.detail === undefined ? '' : `  (${w.detail})`}`,
+  const rows = writes.map((probe) => [
+    probe.status === undefined ? '-' : String(probe.status),
+    OUTCOME_WORDS[probe.outcome],
+    probe.method,
+    `${probe.path}${probe.detail === undefined ? '' : `  (${probe.detail})`}`,
   ]);
   const lines = alignColumns(rows).map((line, i) => {
     const result = writes[i]?.outcome;
     if (result === 'denied') return paint.good(line);
     return result === 'allowed' ? paint.bad(line) : paint.warn(line);
   });
-  const count = (outcome: ProbeResult['outcome']): number => writes.filter((w) => w.outcome === outcome).length;
+  const count = (outcome: ProbeResult['outcome']): number => writes.filter((probe) => probe.outcome === outcome).length;
   const summary = [
     `${count('denied')} of ${writes.length} denied`,
     ...(count('allowed') === 0 ? [] : [`${count('allowed')} would be allowed`]),
     ...(count('inconclusive') === 0 ? [] : [`${count('inconclusive')} inconclusive`]),
     ...(count('not asked') === 0 ? [] : [`${count('not asked')} not asked`]),
   ];
-  const explained =
+  const explanation =
     'These requests could not have changed anything: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write. They are only samples; the privileges decide.';
-  return [...lines, '', ...paragraph(`${summary.join(', ')}. ${explained}`, options)];
+  return [...lines, '', ...paragraph(`${summary.join(', ')}. ${explanation}`, options)];
 }

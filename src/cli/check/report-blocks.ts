@@ -26,7 +26,7 @@ export interface ReportOptions {
 export const INDENT = '  ';
 export const UNVERIFIED_RISK = 'anyone intercepting the connection can steal the token';
 /** The smallest measurable clock skew, given network latency and the Date header's one-second resolution. */
-const SKEW_MS = 2_500;
+const MIN_SKEW_MS = 2_500;
 
 export type Block = readonly string[];
 
@@ -148,7 +148,7 @@ export function releaseText(product: string, { version }: ConnectionReport): str
 export function skewText({ clockOffset }: ConnectionReport, host: string, { paint }: ReportOptions): string {
   if (clockOffset === undefined) return `not reported by the ${host}`;
   const skew = clockOffset + 500;
-  if (Math.abs(skew) < SKEW_MS) return 'agrees with this machine (within 2 s)';
+  if (Math.abs(skew) < MIN_SKEW_MS) return 'agrees with this machine (within 2 s)';
   return paint.warn(
     `the ${host}'s clock is ${formatDuration(Math.round(Math.abs(skew) / 1000))} ${skew > 0 ? 'ahead of' : 'behind'} this machine's; ages in answers use this machine's clock`,
   );
@@ -156,7 +156,11 @@ export function skewText({ clockOffset }: ConnectionReport, host: string, { pain
 
 export function timingBlock({ timings }: ConnectionReport, options: ReportOptions): Block {
   const { paint } = options;
-  const rows = timings.map((t) => [`${t.ms} ms`.padStart(8), t.path, outcome(t.failure, t.needs)]);
+  const rows = timings.map((timing) => [
+    `${timing.ms} ms`.padStart(8),
+    timing.path,
+    describeOutcome(timing.failure, timing.needs),
+  ]);
   const lines = alignColumns(rows).map((line, i) => {
     const failure = timings[i]?.failure;
     if (failure === undefined) return line;
@@ -165,7 +169,7 @@ export function timingBlock({ timings }: ConnectionReport, options: ReportOption
   return titled('Requests', lines, options);
 }
 
-function outcome(failure: Failure | undefined, needs: Requirement | undefined): string {
+function describeOutcome(failure: Failure | undefined, needs: Requirement | undefined): string {
   if (failure === undefined) return 'ok';
   return failure.kind === 'forbidden'
     ? `not permitted${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`
@@ -186,7 +190,7 @@ function problemLines(reasons: Verdict['reasons'], { paint, width }: ReportOptio
   return wrapWords(`Problems found: ${reasons.join('; ')}.`, width).map(paint.warn);
 }
 
-interface Cure {
+interface PermissionsRemedy {
   /** The machine to run the commands on. */
   readonly where: string;
   readonly commands: Block;
@@ -194,12 +198,12 @@ interface Cure {
 }
 
 /** Stands in for the details, which would all have this one cause, and would push its cure off the screen. */
-export function noPermissionsBlock(cure: Cure, { reasons }: Verdict, options: ReportOptions): Block {
-  const except = cure.readsSystemLog === true ? ', except for the system log' : '';
-  const advice = `This token has no permissions${except}. Both the token and its user need them, so run these commands in a root shell on ${cure.where}:`;
+export function noPermissionsBlock(remedy: PermissionsRemedy, { reasons }: Verdict, options: ReportOptions): Block {
+  const except = remedy.readsSystemLog === true ? ', except for the system log' : '';
+  const advice = `This token has no permissions${except}. Both the token and its user need them, so run these commands in a root shell on ${remedy.where}:`;
   return [
     ...paragraph(advice, options).map(options.paint.bad),
-    ...cure.commands.map((line) => INDENT + options.paint.strong(line)),
+    ...remedy.commands.map((line) => INDENT + options.paint.strong(line)),
     ...(reasons.length > 1 ? problemLines(reasons, options) : []),
   ];
 }

@@ -23,12 +23,12 @@ function clusterJson(report: ClusterReport): object {
     ...connectionJson(report, clusterVerdictOf(report)),
     nodes: report.nodes,
     identity: access && { ...access.identity, owner: access.owner },
-    areas: access?.areas.map((a) => ({
-      area: a.area,
-      sees: a.sees,
-      missing: missingText(a.lacks),
-      optional: missingText(a.couldSee),
-      why: reachText(a),
+    areas: access?.areas.map((area) => ({
+      area: area.area,
+      sees: area.sees,
+      missing: missingText(area.lacks),
+      optional: missingText(area.couldSee),
+      why: reachText(area),
     })),
     can_write: access?.canWrite,
     excess: access?.excess,

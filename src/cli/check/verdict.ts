@@ -5,7 +5,7 @@ import type { ClusterReport } from './check-cluster.ts';
 import type { ServerReport } from './check-server.ts';
 import type { ConnectionReport } from './check-targets.ts';
 
-const MAX_NAMED = 8;
+const MAX_NAMED_PRIVILEGES = 8;
 
 export interface Verdict {
   readonly exit: ExitCode;
@@ -32,27 +32,29 @@ interface TokenSummary {
 }
 
 export function clusterVerdictOf(report: ClusterReport): Verdict {
-  const { access, writes = [], heldBack = [] } = report;
-  const writing = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
-  const unneeded = writing.filter(({ justified }) => !justified).length;
+  const { access, writes = [], heldBack: partlyReadNodes = [] } = report;
+  const writePrivileges = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
+  const unneeded = writePrivileges.filter(({ justified }) => !justified).length;
   // The probes are only samples: a token that can delete backups is denied all ten.
   const failsWriteCheck = report.writes !== undefined && access?.canWrite === true;
-  const holes = writes.filter((w) => w.outcome === 'allowed').length;
-  const open = writes.filter((w) => w.outcome === 'inconclusive').length;
+  const allowedCount = writes.filter((probe) => probe.outcome === 'allowed').length;
+  const inconclusiveCount = writes.filter((probe) => probe.outcome === 'inconclusive').length;
   const token = access && { areas: access.areas, unneeded, hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access) };
-  const verdict = verdictOf(report, token, [
-    ...heldBack.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
-    ...(holes === 0 ? [] : [`${holes} ${holes === 1 ? 'write' : 'writes'} would be allowed`]),
-    ...(open === 0 ? [] : [`${open} write ${open === 1 ? 'probe' : 'probes'} gave no clear answer`]),
+  const verdict = judgeConnection(report, token, [
+    ...partlyReadNodes.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
+    ...(allowedCount === 0 ? [] : [`${allowedCount} ${allowedCount === 1 ? 'write' : 'writes'} would be allowed`]),
+    ...(inconclusiveCount === 0
+      ? []
+      : [`${inconclusiveCount} write ${inconclusiveCount === 1 ? 'probe' : 'probes'} gave no clear answer`]),
     ...(failsWriteCheck ? ['the token can write'] : []),
   ]);
-  return { ...verdict, writePrivileges: writing.map(({ privilege }) => privilege) };
+  return { ...verdict, writePrivileges: writePrivileges.map(({ privilege }) => privilege) };
 }
 
 /** Returns a sentence that names the token's write privileges, if it has any. */
 export function describeWritePrivileges({ writePrivileges = [] }: Verdict, token = 'This token'): string | undefined {
   if (writePrivileges.length === 0) return undefined;
-  return `${token} can write: it holds ${inSentence(writePrivileges, 'and', MAX_NAMED)}.`;
+  return `${token} can write: it holds ${inSentence(writePrivileges, 'and', MAX_NAMED_PRIVILEGES)}.`;
 }
 
 /** Setup shows the commands for two roles, so someone who misses one for PVEAuditor is left with such a token. */
@@ -65,7 +67,7 @@ function readsOnlySystemLog({ areas, excess }: TokenAccess): boolean {
 export function serverVerdictOf(report: ServerReport): Verdict {
   const { access } = report;
   const token = access && { areas: access.areas, unneeded: access.excess.length, hasNoPermissions: !access.holdsAny };
-  return verdictOf(report, token, []);
+  return judgeConnection(report, token, []);
 }
 
 /**
@@ -77,31 +79,31 @@ export function serverVerdictOf(report: ServerReport): Verdict {
  * - the token has a privilege that no tool needs
  * - there are `more` reasons
  */
-function verdictOf(report: ConnectionReport, token: TokenSummary | undefined, more: readonly string[]): Verdict {
+function judgeConnection(report: ConnectionReport, token: TokenSummary | undefined, extraReasons: readonly string[]): Verdict {
   if (report.failure !== undefined) return { exit: EXIT.unreachable, reasons: [report.failure.message] };
   const reasons: string[] = [];
   for (const { url, failure } of report.targets) {
     if (failure !== undefined) reasons.push(`${new URL(url).host} is not responding`);
   }
   // Permission errors are left out here: missing privileges are reported below, by area.
-  const failed = report.timings.filter((t) => t.failure !== undefined && t.failure.kind !== 'forbidden');
-  if (failed.length > 0) reasons.push(`${failed.map((t) => t.path).join(', ')} failed`);
+  const failedRequests = report.timings.filter((timing) => timing.failure !== undefined && timing.failure.kind !== 'forbidden');
+  if (failedRequests.length > 0) reasons.push(`${failedRequests.map((timing) => timing.path).join(', ')} failed`);
   if (token === undefined) reasons.push("the token's privileges could not be read");
-  const lacking = token?.areas.filter((a) => a.lacks.length > 0).map((a) => a.area) ?? [];
+  const incompleteAreas = token?.areas.filter((area) => area.lacks.length > 0).map((area) => area.area) ?? [];
   const hasNoPermissions = token?.hasNoPermissions === true;
   if (hasNoPermissions) reasons.push('the token has no audit permissions');
-  else if (lacking.length > 0) reasons.push(`the token can't see all of: ${lacking.join(', ')}`);
+  else if (incompleteAreas.length > 0) reasons.push(`the token can't see all of: ${incompleteAreas.join(', ')}`);
   const unneeded = token?.unneeded ?? 0;
   if (unneeded > 0) reasons.push(`the token holds ${unneeded} ${unneeded === 1 ? 'privilege' : 'privileges'} that no tool needs`);
-  reasons.push(...more);
+  reasons.push(...extraReasons);
   const isUnverified = report.targets.some(({ tls }) => tls.state === 'unchecked');
   return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons, hasNoPermissions, isUnverified };
 }
 
 /** The worst exit code. Beside a cluster, a backup server that can't be checked gives 1: many are switched off by day. */
 export function exitOf({ clusters, servers }: Reports): ExitCode {
-  const ofClusters = clusters.map((report) => clusterVerdictOf(report).exit);
-  const ofServers = servers.map((report) => serverVerdictOf(report).exit);
-  if ((clusters.length > 0 ? ofClusters : ofServers).includes(EXIT.unreachable)) return EXIT.unreachable;
-  return [...ofClusters, ...ofServers].every((code) => code === EXIT.ok) ? EXIT.ok : EXIT.failed;
+  const clusterCodes = clusters.map((report) => clusterVerdictOf(report).exit);
+  const serverCodes = servers.map((report) => serverVerdictOf(report).exit);
+  if ((clusters.length > 0 ? clusterCodes : serverCodes).includes(EXIT.unreachable)) return EXIT.unreachable;
+  return [...clusterCodes, ...serverCodes].every((code) => code === EXIT.ok) ? EXIT.ok : EXIT.failed;
 }

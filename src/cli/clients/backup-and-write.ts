@@ -54,20 +54,20 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
     if (codeOf(thrown) === 'ENOENT') return path;
     throw thrown;
   });
-  const old = await stat(target).catch(() => undefined);
-  const backup = old === undefined ? undefined : await copyBeside(target, stampOf(now));
+  const oldStats = await stat(target).catch(() => undefined);
+  const backup = oldStats === undefined ? undefined : await copyBeside(target, formatTimestamp(now));
   if (backup !== undefined) {
     // Restrict access to the backup too. It was copied with the old file's permissions, which could expose a secret to other users.
     if (mode !== undefined) await chmod(backup, mode);
     await protect?.(backup);
   }
-  const draft = `${target}.${randomBytes(6).toString('hex')}.tmp`;
+  const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
   try {
-    await writeFile(draft, text, { flag: 'wx', mode: mode ?? (old === undefined ? newMode : old.mode & 0o777) });
-    await protect?.(draft);
-    await rename(draft, target);
+    await writeFile(draftPath, text, { flag: 'wx', mode: mode ?? (oldStats === undefined ? newMode : oldStats.mode & 0o777) });
+    await protect?.(draftPath);
+    await rename(draftPath, target);
   } catch (thrown) {
-    await rm(draft, { force: true });
+    await rm(draftPath, { force: true });
     throw thrown;
   }
   return backup;
@@ -87,6 +87,6 @@ async function copyBeside(path: string, stamp: string): Promise<string> {
 }
 
 /** Formats a time as `20261130-174200`, which sorts chronologically and is safe in file names. */
-function stampOf(now: Date): string {
+function formatTimestamp(now: Date): string {
   return now.toISOString().replace(/\..*/, '').replaceAll(/[-:]/g, '').replace('T', '-');
 }

@@ -36,7 +36,7 @@ export interface ClientDefinition {
   readonly secretBy: readonly SecretSource[];
   /** The client's syntax for referencing an environment variable. Only applies if `secretBy` includes `env`. */
   readonly reference?: (variable: string) => string;
-  readonly file: (place: HostEnvironment) => string;
+  readonly file: (host: HostEnvironment) => string;
   /** Tells the user what to do for the change to take effect. */
   readonly after: string;
   /** The mode of a file that doesn't exist yet. */
@@ -52,44 +52,44 @@ function applicationFolder({ platform, home, env }: HostEnvironment): string {
   return env['XDG_CONFIG_HOME'] ?? posix.join(home, '.config');
 }
 
-function below({ platform }: HostEnvironment, ...parts: readonly string[]): string {
+function joinPath({ platform }: HostEnvironment, ...parts: readonly string[]): string {
   return platform === 'win32' ? win32.join(...parts) : posix.join(...parts);
 }
 
 /** Installed from its usual MSIX package, Claude Desktop has a folder of its own, and then ignores the ordinary one. */
-function claudeDesktopFile(place: HostEnvironment): string {
-  const name = ['Claude', 'claude_desktop_config.json'];
-  const packages = below(place, place.env['LOCALAPPDATA'] ?? below(place, place.home, 'AppData', 'Local'), 'Packages');
-  const packaged = (place.platform === 'win32' ? place.list(packages) : [])
+function claudeDesktopFile(host: HostEnvironment): string {
+  const relativePath = ['Claude', 'claude_desktop_config.json'];
+  const packages = joinPath(host, host.env['LOCALAPPDATA'] ?? joinPath(host, host.home, 'AppData', 'Local'), 'Packages');
+  const packagedFiles = (host.platform === 'win32' ? host.list(packages) : [])
     .filter((folder) => folder.startsWith('Claude_'))
-    .map((folder) => below(place, packages, folder, 'LocalCache', 'Roaming', ...name));
-  return packaged.find(place.exists) ?? below(place, applicationFolder(place), ...name);
+    .map((folder) => joinPath(host, packages, folder, 'LocalCache', 'Roaming', ...relativePath));
+  return packagedFiles.find(host.exists) ?? joinPath(host, applicationFolder(host), ...relativePath);
 }
 
-export function claudeCodeFolder(place: HostEnvironment): string {
-  return place.env['CLAUDE_CONFIG_DIR'] || below(place, place.home, '.claude');
+export function claudeCodeFolder(host: HostEnvironment): string {
+  return host.env['CLAUDE_CONFIG_DIR'] || joinPath(host, host.home, '.claude');
 }
 
 /** Claude Code prefers the file of its early releases, if that exists. */
-function claudeCodeUserFile(place: HostEnvironment): string {
-  const early = below(place, claudeCodeFolder(place), '.config.json');
-  if (place.exists(early)) return early;
-  return below(place, place.env['CLAUDE_CONFIG_DIR'] || place.home, '.claude.json');
+function claudeCodeUserFile(host: HostEnvironment): string {
+  const legacyFile = joinPath(host, claudeCodeFolder(host), '.config.json');
+  if (host.exists(legacyFile)) return legacyFile;
+  return joinPath(host, host.env['CLAUDE_CONFIG_DIR'] || host.home, '.claude.json');
 }
 
 /** In the order in which LM Studio looks. */
-function lmStudioHome(place: HostEnvironment): string {
-  const cache = below(place, place.home, '.cache', 'lm-studio');
+function lmStudioHome(host: HostEnvironment): string {
+  const cache = joinPath(host, host.home, '.cache', 'lm-studio');
   return (
-    place.env['LMSTUDIO_HOME'] ||
-    place.read(below(place, place.home, '.lmstudio-home-pointer'))?.trim() ||
-    (place.exists(cache) ? cache : below(place, place.home, '.lmstudio'))
+    host.env['LMSTUDIO_HOME'] ||
+    host.read(joinPath(host, host.home, '.lmstudio-home-pointer'))?.trim() ||
+    (host.exists(cache) ? cache : joinPath(host, host.home, '.lmstudio'))
   );
 }
 
-function windsurfFolder(place: HostEnvironment): string {
-  const devin = below(place, place.home, '.config', 'devin');
-  return place.exists(devin) ? devin : below(place, place.home, '.codeium', 'windsurf');
+function windsurfFolder(host: HostEnvironment): string {
+  const devin = joinPath(host, host.home, '.config', 'devin');
+  return host.exists(devin) ? devin : joinPath(host, host.home, '.codeium', 'windsurf');
 }
 
 /** The clients that this program can configure, in the order they appear in the docs. */
@@ -114,7 +114,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
-    file: (place) => below(place, place.cwd, '.mcp.json'),
+    file: (host) => joinPath(host, host.cwd, '.mcp.json'),
     after: 'Start claude in this folder and approve the server when prompted; /mcp shows its status.',
     // Claude Code later saves the user's account in this file, and keeps its mode.
     userScope: {
@@ -132,7 +132,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
-    file: (place) => below(place, place.home, '.cursor', 'mcp.json'),
+    file: (host) => joinPath(host, host.home, '.cursor', 'mcp.json'),
     after: 'Enable the server under Settings > MCP.',
   },
   {
@@ -145,7 +145,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     // Copilot's agent sessions don't get servers that prompt for a value.
     secretBy: ['file', 'prompt', 'env'],
     reference: (variable) => `\${env:${variable}}`,
-    file: (place) => below(place, applicationFolder(place), 'Code', 'User', 'mcp.json'),
+    file: (host) => joinPath(host, applicationFolder(host), 'Code', 'User', 'mcp.json'),
     after: 'Run "MCP: List Servers" from the command palette and start the server. In a project, the file is .vscode/mcp.json.',
   },
   {
@@ -156,7 +156,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     typed: false,
     alwaysEnv: false,
     secretBy: ['file', 'env'],
-    file: (place) => below(place, place.env['CODEX_HOME'] ?? below(place, place.home, '.codex'), 'config.toml'),
+    file: (host) => joinPath(host, host.env['CODEX_HOME'] ?? joinPath(host, host.home, '.codex'), 'config.toml'),
     after: 'Restart Codex, then type /mcp to list its MCP servers.',
   },
   {
@@ -168,7 +168,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
-    file: (place) => below(place, place.env['GEMINI_CLI_HOME'] || place.home, '.gemini', 'settings.json'),
+    file: (host) => joinPath(host, host.env['GEMINI_CLI_HOME'] || host.home, '.gemini', 'settings.json'),
     after: 'Restart Gemini CLI in a folder that you trust (elsewhere it starts no servers), then type /mcp.',
   },
   {
@@ -179,10 +179,10 @@ export const CLIENTS: readonly ClientDefinition[] = [
     typed: false,
     alwaysEnv: true,
     secretBy: ['file'],
-    file: (place) =>
-      place.platform === 'win32'
-        ? below(place, applicationFolder(place), 'Zed', 'settings.json')
-        : below(place, place.env['XDG_CONFIG_HOME'] ?? below(place, place.home, '.config'), 'zed', 'settings.json'),
+    file: (host) =>
+      host.platform === 'win32'
+        ? joinPath(host, applicationFolder(host), 'Zed', 'settings.json')
+        : joinPath(host, host.env['XDG_CONFIG_HOME'] ?? joinPath(host, host.home, '.config'), 'zed', 'settings.json'),
     after: 'Zed starts the server as soon as the file is saved.',
   },
   {
@@ -194,7 +194,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
-    file: (place) => below(place, windsurfFolder(place), 'mcp_config.json'),
+    file: (host) => joinPath(host, windsurfFolder(host), 'mcp_config.json'),
     after: 'Refresh the servers in the Cascade panel.',
   },
   {
@@ -205,7 +205,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     typed: false,
     alwaysEnv: false,
     secretBy: ['file'],
-    file: (place) => below(place, lmStudioHome(place), 'mcp.json'),
+    file: (host) => joinPath(host, lmStudioHome(host), 'mcp.json'),
     after: 'Enable the server in the Program tab.',
   },
   {
@@ -216,7 +216,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     typed: false,
     alwaysEnv: false,
     secretBy: ['file'],
-    file: (place) => below(place, place.home, '.gemini', 'config', 'mcp_config.json'),
+    file: (host) => joinPath(host, host.home, '.gemini', 'config', 'mcp_config.json'),
     after: 'Restart Antigravity.',
   },
 ];

@@ -47,14 +47,14 @@ export interface ClientSnippet {
 }
 
 /** The variables that every connection needs, with the prompt that VS Code shows for each. */
-const NEEDED = [
+const CLUSTER_VARIABLES = [
   { variable: 'PROXMOX_URL', id: 'proxmox-url', description: 'Proxmox VE URL, such as https://pve1.example.com:8006' },
   { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token ID, such as mcp@pve!assistant' },
   { variable: 'PROXMOX_TOKEN_SECRET', id: 'proxmox-token-secret', description: 'API token secret' },
 ] as const;
 
 /** The same for a backup server. They are added only if one of its values is given. */
-const NEEDED_FOR_SERVER = [
+const SERVER_VARIABLES = [
   { variable: 'PBS_URL', id: 'pbs-url', description: 'Proxmox Backup Server URL, such as https://pbs1.example.com:8007' },
   { variable: 'PBS_TOKEN_ID', id: 'pbs-token-id', description: "The backup server's API token ID, such as mcp@pbs!assistant" },
   { variable: 'PBS_TOKEN_SECRET', id: 'pbs-token-secret', description: "The backup server's API token secret" },
@@ -73,7 +73,7 @@ export function clientSnippet(client: ClientDefinition, options: EntryOptions): 
     ...(toolsets === undefined ? [] : ['--toolsets', toolsets]),
   ];
   const { command, args } = options.launch;
-  const settings = demo || secretBy === 'file' ? NOTHING : settingsByReference(client, options);
+  const settings = demo || secretBy === 'file' ? NO_REFERENCED_SETTINGS : settingsByReference(client, options);
   return {
     name,
     entry: {
@@ -93,13 +93,13 @@ interface ReferencedSettings {
   readonly inputs: readonly PromptInput[];
 }
 
-const NOTHING: ReferencedSettings = { env: {}, names: [], inputs: [] };
+const NO_REFERENCED_SETTINGS: ReferencedSettings = { env: {}, names: [], inputs: [] };
 
 function settingsByReference(client: ClientDefinition, { secretBy, values }: EntryOptions): ReferencedSettings {
   const env: Record<string, string> = {};
   const names: string[] = [];
   const inputs: PromptInput[] = [];
-  for (const { variable, id, description } of [...NEEDED, ...(namesBackupServer(values) ? NEEDED_FOR_SERVER : [])]) {
+  for (const { variable, id, description } of [...CLUSTER_VARIABLES, ...(namesBackupServer(values) ? SERVER_VARIABLES : [])]) {
     const isSecret = variable === 'PROXMOX_TOKEN_SECRET' || variable === 'PBS_TOKEN_SECRET';
     const value = isSecret ? undefined : values[variable];
     if (value !== undefined) {

@@ -19,65 +19,65 @@ export function setJsonc(text: string, path: readonly string[], value: unknown):
   let node = parse(text);
   for (const [depth, key] of path.entries()) {
     if (node.type !== 'object') throw new TypeError(`${path.slice(0, depth).join('.') || 'the file'} is not an object`);
-    const member = memberOf(node, key);
+    const member = findMemberValue(node, key);
     if (member === undefined) {
       const nested = path.slice(depth + 1).reduceRight((inner, outer) => ({ [outer]: inner }), value);
-      return insert(text, node, `${JSON.stringify(key)}: `, [nested]);
+      return appendChildren(text, node, `${JSON.stringify(key)}: `, [nested]);
     }
     node = member;
   }
-  return text.slice(0, node.offset) + printerFor(text, lineIndent(text, node.offset))(value) + text.slice(endOf(node));
+  return text.slice(0, node.offset) + createPrinter(text, lineIndent(text, node.offset))(value) + text.slice(endOf(node));
 }
 
 /** Appends values to the array at a key path and returns the new text. A missing array is created. */
 export function appendJsonc(text: string, path: readonly string[], ...values: readonly unknown[]): string {
   if (values.length === 0) return text;
-  const node = path.reduce<Node | undefined>((parent, key) => parent && memberOf(parent, key), parse(text));
+  const node = path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
   if (node === undefined) return setJsonc(text, path, values);
   if (node.type !== 'array') throw new TypeError(`${path.join('.')} is not a list`);
-  return insert(text, node, '', values);
+  return appendChildren(text, node, '', values);
 }
 
 /** Removes items of the array at a key path, with their commas. Comments outside the items stay. */
 export function removeJsonc(text: string, path: readonly string[], indices: ReadonlySet<number>): string {
-  const list = path.reduce<Node | undefined>((parent, key) => parent && memberOf(parent, key), parse(text));
+  const list = path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
   const items = (list?.type === 'array' && list.children) || [];
-  const missing = [...indices].find((index) => items[index] === undefined);
-  if (missing !== undefined) throw new TypeError(`${path.join('.')} has no item ${missing}`);
+  const missingIndex = [...indices].find((index) => items[index] === undefined);
+  if (missingIndex !== undefined) throw new TypeError(`${path.join('.')} has no item ${missingIndex}`);
   const lastKept = items.findLast((_, index) => !indices.has(index));
-  const last = items.at(-1);
-  const hasTrailingComma = last !== undefined && commaAfter(text, last) !== undefined;
-  const cuts = items.flatMap((item, index) => {
-    if (indices.has(index)) return cutsOfItem(text, item);
-    return item === lastKept && !hasTrailingComma ? cutOfComma(text, item) : [];
+  const lastItem = items.at(-1);
+  const hasTrailingComma = lastItem !== undefined && findCommaAfter(text, lastItem) !== undefined;
+  const removedRanges = items.flatMap((item, index) => {
+    if (indices.has(index)) return itemRanges(text, item);
+    return item === lastKept && !hasTrailingComma ? commaRanges(text, item) : [];
   });
-  const kept = cuts.map(({ start }, index) => text.slice(cuts[index - 1]?.end ?? 0, start));
-  return kept.join('') + text.slice(cuts.at(-1)?.end ?? 0);
+  const keptTexts = removedRanges.map(({ start }, index) => text.slice(removedRanges[index - 1]?.end ?? 0, start));
+  return keptTexts.join('') + text.slice(removedRanges.at(-1)?.end ?? 0);
 }
 
-interface Cut {
+interface TextRange {
   readonly start: number;
   readonly end: number;
 }
 
 /** An item that has its lines to itself takes them with it. */
-function cutsOfItem(text: string, item: Node): readonly Cut[] {
+function itemRanges(text: string, item: Node): readonly TextRange[] {
   let start = item.offset;
   while (text[start - 1] === ' ' || text[start - 1] === '\t') start -= 1;
-  const comma = cutOfComma(text, item);
+  const comma = commaRanges(text, item);
   const restOfLine = /[ \t]*(?:,[ \t]*)?\r?\n/y;
   restOfLine.lastIndex = endOf(item);
   if (text[start - 1] !== '\n' || !restOfLine.test(text)) return [{ start: item.offset, end: endOf(item) }, ...comma];
   const end = restOfLine.lastIndex;
-  return [{ start, end }, ...comma.filter((cut) => cut.start >= end)];
+  return [{ start, end }, ...comma.filter((range) => range.start >= end)];
 }
 
-function cutOfComma(text: string, item: Node): readonly Cut[] {
-  const start = commaAfter(text, item);
+function commaRanges(text: string, item: Node): readonly TextRange[] {
+  const start = findCommaAfter(text, item);
   return start === undefined ? [] : [{ start, end: start + 1 }];
 }
 
-function commaAfter(text: string, node: Node): number | undefined {
+function findCommaAfter(text: string, node: Node): number | undefined {
   const scanner = createScanner(text, true);
   scanner.setPosition(endOf(node));
   scanner.scan();
@@ -85,30 +85,30 @@ function commaAfter(text: string, node: Node): number | undefined {
 }
 
 /** Of two members with one key, clients read the last. */
-function memberOf(parent: Node, key: string): Node | undefined {
+function findMemberValue(parent: Node, key: string): Node | undefined {
   return parent.children?.findLast(({ children }) => children?.[0]?.value === key)?.children?.[1];
 }
 
 const endOf = (node: Node): number => node.offset + node.length;
-const eolOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
+const detectLineEnding = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 
 /** Adds last members or items, after any comments. */
-function insert(text: string, parent: Node, label: string, values: readonly unknown[]): string {
+function appendChildren(text: string, parent: Node, keyPrefix: string, values: readonly unknown[]): string {
   const last = parent.children?.at(-1);
   const outer = lineIndent(text, parent.offset);
-  const indent = last === undefined ? outer + unitOf(text) : lineIndent(text, last.offset);
+  const indent = last === undefined ? outer + detectIndentUnit(text) : lineIndent(text, last.offset);
   const from = last === undefined ? parent.offset + 1 : endOf(last);
   const tail = text.slice(from, endOf(parent) - 1).trimEnd();
   const hasComma = last === undefined || tail.replace(/\/\/.*|\/\*[\s\S]*?\*\//g, '').includes(',');
-  const print = printerFor(text, indent);
-  const added = values.map((value) => indent + label + print(value)).join(`,${eolOf(text)}`);
+  const print = createPrinter(text, indent);
+  const added = values.map((value) => indent + keyPrefix + print(value)).join(`,${detectLineEnding(text)}`);
   const lines = [text.slice(0, from) + (hasComma ? '' : ',') + tail, added, outer];
-  return lines.join(eolOf(text)) + text.slice(endOf(parent) - 1);
+  return lines.join(detectLineEnding(text)) + text.slice(endOf(parent) - 1);
 }
 
-function printerFor(text: string, indent: string): (value: unknown) => string {
-  const unit = unitOf(text);
-  const newLine = eolOf(text) + indent;
+function createPrinter(text: string, indent: string): (value: unknown) => string {
+  const unit = detectIndentUnit(text);
+  const newLine = detectLineEnding(text) + indent;
   return (value) => JSON.stringify(value, undefined, unit).replaceAll('\n', newLine);
 }
 
@@ -118,7 +118,7 @@ function lineIndent(text: string, position: number): string {
 }
 
 /** Detects the file's indentation unit from its first key. */
-function unitOf(text: string): string {
+function detectIndentUnit(text: string): string {
   return /^([ \t]+)"/m.exec(text)?.[1] ?? '  ';
 }
 

@@ -6,8 +6,8 @@ import type { ClientSnippet } from './entry.ts';
 export function installLink(clientId: string, { name, entry, inputs }: ClientSnippet): string | undefined {
   const server = encodeURIComponent(name);
   if (clientId === 'vscode') {
-    const asked = inputs.length === 0 ? '' : `&inputs=${encodeURIComponent(JSON.stringify(inputs))}`;
-    return `https://insiders.vscode.dev/redirect/mcp/install?name=${server}${asked}&config=${encodeURIComponent(JSON.stringify(entry))}`;
+    const inputsParameter = inputs.length === 0 ? '' : `&inputs=${encodeURIComponent(JSON.stringify(inputs))}`;
+    return `https://insiders.vscode.dev/redirect/mcp/install?name=${server}${inputsParameter}&config=${encodeURIComponent(JSON.stringify(entry))}`;
   }
   if (clientId === 'cursor') return `https://cursor.com/en/install-mcp?name=${server}&config=${inBase64(entry)}`;
   if (clientId === 'lm-studio') return `https://lmstudio.ai/install-mcp?name=${server}&config=${inBase64(entry)}`;

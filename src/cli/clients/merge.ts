@@ -37,25 +37,29 @@ export function mergeClientFile(client: ClientDefinition, snippet: ClientSnippet
 function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text: string): Merged {
   const { name, inputs } = snippet;
   const read = (contents: string): unknown => parseClientFile({ format }, contents);
-  const before = recordOf(read(text));
-  if (before === undefined) throw new TypeError('the file is not an object');
-  const servers = recordOf(before[root]);
-  const entry = withUsersSettings(snippet.entry, recordOf(servers?.[name]) ?? {});
-  const known = listOf(before['inputs']);
-  const missing = inputs.filter((input) => !known.some((other) => recordOf(other)?.['id'] === input.id));
-  if (isDeepStrictEqual(servers?.[name], entry) && missing.length === 0) return { ok: true, text, change: 'none' };
-  const merged =
+  const oldDocument = asRecord(read(text));
+  if (oldDocument === undefined) throw new TypeError('the file is not an object');
+  const servers = asRecord(oldDocument[root]);
+  const entry = withUsersSettings(snippet.entry, asRecord(servers?.[name]) ?? {});
+  const existingInputs = asList(oldDocument['inputs']);
+  const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
+  if (isDeepStrictEqual(servers?.[name], entry) && missingInputs.length === 0) return { ok: true, text, change: 'none' };
+  const mergedText =
     format === 'toml'
       ? setToml(text, root, name, renderToml(root, name, entry))
-      : missing.reduce((sofar, input) => appendJsonc(sofar, ['inputs'], input), setJsonc(text, [root, name], entry));
+      : missingInputs.reduce(
+          (editedText, input) => appendJsonc(editedText, ['inputs'], input),
+          setJsonc(text, [root, name], entry),
+        );
   // The edit was made on the raw text, so parse the result and verify that nothing else changed.
-  const expected = {
-    ...before,
-    ...(missing.length === 0 ? {} : { inputs: [...known, ...missing] }),
+  const expectedDocument = {
+    ...oldDocument,
+    ...(missingInputs.length === 0 ? {} : { inputs: [...existingInputs, ...missingInputs] }),
     [root]: { ...servers, [name]: entry },
   };
-  if (!readsAs(read, merged, expected)) throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
-  return { ok: true, text: merged, change: servers?.[name] === undefined ? 'added' : 'replaced' };
+  if (!parsesTo(read, mergedText, expectedDocument))
+    throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
+  return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced' };
 }
 
 /** @throws SyntaxError */
@@ -63,9 +67,9 @@ export function parseClientFile({ format }: Pick<ClientDefinition, 'format'>, te
   return format === 'toml' ? parseToml(text) : parseJsonc(text);
 }
 
-function readsAs(read: (text: string) => unknown, text: string, expected: Fields): boolean {
+function parsesTo(read: (text: string) => unknown, text: string, expectedDocument: Fields): boolean {
   try {
-    return isDeepStrictEqual(read(text), expected);
+    return isDeepStrictEqual(read(text), expectedDocument);
   } catch (thrown) {
     if (thrown instanceof SyntaxError) return false;
     throw thrown;
@@ -73,11 +77,11 @@ function readsAs(read: (text: string) => unknown, text: string, expected: Fields
 }
 
 /** Keeps what the user added to our earlier entry, such as `disabled` or a variable. The connection is the new entry's alone. */
-function withUsersSettings(entry: ClientSnippet['entry'], earlier: Fields): Fields {
+function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields): Fields {
   const without = (from: Fields, keys: readonly string[]): Fields =>
     Object.fromEntries(Object.entries(from).filter(([key]) => !keys.includes(key)));
-  const env = { ...without(recordOf(earlier['env']) ?? {}, CONNECTION_VARIABLES), ...entry.env };
-  return { ...entry, ...without(earlier, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
+  const env = { ...without(asRecord(earlierEntry['env']) ?? {}, CONNECTION_VARIABLES), ...entry.env };
+  return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
 }
 
 /** @throws SyntaxError with the line number; the parser's own message quotes the file, which may hold secrets */
@@ -90,10 +94,10 @@ function parseToml(text: string): unknown {
   }
 }
 
-function recordOf(value: unknown): Fields | undefined {
+function asRecord(value: unknown): Fields | undefined {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : undefined;
 }
 
-function listOf(value: unknown): readonly unknown[] {
+function asList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }

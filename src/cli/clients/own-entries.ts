@@ -23,8 +23,8 @@ export interface PathChange {
   readonly to: string;
 }
 
-const NODE = /(?:^|[\\/])node(?:js)?[\d-]*(?:\.exe)?$/i;
-const SCRIPT = /(?:^|[\\/])mcp-proxmox\.mjs$/;
+const NODE_EXECUTABLE = /(?:^|[\\/])node(?:js)?[\d-]*(?:\.exe)?$/i;
+const OWN_SCRIPT = /(?:^|[\\/])mcp-proxmox\.mjs$/;
 const INSTALLED_COMMAND = /(?:^|[\\/])mcp-proxmox(?:\.cmd|\.mjs)?$/;
 const CONNECTION_VARIABLE = /^(?:PROXMOX|PBS)_(?:URL|TOKEN_|CONFIG)/;
 
@@ -50,7 +50,7 @@ export function findOwnEntries(client: ClientDefinition, text: string, settingsF
 }
 
 function startsThisProgram({ command, args }: Launch): boolean {
-  return INSTALLED_COMMAND.test(command) || (NODE.test(command) && args.some((arg) => SCRIPT.test(arg)));
+  return INSTALLED_COMMAND.test(command) || (NODE_EXECUTABLE.test(command) && args.some((arg) => OWN_SCRIPT.test(arg)));
 }
 
 /** Returns the settings file that the program reads when started with these arguments and variables, if any. */
@@ -71,7 +71,7 @@ function expandHome(path: string): string {
 /** Whether an entry runs a command that npm installed, and that has since gone with its version of Node.js. */
 export function hasLostCommand({ command }: OwnEntry): boolean {
   const path = expandHome(command);
-  return !NODE.test(path) && isAbsolute(path) && !existsSync(path);
+  return !NODE_EXECUTABLE.test(path) && isAbsolute(path) && !existsSync(path);
 }
 
 function realPath(path: string): string {
@@ -81,8 +81,8 @@ function realPath(path: string): string {
 
 /** Lists an entry's paths of Node.js and the program that differ from today's. What isn't a full path, such as `node`, stays. */
 export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launch): readonly PathChange[] {
-  if (!NODE.test(command)) return [];
-  const scriptIndex = args.findIndex((arg) => SCRIPT.test(arg));
+  if (!NODE_EXECUTABLE.test(command)) return [];
+  const scriptIndex = args.findIndex((arg) => OWN_SCRIPT.test(arg));
   const paths = [
     { keys: [...keys, 'command'], from: command, to: launch.command },
     { keys: [...keys, 'args', String(scriptIndex)], from: args[scriptIndex] ?? '', to: launch.args[0] ?? '' },
@@ -97,13 +97,13 @@ export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launc
  * @throws SyntaxError if the file can't be parsed, or if no occurrence fits
  */
 export function replacePath(client: ClientDefinition, text: string, { keys, from, to }: PathChange): string {
-  const intended = withValueAt(parseClientFile(client, text), keys, to);
+  const intendedDocument = withValueAt(parseClientFile(client, text), keys, to);
   const quoted = JSON.stringify(from);
   const spellings = [quoted, quoted.replaceAll('/', '\\/'), ...(client.format === 'toml' ? [`'${from}'`] : [])];
   for (const spelling of spellings) {
     for (let start = text.indexOf(spelling); start !== -1; start = text.indexOf(spelling, start + 1)) {
       const edited = text.slice(0, start) + JSON.stringify(to) + text.slice(start + spelling.length);
-      if (isDeepStrictEqual(parseClientFile(client, edited), intended)) return edited;
+      if (isDeepStrictEqual(parseClientFile(client, edited), intendedDocument)) return edited;
     }
   }
   throw new SyntaxError('it is written in a way that mcp-proxmox cannot edit safely');

@@ -40,14 +40,14 @@ export async function planChange(client: ClientDefinition, snippet: ClientSnippe
 }
 
 async function readAndMerge(client: ClientDefinition, snippet: ClientSnippet, file: string): Promise<Merged> {
-  let before: Buffer | undefined;
+  let bytes: Buffer | undefined;
   try {
-    before = await readIfExists(file);
+    bytes = await readIfExists(file);
   } catch (thrown) {
     if (thrown instanceof UnusableFile) return { ok: false, why: `it ${thrown.why}` };
     throw thrown;
   }
-  const encoding = before === undefined ? 'utf-8' : encodingOf(before);
+  const encoding = bytes === undefined ? 'utf-8' : encodingOf(bytes);
   if (encoding !== 'utf-8') return { ok: false, why: `it is saved as ${encoding.toUpperCase()}; save it as UTF-8` };
-  return mergeClientFile(client, snippet, before?.toString());
+  return mergeClientFile(client, snippet, bytes?.toString());
 }

@@ -6,10 +6,10 @@ import type { ClientSnippet } from './entry.ts';
 export function renderFile(client: ClientDefinition, snippet: ClientSnippet): string {
   return client.format === 'toml'
     ? renderToml(client.root, snippet.name, snippet.entry)
-    : `${JSON.stringify(documentOf(client, snippet), undefined, 2)}\n`;
+    : `${JSON.stringify(buildJsonDocument(client, snippet), undefined, 2)}\n`;
 }
 
-function documentOf(client: ClientDefinition, { name, entry, inputs }: ClientSnippet): unknown {
+function buildJsonDocument(client: ClientDefinition, { name, entry, inputs }: ClientSnippet): unknown {
   return { ...(inputs.length === 0 ? {} : { inputs }), [client.root]: { [name]: entry } };
 }
 

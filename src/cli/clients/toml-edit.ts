@@ -17,24 +17,24 @@ interface Header {
 export function setToml(text: string, root: string, name: string, tables: string): string {
   const eol = text.includes('\r\n') ? '\r\n' : '\n';
   const lines = text.split(/\r?\n/);
-  const headers = headersOf(lines);
+  const headers = findHeaders(lines);
   refuseOtherForms(lines, headers, root, name);
-  const kept: string[] = [];
-  let place: number | undefined;
-  let from = 0;
+  const keptLines: string[] = [];
+  let insertAt: number | undefined;
+  let nextLineToKeep = 0;
   for (const [index, header] of headers.entries()) {
     if (header.path[0] !== root || header.path[1] !== name) continue;
-    kept.push(...lines.slice(from, header.line));
-    place ??= kept.length;
-    from = endOfTable(lines, header.line, headers[index + 1]?.line ?? lines.length);
+    keptLines.push(...lines.slice(nextLineToKeep, header.line));
+    insertAt ??= keptLines.length;
+    nextLineToKeep = endOfTable(lines, header.line, headers[index + 1]?.line ?? lines.length);
   }
-  kept.push(...lines.slice(from));
-  const mine = tables.trimEnd().split('\n');
-  if (place === undefined) {
-    const before = trimEnd(kept);
-    return [...before, ...(before.length === 0 ? [] : ['']), ...mine, ''].join(eol);
+  keptLines.push(...lines.slice(nextLineToKeep));
+  const newLines = tables.trimEnd().split('\n');
+  if (insertAt === undefined) {
+    const existingLines = dropTrailingBlankLines(keptLines);
+    return [...existingLines, ...(existingLines.length === 0 ? [] : ['']), ...newLines, ''].join(eol);
   }
-  return [...kept.slice(0, place), ...mine, ...kept.slice(place)].join(eol);
+  return [...keptLines.slice(0, insertAt), ...newLines, ...keptLines.slice(insertAt)].join(eol);
 }
 
 /** Blank lines and comments before the next table belong to that table. */
@@ -44,29 +44,29 @@ function endOfTable(lines: readonly string[], start: number, next: number): numb
   return end;
 }
 
-function trimEnd(lines: readonly string[]): readonly string[] {
+function dropTrailingBlankLines(lines: readonly string[]): readonly string[] {
   const last = lines.findLastIndex((line) => line.trim() !== '');
   return lines.slice(0, last + 1);
 }
 
 /** Finds the table headers, ignoring any inside multi-line strings. */
-function headersOf(lines: readonly string[]): readonly Header[] {
+function findHeaders(lines: readonly string[]): readonly Header[] {
   const headers: Header[] = [];
-  let inside: '"""' | "'''" | undefined;
+  let openDelimiter: '"""' | "'''" | undefined;
   for (const [line, text] of lines.entries()) {
-    if (inside === undefined) {
-      const path = headerPath(text);
+    if (openDelimiter === undefined) {
+      const path = parseHeader(text);
       if (path !== undefined) headers.push({ line, path });
     }
-    inside = stringAfter(text, inside);
+    openDelimiter = delimiterOpenAfter(text, openDelimiter);
   }
   return headers;
 }
 
 /** Returns the delimiter of any multi-line string that is still open at the end of the line. */
-function stringAfter(line: string, inside: '"""' | "'''" | undefined): '"""' | "'''" | undefined {
+function delimiterOpenAfter(line: string, openDelimiter: '"""' | "'''" | undefined): '"""' | "'''" | undefined {
   let rest = line;
-  let open = inside;
+  let open = openDelimiter;
   for (;;) {
     if (open !== undefined) {
       // Backslash escapes apply only in double-quoted strings.
@@ -84,20 +84,20 @@ function stringAfter(line: string, inside: '"""' | "'''" | undefined): '"""' | "
   }
 }
 
-const KEY = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
+const KEY_PART = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
 
-function headerPath(line: string): readonly string[] | undefined {
+function parseHeader(line: string): readonly string[] | undefined {
   const inner = /^\s*\[\[?(.*?)\]\]?\s*(?:#.*)?$/.exec(line)?.[1];
-  const key = inner === undefined ? undefined : keyPath(inner);
+  const key = inner === undefined ? undefined : parseDottedKey(inner);
   return key?.rest === '' ? key.path : undefined;
 }
 
 /** Splits a string into its leading dotted key and the rest. */
-function keyPath(text: string): { path: readonly string[]; rest: string } | undefined {
+function parseDottedKey(text: string): { path: readonly string[]; rest: string } | undefined {
   const path: string[] = [];
   let rest = text;
   for (;;) {
-    const match = KEY.exec(rest);
+    const match = KEY_PART.exec(rest);
     if (match === null) return undefined;
     path.push(match[1] ?? match[2] ?? match[3] ?? '');
     rest = rest.slice(match[0].length);
@@ -108,11 +108,12 @@ function keyPath(text: string): { path: readonly string[]; rest: string } | unde
 
 function refuseOtherForms(lines: readonly string[], headers: readonly Header[], root: string, name: string): void {
   let table: readonly string[] = [];
-  let inside: '"""' | "'''" | undefined;
+  let openDelimiter: '"""' | "'''" | undefined;
   for (const [index, line] of lines.entries()) {
     table = headers.find((header) => header.line === index)?.path ?? table;
-    const key = inside === undefined && !headers.some((header) => header.line === index) ? keyPath(line) : undefined;
-    inside = stringAfter(line, inside);
+    const key =
+      openDelimiter === undefined && !headers.some((header) => header.line === index) ? parseDottedKey(line) : undefined;
+    openDelimiter = delimiterOpenAfter(line, openDelimiter);
     if (key === undefined || !key.rest.startsWith('=')) continue;
     const full = [...table, ...key.path];
     const defines = table.length < 2 && full[0] === root && (full.length === 1 || full[1] === name);
