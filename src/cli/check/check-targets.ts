@@ -10,6 +10,9 @@ import type { ConnectionSettings } from '../../config/settings.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import { inspectTls, type TlsState } from '../inspect-tls.ts';
 
+/** How much longer than the request's own timeout the test of one URL can take. */
+const TIMEOUT_MARGIN_MS = 5_000;
+
 /** A failure with a human-readable message. */
 export interface Failure {
   readonly kind: string;
@@ -80,7 +83,7 @@ async function checkTarget(product: Product, url: string, settings: ConnectionSe
   const started = systemClock.now();
   try {
     await withSession(product, { ...settings, urls: [url] }, async (session) => {
-      const [call] = createCallContext([session], { budgetMs: settings.timeoutMs + 5_000 }).callsOn(product);
+      const [call] = createCallContext([session], { budgetMs: settings.timeoutMs + TIMEOUT_MARGIN_MS }).callsOn(product);
       await call?.get(product.versionPath, {});
     });
     return { url, tls, ms: systemClock.now() - started, failure: undefined };
@@ -96,8 +99,8 @@ function toFailure({ kind, message, hint }: ApiError): Failure {
 /** Picks the most useful failure when no URL works. A rejected token is more informative than a dead node. */
 function mostUsefulFailure(targets: readonly TargetReport[]): Failure {
   const failures = targets.flatMap((target) => target.failure ?? []);
-  const found = ['unauthenticated', 'tls'].map((kind) => failures.find((f) => f.kind === kind)).find((f) => f !== undefined);
-  return found ?? failures[0] ?? { kind: 'unreachable', message: 'No base URL is configured.', hint: undefined };
+  const preferredFailure = failures.find(({ kind }) => kind === 'unauthenticated') ?? failures.find(({ kind }) => kind === 'tls');
+  return preferredFailure ?? failures[0] ?? { kind: 'unreachable', message: 'No base URL is configured.', hint: undefined };
 }
 
 export interface Stopwatch {

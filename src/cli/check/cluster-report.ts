@@ -109,8 +109,8 @@ function tokenLines({ identity, owner }: TokenAccess, options: ReportOptions): r
     ['privsep', owner === undefined ? hiddenText : separationText(token?.privsep)],
     ['expires', owner === undefined ? hiddenText : (expiryText(token?.expires, now) ?? 'not reported')],
   ];
-  const expired = typeof token?.expires === 'number' && token.expires * 1000 < now;
-  return alignColumns(rows).map((line, i) => (i === 3 && expired ? paint.bad(line) : line));
+  const isExpired = typeof token?.expires === 'number' && token.expires * 1000 < now;
+  return alignColumns(rows).map((line) => (isExpired && line.startsWith('expires') ? paint.bad(line) : line));
 }
 
 function ownerText(owner: OwnerFacts | undefined, now: number): string {
@@ -125,26 +125,30 @@ function separationText(privsep: boolean | undefined): string {
 }
 
 function areaLines(access: TokenAccess, options: ReportOptions): readonly string[] {
-  const rows = access.areas.map((a) => {
-    const missing = missingText(a.lacks);
-    const optional = missingText(a.couldSee.filter((r) => r.read.kind === 'optional'));
-    const discouraged = missingText(a.couldSee.filter((r) => r.read.kind === 'discouraged'));
-    const more = [
-      ...(missing.length === 0 ? [] : [`needs ${missing.join(', ')}`]),
-      ...(optional.length === 0
-        ? []
-        : [`optional: ${optional.join(' and ')} for ${[...new Set(a.couldSee.map((r) => r.read.opens))].join(', ')}`]),
-      ...(discouraged.length === 0 ? [] : [`would need ${discouraged.join(', ')}, which also allows far more`]),
-    ];
-    const why = reachText(a);
-    return [a.area, a.sees, [...(why === undefined ? [] : [why]), ...more].join('; ')];
-  });
+  const rows = access.areas.map((area) => [area.area, area.sees, describeAreaLimits(area)]);
   return hangingColumns(rows, options.width - INDENT.length).flatMap((lines, i) => {
     const lacking = (access.areas[i]?.lacks.length ?? 0) > 0;
     return lacking ? lines.map((line) => options.paint.warn(line)) : lines;
   });
 }
 
+/** Says what limits the token's view of an area, and which privileges would show more. */
+function describeAreaLimits(area: TokenAccess['areas'][number]): string {
+  const missing = missingText(area.lacks);
+  const optional = missingText(area.couldSee.filter(({ read }) => read.kind === 'optional'));
+  const discouraged = missingText(area.couldSee.filter(({ read }) => read.kind === 'discouraged'));
+  const reach = reachText(area);
+  const clauses = reach === undefined ? [] : [reach];
+  if (missing.length > 0) clauses.push(`needs ${missing.join(', ')}`);
+  if (optional.length > 0) {
+    const extraData = new Set(area.couldSee.map(({ read }) => read.opens));
+    clauses.push(`optional: ${optional.join(' and ')} for ${[...extraData].join(', ')}`);
+  }
+  if (discouraged.length > 0) clauses.push(`would need ${discouraged.join(', ')}, which also allows far more`);
+  return clauses.join('; ');
+}
+
+/** Lists the token's privileges beyond auditing. Those with the same effect, paths and justification share a row. */
 function excessLines(access: TokenAccess, options: ReportOptions): readonly string[] {
   const { paint } = options;
   if (access.excess.length === 0) return [paint.good('No: it holds audit privileges only.')];
@@ -174,14 +178,19 @@ function justification({ opens, justified }: Excess): string {
 
 const KIND_WORDS: Readonly<Record<Grant['kind'], string>> = { core: 'missing', optional: 'optional', discouraged: 'discouraged' };
 
+/** @param hasCatchAll whether one of the grants shown gives everything that is missing */
+function grantHeading(grant: Grant, hasCatchAll: boolean): string {
+  if (grant.everything) return `everything that is missing: ${grant.opens.join(', ')}`;
+  const isAlternativeToCatchAll = hasCatchAll && grant.kind === 'core';
+  const label = isAlternativeToCatchAll ? 'this alone' : KIND_WORDS[grant.kind];
+  return `${grant.areas.join(', ')}, ${label}: ${grant.opens.join(', ')}`;
+}
+
 function grantLines(access: TokenAccess, options: ReportOptions): readonly string[] {
   const { paint } = options;
-  const everything = access.grants.some((grant) => grant.everything);
+  const hasCatchAll = access.grants.some((grant) => grant.everything);
   const lines = access.grants.flatMap((grant) => {
-    const narrower = everything && !grant.everything && grant.kind === 'core';
-    const head = grant.everything
-      ? `everything that is missing: ${grant.opens.join(', ')}`
-      : `${grant.areas.join(', ')}, ${narrower ? 'this alone' : KIND_WORDS[grant.kind]}: ${grant.opens.join(', ')}`;
+    const head = grantHeading(grant, hasCatchAll);
     const risk = grant.risk === undefined ? [] : paragraph(`Risk: ${grant.risk}`, options).map((line) => paint.warn(line));
     return [...paragraph(head, options), ...risk, ...grant.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
   });

@@ -27,6 +27,9 @@ export const INDENT = '  ';
 export const UNVERIFIED_RISK = 'anyone intercepting the connection can steal the token';
 /** The smallest measurable clock skew, given network latency and the Date header's one-second resolution. */
 const MIN_SKEW_MS = 2_500;
+/** The Date header is rounded down to the second, so on average it is this much behind the host's clock. */
+const DATE_ROUNDING_MS = 500;
+const SPACE_BETWEEN_SENTENCES = /(?<=\.) (?=[A-Z])/;
 
 export type Block = readonly string[];
 
@@ -84,7 +87,7 @@ function failureLines({ failure, tls }: TargetReport, options: ReportOptions): B
   const { kind, message, hint } = failure;
   // This hint holds a command, which must stay on one line to be copied.
   if (kind === 'unauthenticated' && hint !== undefined)
-    return [...paragraph(message, options), ...hint.split(/(?<=\.) (?=[A-Z])/)];
+    return [...paragraph(message, options), ...hint.split(SPACE_BETWEEN_SENTENCES)];
   return [...paragraph(message, options), ...(hint === undefined ? [] : paragraph(hint, options))];
 }
 
@@ -128,7 +131,8 @@ function tlsLines({ tls, failure }: TargetReport, help: ConnectionHelp, { paint,
   // The failure has already said that there was no connection.
   if (tls.state === 'failed' && failure?.kind === 'unreachable') return [];
   const colour = TRUST_COLOURS[tls.state];
-  const trust = wrapWords(`TLS: ${trustText(tls, help)}`, width - 6).map(colour === undefined ? String : paint[colour]);
+  const plainLines = wrapWords(`TLS: ${trustText(tls, help)}`, width - INDENT.length * 3);
+  const trust = colour === undefined ? plainLines : plainLines.map(paint[colour]);
   const { leaf } = tls;
   if (leaf === undefined) return trust;
   return [
@@ -147,11 +151,11 @@ export function releaseText(product: string, { version }: ConnectionReport): str
 
 export function skewText({ clockOffset }: ConnectionReport, host: string, { paint }: ReportOptions): string {
   if (clockOffset === undefined) return `not reported by the ${host}`;
-  const skew = clockOffset + 500;
-  if (Math.abs(skew) < MIN_SKEW_MS) return 'agrees with this machine (within 2 s)';
-  return paint.warn(
-    `the ${host}'s clock is ${formatDuration(Math.round(Math.abs(skew) / 1000))} ${skew > 0 ? 'ahead of' : 'behind'} this machine's; ages in answers use this machine's clock`,
-  );
+  const skewMs = clockOffset + DATE_ROUNDING_MS;
+  if (Math.abs(skewMs) < MIN_SKEW_MS) return 'agrees with this machine (within 2 s)';
+  const amount = formatDuration(Math.round(Math.abs(skewMs) / 1000));
+  const direction = skewMs > 0 ? 'ahead of' : 'behind';
+  return paint.warn(`the ${host}'s clock is ${amount} ${direction} this machine's; ages in answers use this machine's clock`);
 }
 
 export function timingBlock({ timings }: ConnectionReport, options: ReportOptions): Block {
@@ -171,9 +175,8 @@ export function timingBlock({ timings }: ConnectionReport, options: ReportOption
 
 function describeOutcome(failure: Failure | undefined, needs: Requirement | undefined): string {
   if (failure === undefined) return 'ok';
-  return failure.kind === 'forbidden'
-    ? `not permitted${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`
-    : failure.message;
+  if (failure.kind !== 'forbidden') return failure.message;
+  return needs === undefined ? 'not permitted' : `not permitted: needs ${requirementText(needs)}`;
 }
 
 /** @param subject starts a sentence: `The cluster` */

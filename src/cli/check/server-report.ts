@@ -93,12 +93,14 @@ function areaLines(areas: readonly Area[], { paint, width }: ReportOptions): rea
 function excessLines({ excess }: ServerAccess, options: ReportOptions): readonly string[] {
   const { paint, width } = options;
   if (excess.length === 0) return [paint.good('No: it holds audit privileges only.')];
-  const rows = [...groupBy(excess, ({ paths }) => paths.join(', '))].flatMap(([paths, held]) => {
-    const others = held.filter(({ allows }) => allows === undefined).map(({ privilege }) => privilege);
-    return [
-      ...held.flatMap(({ privilege, allows }) => (allows === undefined ? [] : [`${privilege} (allows ${allows})`])),
-      ...(others.length === 0 ? [] : [others.join(', ')]),
-    ].map((text) => [`on ${paths}`, text]);
+  const excessByPaths = groupBy(excess, ({ paths }) => paths.join(', '));
+  const rows = [...excessByPaths].flatMap(([paths, privileges]) => {
+    const texts = privileges
+      .filter(({ allows }) => allows !== undefined)
+      .map(({ privilege, allows }) => `${privilege} (allows ${allows})`);
+    const unexplainedNames = privileges.filter(({ allows }) => allows === undefined).map(({ privilege }) => privilege);
+    if (unexplainedNames.length > 0) texts.push(unexplainedNames.join(', '));
+    return texts.map((text) => [`on ${paths}`, text]);
   });
   return [
     ...paragraph('Yes. mcp-proxmox never does, but someone who steals the token could. No tool needs:', options).map(paint.bad),

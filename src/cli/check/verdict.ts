@@ -104,6 +104,7 @@ function judgeConnection(report: ConnectionReport, token: TokenSummary | undefin
 export function exitOf({ clusters, servers }: Reports): ExitCode {
   const clusterCodes = clusters.map((report) => clusterVerdictOf(report).exit);
   const serverCodes = servers.map((report) => serverVerdictOf(report).exit);
-  if ((clusters.length > 0 ? clusterCodes : serverCodes).includes(EXIT.unreachable)) return EXIT.unreachable;
+  const mainCodes = clusters.length > 0 ? clusterCodes : serverCodes;
+  if (mainCodes.includes(EXIT.unreachable)) return EXIT.unreachable;
   return [...clusterCodes, ...serverCodes].every((code) => code === EXIT.ok) ? EXIT.ok : EXIT.failed;
 }

@@ -62,8 +62,9 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
     await protect?.(backup);
   }
   const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
+  const defaultMode = oldStats === undefined ? newMode : oldStats.mode & 0o777;
   try {
-    await writeFile(draftPath, text, { flag: 'wx', mode: mode ?? (oldStats === undefined ? newMode : oldStats.mode & 0o777) });
+    await writeFile(draftPath, text, { flag: 'wx', mode: mode ?? defaultMode });
     await protect?.(draftPath);
     await rename(draftPath, target);
   } catch (thrown) {

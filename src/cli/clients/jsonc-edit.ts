@@ -26,13 +26,14 @@ export function setJsonc(text: string, path: readonly string[], value: unknown):
     }
     node = member;
   }
-  return text.slice(0, node.offset) + createPrinter(text, lineIndent(text, node.offset))(value) + text.slice(endOf(node));
+  const print = createPrinter(text, lineIndent(text, node.offset));
+  return text.slice(0, node.offset) + print(value) + text.slice(endOf(node));
 }
 
 /** Appends values to the array at a key path and returns the new text. A missing array is created. */
 export function appendJsonc(text: string, path: readonly string[], ...values: readonly unknown[]): string {
   if (values.length === 0) return text;
-  const node = path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
+  const node = findNode(text, path);
   if (node === undefined) return setJsonc(text, path, values);
   if (node.type !== 'array') throw new TypeError(`${path.join('.')} is not a list`);
   return appendChildren(text, node, '', values);
@@ -40,8 +41,8 @@ export function appendJsonc(text: string, path: readonly string[], ...values: re
 
 /** Removes items of the array at a key path, with their commas. Comments outside the items stay. */
 export function removeJsonc(text: string, path: readonly string[], indices: ReadonlySet<number>): string {
-  const list = path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
-  const items = (list?.type === 'array' && list.children) || [];
+  const list = findNode(text, path);
+  const items = list?.type === 'array' ? (list.children ?? []) : [];
   const missingIndex = [...indices].find((index) => items[index] === undefined);
   if (missingIndex !== undefined) throw new TypeError(`${path.join('.')} has no item ${missingIndex}`);
   const lastKept = items.findLast((_, index) => !indices.has(index));
@@ -67,7 +68,8 @@ function itemRanges(text: string, item: Node): readonly TextRange[] {
   const comma = commaRanges(text, item);
   const restOfLine = /[ \t]*(?:,[ \t]*)?\r?\n/y;
   restOfLine.lastIndex = endOf(item);
-  if (text[start - 1] !== '\n' || !restOfLine.test(text)) return [{ start: item.offset, end: endOf(item) }, ...comma];
+  const hasOwnLines = text[start - 1] === '\n' && restOfLine.test(text);
+  if (!hasOwnLines) return [{ start: item.offset, end: endOf(item) }, ...comma];
   const end = restOfLine.lastIndex;
   return [{ start, end }, ...comma.filter((range) => range.start >= end)];
 }
@@ -84,6 +86,10 @@ function findCommaAfter(text: string, node: Node): number | undefined {
   return text[scanner.getTokenOffset()] === ',' ? scanner.getTokenOffset() : undefined;
 }
 
+function findNode(text: string, path: readonly string[]): Node | undefined {
+  return path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
+}
+
 /** Of two members with one key, clients read the last. */
 function findMemberValue(parent: Node, key: string): Node | undefined {
   return parent.children?.findLast(({ children }) => children?.[0]?.value === key)?.children?.[1];
@@ -92,18 +98,24 @@ function findMemberValue(parent: Node, key: string): Node | undefined {
 const endOf = (node: Node): number => node.offset + node.length;
 const detectLineEnding = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 
+const COMMENT = /\/\/.*|\/\*[\s\S]*?\*\//g;
+
 /** Adds last members or items, after any comments. */
 function appendChildren(text: string, parent: Node, keyPrefix: string, values: readonly unknown[]): string {
-  const last = parent.children?.at(-1);
-  const outer = lineIndent(text, parent.offset);
-  const indent = last === undefined ? outer + detectIndentUnit(text) : lineIndent(text, last.offset);
-  const from = last === undefined ? parent.offset + 1 : endOf(last);
-  const tail = text.slice(from, endOf(parent) - 1).trimEnd();
-  const hasComma = last === undefined || tail.replace(/\/\/.*|\/\*[\s\S]*?\*\//g, '').includes(',');
+  const lastChild = parent.children?.at(-1);
+  const parentIndent = lineIndent(text, parent.offset);
+  const indent = lastChild === undefined ? parentIndent + detectIndentUnit(text) : lineIndent(text, lastChild.offset);
+  const childrenEnd = lastChild === undefined ? parent.offset + 1 : endOf(lastChild);
+  const closingBracket = endOf(parent) - 1;
+  const trailingText = text.slice(childrenEnd, closingBracket).trimEnd();
+  const needsComma = lastChild !== undefined && !trailingText.replace(COMMENT, '').includes(',');
+
+  const eol = detectLineEnding(text);
   const print = createPrinter(text, indent);
-  const added = values.map((value) => indent + keyPrefix + print(value)).join(`,${detectLineEnding(text)}`);
-  const lines = [text.slice(0, from) + (hasComma ? '' : ',') + tail, added, outer];
-  return lines.join(detectLineEnding(text)) + text.slice(endOf(parent) - 1);
+  const textBefore = text.slice(0, childrenEnd) + (needsComma ? ',' : '') + trailingText;
+  const addedText = values.map((value) => indent + keyPrefix + print(value)).join(`,${eol}`);
+  const textAfter = parentIndent + text.slice(closingBracket);
+  return [textBefore, addedText, textAfter].join(eol);
 }
 
 function createPrinter(text: string, indent: string): (value: unknown) => string {
@@ -126,8 +138,8 @@ function parse(text: string): Node {
   const errors: ParseError[] = [];
   // A space in place of the byte order mark keeps every position.
   const root = parseTree(text.replace(/^\uFEFF/, ' '), errors, { allowTrailingComma: true });
-  const [{ offset } = { offset: text.length }] = errors;
   if (root !== undefined && errors.length === 0) return root;
+  const offset = errors[0]?.offset ?? text.length;
   const line = text.slice(0, offset).split('\n').length;
   throw new SyntaxError(`line ${line} is not JSON${offset >= text.length ? ': the file ends too early' : ''}`);
 }

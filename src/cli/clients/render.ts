@@ -15,6 +15,5 @@ function buildJsonDocument(client: ClientDefinition, { name, entry, inputs }: Cl
 
 /** Renders a server's TOML tables, for Codex. */
 export function renderToml(root: string, name: string, entry: object): string {
-  return `${stringify({ [root]: { [name]: entry } }).trimEnd()}
-`;
+  return `${stringify({ [root]: { [name]: entry } }).trimEnd()}\n`;
 }

@@ -3,6 +3,13 @@
  * another form, such as an inline table.
  */
 
+type MultilineDelimiter = '"""' | "'''";
+
+const BLANK_OR_COMMENT = /^\s*(?:#.*)?$/;
+/** Captures `a.b` in a line such as `[a.b]` or `[[a.b]] # comment`. */
+const HEADER_LINE = /^\s*\[\[?(.*?)\]\]?\s*(?:#.*)?$/;
+
+/** A table's header, such as `[mcp_servers.proxmox]`: the index of its line, and the parts of its key. */
 interface Header {
   readonly line: number;
   readonly path: readonly string[];
@@ -40,7 +47,7 @@ export function setToml(text: string, root: string, name: string, tables: string
 /** Blank lines and comments before the next table belong to that table. */
 function endOfTable(lines: readonly string[], start: number, next: number): number {
   let end = next;
-  while (end > start + 1 && /^\s*(?:#.*)?$/.test(lines[end - 1] ?? '')) end -= 1;
+  while (end > start + 1 && BLANK_OR_COMMENT.test(lines[end - 1] ?? '')) end -= 1;
   return end;
 }
 
@@ -52,7 +59,7 @@ function dropTrailingBlankLines(lines: readonly string[]): readonly string[] {
 /** Finds the table headers, ignoring any inside multi-line strings. */
 function findHeaders(lines: readonly string[]): readonly Header[] {
   const headers: Header[] = [];
-  let openDelimiter: '"""' | "'''" | undefined;
+  let openDelimiter: MultilineDelimiter | undefined;
   for (const [line, text] of lines.entries()) {
     if (openDelimiter === undefined) {
       const path = parseHeader(text);
@@ -64,7 +71,7 @@ function findHeaders(lines: readonly string[]): readonly Header[] {
 }
 
 /** Returns the delimiter of any multi-line string that is still open at the end of the line. */
-function delimiterOpenAfter(line: string, openDelimiter: '"""' | "'''" | undefined): '"""' | "'''" | undefined {
+function delimiterOpenAfter(line: string, openDelimiter: MultilineDelimiter | undefined): MultilineDelimiter | undefined {
   let rest = line;
   let open = openDelimiter;
   for (;;) {
@@ -87,7 +94,7 @@ function delimiterOpenAfter(line: string, openDelimiter: '"""' | "'''" | undefin
 const KEY_PART = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
 
 function parseHeader(line: string): readonly string[] | undefined {
-  const inner = /^\s*\[\[?(.*?)\]\]?\s*(?:#.*)?$/.exec(line)?.[1];
+  const inner = HEADER_LINE.exec(line)?.[1];
   const key = inner === undefined ? undefined : parseDottedKey(inner);
   return key?.rest === '' ? key.path : undefined;
 }
@@ -107,16 +114,20 @@ function parseDottedKey(text: string): { path: readonly string[]; rest: string }
 }
 
 function refuseOtherForms(lines: readonly string[], headers: readonly Header[], root: string, name: string): void {
-  let table: readonly string[] = [];
-  let openDelimiter: '"""' | "'''" | undefined;
+  let tablePath: readonly string[] = [];
+  let openDelimiter: MultilineDelimiter | undefined;
   for (const [index, line] of lines.entries()) {
-    table = headers.find((header) => header.line === index)?.path ?? table;
-    const key =
-      openDelimiter === undefined && !headers.some((header) => header.line === index) ? parseDottedKey(line) : undefined;
+    const header = headers.find((candidate) => candidate.line === index);
+    if (header !== undefined) tablePath = header.path;
+    const canBeAssignment = openDelimiter === undefined && header === undefined;
+    const key = canBeAssignment ? parseDottedKey(line) : undefined;
     openDelimiter = delimiterOpenAfter(line, openDelimiter);
     if (key === undefined || !key.rest.startsWith('=')) continue;
-    const full = [...table, ...key.path];
-    const defines = table.length < 2 && full[0] === root && (full.length === 1 || full[1] === name);
-    if (defines) throw new TypeError(`line ${index + 1} defines ${full.join('.')} without a table of its own`);
+
+    const fullPath = [...tablePath, ...key.path];
+    const isAboveServerTables = tablePath.length < 2;
+    const setsRootOrServer = fullPath[0] === root && (fullPath.length === 1 || fullPath[1] === name);
+    if (isAboveServerTables && setsRootOrServer)
+      throw new TypeError(`line ${index + 1} defines ${fullPath.join('.')} without a table of its own`);
   }
 }
