@@ -1,3 +1,5 @@
+/** Gathers what `mcp-proxmox check` reports about a cluster: the connection, typical requests and the token's privileges. */
+
 import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import type { ReadProblem } from '../../api/reading.ts';
@@ -17,11 +19,11 @@ import { type ConnectionReport, checkTargets, createStopwatch, withSession } fro
 
 export interface ClusterReport extends ConnectionReport {
   readonly nodes?: readonly { readonly node: string; readonly status: string }[] | undefined;
-  /** Those that the token can see. */
+  /** The storages that the token can see. */
   readonly storages?: readonly StorageDefinition[] | undefined;
   readonly networks?: Inventory['networks'] | undefined;
   readonly access?: TokenAccess | undefined;
-  /** The nodes that are read only in part, because a request to them was lost. `problems` has the details. */
+  /** The nodes that are read only in part, because an earlier request to them was never answered. `problems` has the details. */
   readonly heldBack?: readonly string[] | undefined;
   /** Undefined unless the write probe was requested. */
   readonly writes?: readonly ProbeResult[] | undefined;
@@ -94,6 +96,10 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
   }
 }
 
+/**
+ * Returns a problem for each online node that still has lost requests after a retry. A request is lost if we gave up waiting
+ * for it, although the node may still be working on it.
+ */
 async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly ReadProblem[]> {
   const { ledger } = call.session;
   await noticeRestarts(call, inventory);

@@ -11,7 +11,7 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
 
 export interface ServerReport extends ConnectionReport {
-  /** Those that the token can see. */
+  /** The datastores that the token can see. */
   readonly datastores?: readonly string[] | undefined;
   readonly access?: ServerAccess | undefined;
 }
@@ -28,7 +28,10 @@ export async function checkServer(settings: ConnectionSettings, progress: (what:
   });
 }
 
-/** None of these requests opens a datastore, so they wake no disk and can't hang on a dead one. */
+/**
+ * Times typical requests, and assesses the token's privileges. None of these requests opens a datastore, so they wake no
+ * disk and can't hang on a dead one.
+ */
 async function readServer(call: ServerCall): Promise<Partial<ServerReport>> {
   const { timings, timed } = createStopwatch();
   const version = await timed('/version', () => call.get('/version', {}));
@@ -46,7 +49,10 @@ async function readServer(call: ServerCall): Promise<Partial<ServerReport>> {
   };
 }
 
-/** 4.2.0 reports the version `4.2` and the release `0`. */
+/**
+ * Parses the response of `/version`. Backup Server 4.2.0 reports the version `4.2` and the release `0`, so the two are
+ * joined.
+ */
 function parseVersion(data: unknown): ServerReport['version'] {
   const [version, patch, repoid] = ['version', 'release', 'repoid'].map((key) => textOf(rawOf(data)[key]));
   if (version === undefined) return undefined;

@@ -20,7 +20,7 @@ export interface Failure {
   readonly hint: string | undefined;
 }
 
-/** One URL's certificate and reachability. */
+/** The certificate and reachability of a target, which is one of the configured URLs. */
 export interface TargetReport {
   readonly url: string;
   readonly tls: TlsState;

@@ -1,3 +1,8 @@
+/**
+ * The text that `mcp-proxmox check` prints for a cluster. An area is a part of the cluster that the token can see fully,
+ * partly or not at all. A grant is a set of commands that gives it more access, and `opens` lists what it could then read.
+ */
+
 import { PROXMOX_VE } from '../../config/products.ts';
 import type { Excess, TokenAccess } from '../../models/access/token-access.ts';
 import { LOG_AREA, type OwnerFacts } from '../../models/access/token-areas.ts';
@@ -23,6 +28,7 @@ import {
 } from './report-blocks.ts';
 import { clusterVerdictOf } from './verdict.ts';
 
+/** What granting Sys.Syslog means for privacy. The text follows a sentence that names that privilege. */
 export const JOURNAL_NOTICE =
   "With it, answers quote unusual lines of the nodes' journals, from the kernel and a fixed list of system services. They can name " +
   'users, addresses and files, and go to your assistant and its AI provider. The report and its mail never quote them.';

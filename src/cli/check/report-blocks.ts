@@ -1,4 +1,4 @@
-/** The parts that the reports on a cluster and on a backup server share. */
+/** The blocks of text that `mcp-proxmox check` prints for both a cluster and a backup server. */
 
 import { formatDuration, formatTime } from '../../answer/units.ts';
 import type { ConnectionHelp } from '../../api/connection-help.ts';
@@ -31,6 +31,7 @@ const MIN_SKEW_MS = 2_500;
 const DATE_ROUNDING_MS = 500;
 const SPACE_BETWEEN_SENTENCES = /(?<=\.) (?=[A-Z])/;
 
+/** Lines that belong together. Blocks are printed with an empty line between them. */
 export type Block = readonly string[];
 
 interface ProductWords {
@@ -200,13 +201,17 @@ interface PermissionsRemedy {
   readonly readsSystemLog?: boolean | undefined;
 }
 
-/** Stands in for the details, which would all have this one cause, and would push its cure off the screen. */
+/**
+ * Says that the token has no permissions, and how to grant them. This replaces the usual details, which would all have this
+ * one cause, and would push the commands off the screen.
+ */
 export function noPermissionsBlock(remedy: PermissionsRemedy, { reasons }: Verdict, options: ReportOptions): Block {
   const except = remedy.readsSystemLog === true ? ', except for the system log' : '';
   const advice = `This token has no permissions${except}. Both the token and its user need them, so run these commands in a root shell on ${remedy.where}:`;
   return [
     ...paragraph(advice, options).map(options.paint.bad),
     ...remedy.commands.map((line) => INDENT + options.paint.strong(line)),
+    // One of the reasons is the lack of permissions, so list them only if there are others.
     ...(reasons.length > 1 ? problemLines(reasons, options) : []),
   ];
 }

@@ -1,3 +1,5 @@
+/** The output of `mcp-proxmox check --json`. */
+
 import { requirementText } from '../../api/requirement.ts';
 import { VERSION } from '../../server/version.ts';
 import { missingText, reachText } from '../../tools/access/token-text.ts';

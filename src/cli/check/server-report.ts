@@ -1,3 +1,5 @@
+/** The text that `mcp-proxmox check` prints for a backup server. */
+
 import { BACKUP_SERVER } from '../../config/products.ts';
 import type { Area, Remedy, ServerAccess } from '../../models/backup-server/token-access.ts';
 import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
@@ -79,6 +81,7 @@ const REMEDY_WORDS: Readonly<Record<Remedy['kind'], string>> = {
   grant: 'Let this token see everything. Both the user and the token need each role:',
 };
 
+/** Shows how much the token can see of each part of the server, and which privilege it lacks there. */
 function areaLines(areas: readonly Area[], { paint, width }: ReportOptions): readonly string[] {
   const rows = areas.map(({ area, sees, lacks }) => [
     area,
@@ -90,6 +93,7 @@ function areaLines(areas: readonly Area[], { paint, width }: ReportOptions): rea
   );
 }
 
+/** Lists the token's privileges beyond auditing, by path. Each that has an explanation gets a row, and the others share one. */
 function excessLines({ excess }: ServerAccess, options: ReportOptions): readonly string[] {
   const { paint, width } = options;
   if (excess.length === 0) return [paint.good('No: it holds audit privileges only.')];

@@ -1,3 +1,5 @@
+/** Decides whether a cluster or backup server passes `mcp-proxmox check`, and with which exit code. */
+
 import { inSentence } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
@@ -15,7 +17,10 @@ export interface Verdict {
   readonly hasNoPermissions?: boolean;
   /** The settings switch certificate verification off. That is the user's choice, so it leaves the exit code alone. */
   readonly isUnverified?: boolean;
-  /** The token's privileges that allow changes. The optional ones fail only the write check. */
+  /**
+   * The token's privileges that allow changes. Those that a tool has a justified use for are a problem only with
+   * `--check-write-denied`.
+   */
   readonly writePrivileges?: readonly string[];
 }
 
@@ -35,7 +40,8 @@ export function clusterVerdictOf(report: ClusterReport): Verdict {
   const { access, writes = [], heldBack: partlyReadNodes = [] } = report;
   const writePrivileges = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
   const unneeded = writePrivileges.filter(({ justified }) => !justified).length;
-  // The probes are only samples: a token that can delete backups is denied all ten.
+  // With `--check-write-denied`, any write privilege fails. The probes are only samples: a token that can delete backups is
+  // denied all ten.
   const failsWriteCheck = report.writes !== undefined && access?.canWrite === true;
   const allowedCount = writes.filter((probe) => probe.outcome === 'allowed').length;
   const inconclusiveCount = writes.filter((probe) => probe.outcome === 'inconclusive').length;
@@ -57,7 +63,10 @@ export function describeWritePrivileges({ writePrivileges = [] }: Verdict, token
   return `${token} can write: it holds ${inSentence(writePrivileges, 'and', MAX_NAMED_PRIVILEGES)}.`;
 }
 
-/** Setup shows the commands for two roles, so someone who misses one for PVEAuditor is left with such a token. */
+/**
+ * Whether Sys.Syslog is the token's only privilege. Setup shows the commands for two roles, so someone who misses one for
+ * PVEAuditor is left with such a token.
+ */
 function readsOnlySystemLog({ areas, excess }: TokenAccess): boolean {
   if (excess.length !== 1 || excess[0]?.privilege !== 'Sys.Syslog') return false;
   const coreReads = areas.flatMap(({ reads }) => reads).filter(({ read }) => read.kind === 'core');
@@ -71,13 +80,13 @@ export function serverVerdictOf(report: ServerReport): Verdict {
 }
 
 /**
- * The exit code is 3 if nothing could be checked, and 1 if
+ * Returns `EXIT.unreachable` if nothing could be checked, and `EXIT.failed` if
  *
  * - a URL or a request failed
  * - the token's privileges could not be read
  * - the token can't see everything that the recommended one can
  * - the token has a privilege that no tool needs
- * - there are `more` reasons
+ * - there are `extraReasons`
  */
 function judgeConnection(report: ConnectionReport, token: TokenSummary | undefined, extraReasons: readonly string[]): Verdict {
   if (report.failure !== undefined) return { exit: EXIT.unreachable, reasons: [report.failure.message] };
@@ -100,7 +109,10 @@ function judgeConnection(report: ConnectionReport, token: TokenSummary | undefin
   return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons, hasNoPermissions, isUnverified };
 }
 
-/** The worst exit code. Beside a cluster, a backup server that can't be checked gives 1: many are switched off by day. */
+/**
+ * Returns the worst exit code. If there is also a cluster, an unreachable backup server gives only `EXIT.failed`, because
+ * many are switched off by day.
+ */
 export function exitOf({ clusters, servers }: Reports): ExitCode {
   const clusterCodes = clusters.map((report) => clusterVerdictOf(report).exit);
   const serverCodes = servers.map((report) => serverVerdictOf(report).exit);

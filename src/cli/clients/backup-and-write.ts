@@ -13,7 +13,7 @@ export async function readIfExists(path: string): Promise<Buffer | undefined> {
   } catch (thrown) {
     if (codeOf(thrown) !== 'ENOENT') throw new UnusableFile(path, whyUnreadable(thrown));
   }
-  // Writing would replace the link with a file.
+  // A dangling link gives ENOENT too. Refuse it, because writing would replace the link with a file.
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
     throw new UnusableFile(path, "is a link to a file that doesn't exist");
   return undefined;

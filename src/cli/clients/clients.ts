@@ -41,7 +41,10 @@ export interface ClientDefinition {
   readonly after: string;
   /** The mode of a file that doesn't exist yet. */
   readonly newMode?: number;
-  /** If `file` applies to one folder only: the file for all folders, which setup writes. Scripts rely on `client-config`'s. */
+  /**
+   * Set if `file` applies to one folder only: describes the file for all folders. `setup` writes this one, while
+   * `client-config` writes `file`, which scripts rely on.
+   */
   readonly userScope?: Pick<ClientDefinition, 'file' | 'after' | 'newMode'>;
 }
 
@@ -56,7 +59,10 @@ function joinPath({ platform }: HostEnvironment, ...parts: readonly string[]): s
   return platform === 'win32' ? win32.join(...parts) : posix.join(...parts);
 }
 
-/** Installed from its usual MSIX package, Claude Desktop has a folder of its own, and then ignores the ordinary one. */
+/**
+ * Locates Claude Desktop's file. Installed from its usual MSIX package, Claude Desktop has a folder of its own, and then
+ * ignores the ordinary one.
+ */
 function claudeDesktopFile(host: HostEnvironment): string {
   const relativePath = ['Claude', 'claude_desktop_config.json'];
   const packages = joinPath(host, host.env['LOCALAPPDATA'] ?? joinPath(host, host.home, 'AppData', 'Local'), 'Packages');
@@ -77,7 +83,7 @@ function claudeCodeUserFile(host: HostEnvironment): string {
   return joinPath(host, host.env['CLAUDE_CONFIG_DIR'] || host.home, '.claude.json');
 }
 
-/** In the order in which LM Studio looks. */
+/** Locates LM Studio's folder, trying the same places in the same order as LM Studio does. */
 function lmStudioHome(host: HostEnvironment): string {
   const cache = joinPath(host, host.home, '.cache', 'lm-studio');
   return (

@@ -19,6 +19,7 @@ export interface EntryOptions {
   readonly values: Readonly<Partial<Record<PlainVariable, string>>>;
 }
 
+/** A variable whose value isn't secret. */
 export type PlainVariable = `${'PROXMOX' | 'PBS'}_${'URL' | 'TOKEN_ID' | 'CA_FILE' | 'TLS_FINGERPRINT'}`;
 
 /** How a client starts the server. */
@@ -89,12 +90,17 @@ export function clientSnippet(client: ClientDefinition, options: EntryOptions): 
 
 interface ReferencedSettings {
   readonly env: Readonly<Record<string, string>>;
+  /** The variables that Codex forwards by name, in `env_vars`. */
   readonly names: readonly string[];
   readonly inputs: readonly PromptInput[];
 }
 
 const NO_REFERENCED_SETTINGS: ReferencedSettings = { env: {}, names: [], inputs: [] };
 
+/**
+ * Builds the variables of an entry that uses no settings file. Values that were given are written out. The others, including
+ * every secret, refer to a prompt or to the client's environment.
+ */
 function settingsByReference(client: ClientDefinition, { secretBy, values }: EntryOptions): ReferencedSettings {
   const env: Record<string, string> = {};
   const names: string[] = [];

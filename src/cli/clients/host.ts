@@ -1,4 +1,4 @@
-/** What this machine looks like: where clients keep their files. */
+/** Gives access to this machine's folders and variables, for locating the configuration files of MCP clients. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { homeFolder } from '../../config/read-file.ts';
 import type { HostEnvironment } from './clients.ts';

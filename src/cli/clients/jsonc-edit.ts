@@ -6,7 +6,7 @@ import { createScanner, getNodeValue, type Node, type ParseError, parseTree } fr
 
 /** Parses JSON with comments and trailing commas. @throws SyntaxError with the line number */
 export function parseJsonc(text: string): unknown {
-  // The parser's objects have no prototype, which makes them unequal to ordinary ones.
+  // Copy the result, because the parser's objects have no prototype, which makes them unequal to ordinary ones.
   return JSON.parse(JSON.stringify(getNodeValue(parse(text))));
 }
 
@@ -50,6 +50,7 @@ export function removeJsonc(text: string, path: readonly string[], indices: Read
   const hasTrailingComma = lastItem !== undefined && findCommaAfter(text, lastItem) !== undefined;
   const removedRanges = items.flatMap((item, index) => {
     if (indices.has(index)) return itemRanges(text, item);
+    // The item that becomes the last loses its comma, unless the list had a trailing one.
     return item === lastKept && !hasTrailingComma ? commaRanges(text, item) : [];
   });
   const keptTexts = removedRanges.map(({ start }, index) => text.slice(removedRanges[index - 1]?.end ?? 0, start));
@@ -61,7 +62,7 @@ interface TextRange {
   readonly end: number;
 }
 
-/** An item that has its lines to itself takes them with it. */
+/** Returns the ranges to delete for an item and its comma. If nothing else is on the item's lines, they are deleted whole. */
 function itemRanges(text: string, item: Node): readonly TextRange[] {
   let start = item.offset;
   while (text[start - 1] === ' ' || text[start - 1] === '\t') start -= 1;
@@ -90,7 +91,10 @@ function findNode(text: string, path: readonly string[]): Node | undefined {
   return path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
 }
 
-/** Of two members with one key, clients read the last. */
+/**
+ * Returns the value under a key; a member's two children are its key and its value. If the key occurs twice, the last one
+ * counts, as it does for clients.
+ */
 function findMemberValue(parent: Node, key: string): Node | undefined {
   return parent.children?.findLast(({ children }) => children?.[0]?.value === key)?.children?.[1];
 }
@@ -100,7 +104,7 @@ const detectLineEnding = (text: string): string => (text.includes('\r\n') ? '\r\
 
 const COMMENT = /\/\/.*|\/\*[\s\S]*?\*\//g;
 
-/** Adds last members or items, after any comments. */
+/** Appends to an object or a list, after any comments. `keyPrefix` is `"key": ` for an object, and empty for a list. */
 function appendChildren(text: string, parent: Node, keyPrefix: string, values: readonly unknown[]): string {
   const lastChild = parent.children?.at(-1);
   const parentIndent = lineIndent(text, parent.offset);
@@ -118,6 +122,7 @@ function appendChildren(text: string, parent: Node, keyPrefix: string, values: r
   return [textBefore, addedText, textAfter].join(eol);
 }
 
+/** Returns a function that formats a value with the file's indentation and line ending. */
 function createPrinter(text: string, indent: string): (value: unknown) => string {
   const unit = detectIndentUnit(text);
   const newLine = detectLineEnding(text) + indent;

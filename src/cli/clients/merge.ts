@@ -41,6 +41,7 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   if (oldDocument === undefined) throw new TypeError('the file is not an object');
   const servers = asRecord(oldDocument[root]);
   const entry = withUsersSettings(snippet.entry, asRecord(servers?.[name]) ?? {});
+  // `inputs` is VS Code's list of the values that it prompts for.
   const existingInputs = asList(oldDocument['inputs']);
   const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
   if (isDeepStrictEqual(servers?.[name], entry) && missingInputs.length === 0) return { ok: true, text, change: 'none' };
@@ -76,7 +77,10 @@ function parsesTo(read: (text: string) => unknown, text: string, expectedDocumen
   }
 }
 
-/** Keeps what the user added to our earlier entry, such as `disabled` or a variable. The connection is the new entry's alone. */
+/**
+ * Returns the new entry, plus what the user added to our earlier one, such as `disabled` or a variable. The earlier
+ * variables of the cluster's connection are dropped.
+ */
 function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields): Fields {
   const without = (from: Fields, keys: readonly string[]): Fields =>
     Object.fromEntries(Object.entries(from).filter(([key]) => !keys.includes(key)));
@@ -87,7 +91,7 @@ function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields):
 /** @throws SyntaxError with the line number; the parser's own message quotes the file, which may hold secrets */
 function parseToml(text: string): unknown {
   try {
-    // The parser's tables have no prototype, which makes them unequal to ordinary objects.
+    // Copy the result, because the parser's tables have no prototype, which makes them unequal to ordinary objects.
     return structuredClone(parse(text.replace(/^\uFEFF/, ''), { integersAsBigInt: 'asNeeded' }));
   } catch (thrown) {
     throw thrown instanceof TomlError ? new SyntaxError(`line ${thrown.line} is not TOML`) : thrown;

@@ -13,6 +13,7 @@ import { parseClientFile } from './merge.ts';
 /** The keys that lead to a value, such as `['mcpServers', 'proxmox', 'args', '0']`. */
 type KeyPath = readonly string[];
 
+/** An entry that starts this program. `keys` locates it in the client's file. */
 export interface OwnEntry extends Launch {
   readonly keys: KeyPath;
 }
@@ -23,6 +24,7 @@ export interface PathChange {
   readonly to: string;
 }
 
+/** Matches `node`, `/usr/bin/nodejs`, `node-22` and `node.exe`. */
 const NODE_EXECUTABLE = /(?:^|[\\/])node(?:js)?[\d-]*(?:\.exe)?$/i;
 const OWN_SCRIPT = /(?:^|[\\/])mcp-proxmox\.mjs$/;
 const INSTALLED_COMMAND = /(?:^|[\\/])mcp-proxmox(?:\.cmd|\.mjs)?$/;
@@ -63,12 +65,15 @@ function findSettingsFile(args: readonly string[], variableNames: readonly strin
   return variableNames.some((name) => CONNECTION_VARIABLE.test(name)) ? undefined : DEFAULT_ENV_FILE;
 }
 
-/** Expands the clients' variables for the home folder, at the start of a path. */
+/** Expands a client's variable for the home folder, such as `${userHome}` or `${env:HOME}`, at the start of a path. */
 function expandHome(path: string): string {
   return path.replace(/^\$\{(?:userHome|(?:env:)?(?:HOME|USERPROFILE))\}/, () => homeFolder());
 }
 
-/** Whether an entry runs a command that npm installed, and that has since gone with its version of Node.js. */
+/**
+ * Whether the entry runs an installed `mcp-proxmox` command that no longer exists, as after its version of Node.js was
+ * removed.
+ */
 export function hasLostCommand({ command }: OwnEntry): boolean {
   const path = expandHome(command);
   return !NODE_EXECUTABLE.test(path) && isAbsolute(path) && !existsSync(path);
@@ -79,7 +84,10 @@ function realPath(path: string): string {
   return existsSync(fullPath) ? realpathSync(fullPath) : fullPath;
 }
 
-/** Lists an entry's paths of Node.js and the program that differ from today's. What isn't a full path, such as `node`, stays. */
+/**
+ * Lists the entry's paths of Node.js and of the program that differ from those in `launch`. Only full paths count, so a bare
+ * `node` stays.
+ */
 export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launch): readonly PathChange[] {
   if (!NODE_EXECUTABLE.test(command)) return [];
   const scriptIndex = args.findIndex((arg) => OWN_SCRIPT.test(arg));
@@ -99,6 +107,7 @@ export function listPathChanges({ keys, command, args }: OwnEntry, launch: Launc
 export function replacePath(client: ClientDefinition, text: string, { keys, from, to }: PathChange): string {
   const intendedDocument = withValueAt(parseClientFile(client, text), keys, to);
   const quoted = JSON.stringify(from);
+  // JSON can escape slashes, and TOML also has single-quoted strings.
   const spellings = [quoted, quoted.replaceAll('/', '\\/'), ...(client.format === 'toml' ? [`'${from}'`] : [])];
   for (const spelling of spellings) {
     for (let start = text.indexOf(spelling); start !== -1; start = text.indexOf(spelling, start + 1)) {
@@ -122,6 +131,7 @@ function valueAt(document: unknown, keys: KeyPath): unknown {
   return keys.reduce((parent, key) => (isRaw(parent) ? parent[key] : undefined), document);
 }
 
+/** Returns a copy of `parent` in which the value at the key path is replaced. */
 function withValueAt(parent: unknown, [key, ...deeperKeys]: KeyPath, value: string): unknown {
   if (key === undefined) return value;
   if (Array.isArray(parent)) return parent.map((item, index) => (String(index) === key ? value : item));

@@ -30,8 +30,10 @@ export async function planChange(client: ClientDefinition, snippet: ClientSnippe
     what: merged.change,
     lines: renderFile(client, snippet).trimEnd().split('\n'),
     write: async () => {
-      // A running client may have saved its own state in the file while the user was deciding.
+      // Merge again, because a running client may have saved its own state in the file while the user was deciding.
       const latest = await readAndMerge(client, snippet, file);
+      // Adding the entry is always safe. Replacing an entry or starting a new file is done only if the user was shown that
+      // change.
       const isAsAgreed = latest.ok && [merged.change, 'added', 'none'].includes(latest.change);
       if (!isAsAgreed) throw new UnusableFile(file, 'was changed by another program in the meantime; nothing was written');
       return backupAndWrite(file, latest.text, { newMode: client.newMode });

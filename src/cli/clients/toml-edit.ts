@@ -44,7 +44,7 @@ export function setToml(text: string, root: string, name: string, tables: string
   return [...keptLines.slice(0, insertAt), ...newLines, ...keptLines.slice(insertAt)].join(eol);
 }
 
-/** Blank lines and comments before the next table belong to that table. */
+/** Returns the index after a table's last line. Blank lines and comments before the next table belong to that table. */
 function endOfTable(lines: readonly string[], start: number, next: number): number {
   let end = next;
   while (end > start + 1 && BLANK_OR_COMMENT.test(lines[end - 1] ?? '')) end -= 1;
@@ -91,6 +91,7 @@ function delimiterOpenAfter(line: string, openDelimiter: MultilineDelimiter | un
   }
 }
 
+/** Captures one part of a dotted key, written as `"name"`, `'name'` or `name`. */
 const KEY_PART = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
 
 function parseHeader(line: string): readonly string[] | undefined {
@@ -113,6 +114,7 @@ function parseDottedKey(text: string): { path: readonly string[]; rest: string }
   }
 }
 
+/** Throws if an assignment outside the server's own table defines it, such as `proxmox = { ... }` under `[mcp_servers]`. */
 function refuseOtherForms(lines: readonly string[], headers: readonly Header[], root: string, name: string): void {
   let tablePath: readonly string[] = [];
   let openDelimiter: MultilineDelimiter | undefined;
