@@ -22,7 +22,7 @@ interface TlsAnswers {
 
 export interface ConnectionAnswers {
   /** The product that the address turned out to belong to. */
-  readonly subject: SetupTarget;
+  readonly target: SetupTarget;
   readonly variables: TlsAnswers & { readonly URL: string };
   /** False if the user chose to go on although nothing responded. */
   readonly responds: boolean;
@@ -67,12 +67,12 @@ export async function askConnection(
       fault: (text) => parseBaseUrls(withScheme(text), expectedTarget.product).fault?.what,
     });
     initial = typed;
-    const subject = await identifyTarget(ui, withScheme(typed), expectedTarget);
-    const { value: urls = [] } = parseBaseUrls(withScheme(typed), subject.product);
-    const trust = await askHowToTrust(ui, subject, urls, proposal);
+    const target = await identifyTarget(ui, withScheme(typed), expectedTarget);
+    const { value: urls = [] } = parseBaseUrls(withScheme(typed), target.product);
+    const trust = await askHowToTrust(ui, target, urls, proposal);
     if (trust === 'url') continue;
     const tls = trust === 'untested' ? proposedPin(proposal) : trust;
-    return { subject, variables: { URL: urls.join(','), ...tls }, responds: trust !== 'untested' };
+    return { target, variables: { URL: urls.join(','), ...tls }, responds: trust !== 'untested' };
   }
 }
 
@@ -90,7 +90,7 @@ async function identifyTarget(ui: Dialog, address: string, expectedTarget: Setup
  */
 export async function askHowToTrust(
   ui: Dialog,
-  subject: SetupTarget,
+  target: SetupTarget,
   urls: readonly string[],
   proposal: Proposal | undefined,
 ): Promise<TlsAnswers | 'url' | 'untested'> {
@@ -98,15 +98,15 @@ export async function askHowToTrust(
     const nodes = await inspectNodes(urls, SYSTEM_TRUST);
     const failedNodes = nodes.filter(({ tls }) => tls.state === 'failed');
     if (failedNodes.length > 0) {
-      showFailures(ui, subject, failedNodes);
-      const next = await askAfterFailure(ui, subject, proposal);
+      showFailures(ui, target, failedNodes);
+      const next = await askAfterFailure(ui, target, proposal);
       if (next === 'again') continue;
       return next;
     }
     showCertificates(ui, nodes);
     if (!nodes.some(({ tls }) => tls.state === 'untrusted')) return {};
     if (await acceptsStoragePin(ui, nodes, proposal)) return proposedPin(proposal);
-    const answers = await askTrustMethod(ui, subject, urls, nodes);
+    const answers = await askTrustMethod(ui, target, urls, nodes);
     if (answers !== undefined) return answers;
   }
 }
@@ -133,22 +133,22 @@ function showCertificates(ui: Dialog, nodes: readonly InspectedNode[]): void {
 /** Offers a pin or a CA file. Returns undefined if the chosen method didn't establish trust. */
 async function askTrustMethod(
   ui: Dialog,
-  subject: SetupTarget,
+  target: SetupTarget,
   urls: readonly string[],
   nodes: readonly InspectedNode[],
 ): Promise<TlsAnswers | 'url' | undefined> {
   const method = await ui.choose('How do you want to trust it?', [
-    { value: 'pin', label: 'Pin it', hint: `if the ${subject.host} itself shows the same fingerprint` },
-    { value: 'ca', ...subject.caChoice },
+    { value: 'pin', label: 'Pin it', hint: `if the ${target.host} itself shows the same fingerprint` },
+    { value: 'ca', ...target.caChoice },
     { value: 'url', label: 'Change the URL' },
   ]);
   if (method === 'url') return method;
-  return method === 'pin' ? askToPin(ui, subject, nodes) : askForCaFile(ui, subject, urls);
+  return method === 'pin' ? askToPin(ui, target, nodes) : askForCaFile(ui, target, urls);
 }
 
 async function askAfterFailure(
   ui: Dialog,
-  subject: SetupTarget,
+  target: SetupTarget,
   proposal: Proposal | undefined,
 ): Promise<'url' | 'again' | 'untested'> {
   const trustHint =
@@ -157,10 +157,10 @@ async function askAfterFailure(
   const choices = [
     { value: 'url', label: 'Change the URL' },
     { value: 'again', label: 'Try again' },
-    ...(subject.isOptional ? ([untested, SKIP] as const) : []),
+    ...(target.isOptional ? ([untested, SKIP] as const) : []),
   ] as const;
   // The cluster may know its backup server by an address that this machine can't reach, and Enter would only try it again.
-  const preselected = subject.isOptional && proposal !== undefined ? 'skip' : 'url';
+  const preselected = target.isOptional && proposal !== undefined ? 'skip' : 'url';
   const next = await ui.choose('No connection. What next?', choices, preselected);
   if (next === 'skip') throw new Skipped();
   return next;
@@ -200,24 +200,24 @@ export function certificateLines(leaf: Leaf, now: number): readonly string[] {
  * Pins all nodes' certificates, if the user confirms the fingerprint. Without a CA file, fingerprint pinning replaces all
  * other checks, so every node must be pinned, even one with a trusted certificate.
  */
-async function askToPin(ui: Dialog, subject: SetupTarget, nodes: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
-  if (!(await confirmFingerprint(ui, subject))) return undefined;
+async function askToPin(ui: Dialog, target: SetupTarget, nodes: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
+  if (!(await confirmFingerprint(ui, target))) return undefined;
   const pins = new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
   return { TLS_FINGERPRINT: [...pins].join(',') };
 }
 
 /** Asks the user to compare the fingerprint with the server's own. Only an explicit yes counts. */
-export async function confirmFingerprint(ui: Dialog, subject: SetupTarget): Promise<boolean> {
-  ui.show(`Compare the SHA-256 fingerprint with the one that the ${subject.host} shows:`, subject.fingerprintPlaces);
+export async function confirmFingerprint(ui: Dialog, target: SetupTarget): Promise<boolean> {
+  ui.show(`Compare the SHA-256 fingerprint with the one that the ${target.host} shows:`, target.fingerprintPlaces);
   const isSame = await ui.confirm('Is it the same? If not, someone may be intercepting the connection.', false);
   if (!isSame) ui.warn('The certificate was not pinned.');
   return isSame;
 }
 
-async function askForCaFile(ui: Dialog, subject: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
+async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
   const path = await ui.text({
     message: 'Path of the CA file',
-    placeholder: subject.exampleCaFile,
+    placeholder: target.exampleCaFile,
     fault: (text) => (text === '' ? 'enter the path of a file' : readCa(text).fault),
   });
   const { pem: caPem = '' } = readCa(path);

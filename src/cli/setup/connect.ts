@@ -22,7 +22,7 @@ interface ConnectOptions {
 }
 
 export interface Connected {
-  readonly subject: SetupTarget;
+  readonly target: SetupTarget;
   readonly variables: Environment;
   /** Undefined if the user went on without a test. */
   readonly checked: Checked | undefined;
@@ -31,30 +31,30 @@ export interface Connected {
 /**
  * Asks for an address and a token, and tests them until they work or the user accepts them as they are.
  *
- * @throws Skipped only if the subject is optional
+ * @throws Skipped only if the target is optional
  */
 export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: ConnectOptions): Promise<Connected> {
   let connection = await askConnection(ui, expectedTarget, options.proposal);
-  let token = await askToken(ui, connection.subject);
+  let token = await askToken(ui, connection.target);
   for (;;) {
-    const { subject } = connection;
-    const variables = toVariables(subject, connection, token);
-    if (!connection.responds) return { subject, variables, checked: undefined };
-    const checked = await testAnswers(ui, subject, variables, options.saved);
+    const { target } = connection;
+    const variables = toVariables(target, connection, token);
+    if (!connection.responds) return { target, variables, checked: undefined };
+    const checked = await testAnswers(ui, target, variables, options.saved);
     if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
     if (checked.exit === EXIT.ok) {
       announceSuccess(ui, token, checked);
-      return { subject, variables, checked };
+      return { target, variables, checked };
     }
     ui.warn(checked.reasons.join('; '));
-    const next = await askNextStep(ui, subject, checked);
+    const next = await askNextStep(ui, target, checked);
     if (next === 'skip') throw new Skipped();
-    if (next === 'go') return { subject, variables, checked };
+    if (next === 'go') return { target, variables, checked };
     if (next === 'secret') token = { ...token, secret: await askSecret(ui) };
-    if (next === 'token') token = await askToken(ui, subject, token.id);
+    if (next === 'token') token = await askToken(ui, target, token.id);
     if (next === 'connection') connection = await askConnection(ui, expectedTarget, options.proposal);
-    if (next === 'other') connection = { ...connection, subject: subject.orElse ?? subject };
-    if (connection.subject !== subject) token = await askToken(ui, connection.subject);
+    if (next === 'other') connection = { ...connection, target: target.orElse ?? target };
+    if (connection.target !== target) token = await askToken(ui, connection.target);
   }
 }
 
@@ -78,12 +78,12 @@ export function loadAnswers(
 
 export async function testAnswers(
   ui: Dialog,
-  subject: SetupTarget,
+  target: SetupTarget,
   variables: Environment,
   saved: SettingsFile | undefined,
 ): Promise<Checked> {
   try {
-    return await verify(ui, await loadAnswers(subject, variables, saved));
+    return await verify(ui, await loadAnswers(target, variables, saved));
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     return { exit: EXIT.usage, reasons: [thrown.message] };
@@ -130,17 +130,17 @@ export interface TokenAnswers {
 }
 
 /** Asks for the token, and shows how to create one. */
-export async function askToken(ui: Dialog, subject: SetupTarget, initial = subject.suggestedToken): Promise<TokenAnswers> {
+export async function askToken(ui: Dialog, target: SetupTarget, initial = target.suggestedToken): Promise<TokenAnswers> {
   const id = await ui.text({
     message: 'API token ID (an existing one, or one that you create now)',
     initial,
-    fault: (text) => parseTokenId(text, subject.product).fault?.what,
+    fault: (text) => parseTokenId(text, target.product).fault?.what,
   });
   if (id.startsWith('root@pam!')) ui.warn('A root token can do far more than read. A token for a separate user is safer.');
-  const wantsSystemLog = subject.offersSystemLog && (await askAboutSystemLog(ui));
-  ui.show(subject.commandsTitle, [...subject.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
-  if (subject.tokenNote !== undefined) ui.info(subject.tokenNote);
-  ui.show('or in the web interface:', [...subject.webSteps(id), ...(wantsSystemLog ? SYSTEM_LOG_WEB_STEPS : [])]);
+  const wantsSystemLog = target.offersSystemLog && (await askAboutSystemLog(ui));
+  ui.show(target.commandsTitle, [...target.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
+  if (target.tokenNote !== undefined) ui.info(target.tokenNote);
+  ui.show('or in the web interface:', [...target.webSteps(id), ...(wantsSystemLog ? SYSTEM_LOG_WEB_STEPS : [])]);
   return { id, secret: await askSecret(ui), wantsSystemLog };
 }
 

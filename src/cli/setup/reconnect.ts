@@ -33,9 +33,9 @@ export function describeConnection({ product }: SetupTarget, variables: Environm
 }
 
 /** Offers the saved connection. Returns undefined if the user wants another instead. Pressing Enter throughout changes nothing. */
-export async function reconnect(ui: Dialog, subject: SetupTarget, saved: SettingsFile): Promise<Connected | undefined> {
-  let variables = savedAnswers(saved, subject.product);
-  const choice = await ui.choose(`Use the saved connection to ${describeConnection(subject, variables)}?`, [
+export async function reconnect(ui: Dialog, target: SetupTarget, saved: SettingsFile): Promise<Connected | undefined> {
+  let variables = savedAnswers(saved, target.product);
+  const choice = await ui.choose(`Use the saved connection to ${describeConnection(target, variables)}?`, [
     { value: 'test', label: 'Yes', hint: 'tests it, and asks only for what no longer works' },
     ...CHANGE_CHOICES,
     { value: 'new', label: 'No, set up another' },
@@ -45,13 +45,13 @@ export async function reconnect(ui: Dialog, subject: SetupTarget, saved: Setting
   let step: Step = choice;
   for (;;) {
     const variablesBefore = variables;
-    if (step === 'secret') variables = await replaceSecret(ui, subject, variables);
-    if (step === 'token') variables = await replaceToken(ui, subject, variables);
-    if (step === 'address') variables = await replaceAddress(ui, subject, variables);
+    if (step === 'secret') variables = await replaceSecret(ui, target, variables);
+    if (step === 'token') variables = await replaceToken(ui, target, variables);
+    if (step === 'address') variables = await replaceAddress(ui, target, variables);
     const hasKeptSecret = step === 'secret' && variables === variablesBefore;
 
-    const trust = await confirmCertificates(ui, subject, variables, saved);
-    if (trust === 'untrusted') return { subject, variables, checked: undefined };
+    const trust = await confirmCertificates(ui, target, variables, saved);
+    if (trust === 'untrusted') return { target, variables, checked: undefined };
     if (trust === 'other address') {
       step = 'address';
       continue;
@@ -59,18 +59,18 @@ export async function reconnect(ui: Dialog, subject: SetupTarget, saved: Setting
     if (trust !== 'trusted') {
       // The user has chosen new TLS settings. Check the certificates again, because a saved CA can still reject one that was
       // just pinned.
-      variables = withAnswers(variables, subject.product, trust);
+      variables = withAnswers(variables, target.product, trust);
       step = 'test';
       continue;
     }
 
-    const checked = await testAnswers(ui, subject, variables, saved);
+    const checked = await testAnswers(ui, target, variables, saved);
     if (checked.exit === EXIT.ok) {
       ui.success('The connection works.');
-      return { subject, variables, checked };
+      return { target, variables, checked };
     }
     step = await askNextStep(ui, checked, hasKeptSecret);
-    if (step === 'keep') return { subject, variables, checked };
+    if (step === 'keep') return { target, variables, checked };
   }
 }
 
@@ -90,13 +90,13 @@ function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Prom
 
 async function confirmCertificates(
   ui: Dialog,
-  subject: SetupTarget,
+  target: SetupTarget,
   variables: Environment,
   saved: SettingsFile,
 ): Promise<TrustOutcome> {
   try {
-    const connection = onlyConnection(await loadAnswers(subject, variables, saved));
-    return await renewTrust(ui, subject, connection);
+    const connection = onlyConnection(await loadAnswers(target, variables, saved));
+    return await renewTrust(ui, target, connection);
   } catch (thrown) {
     // The test that follows reports invalid settings, and sends nothing with them.
     if (thrown instanceof ConfigErrors) return 'trusted';
@@ -114,24 +114,24 @@ async function replaceSecret(ui: Dialog, { product }: SetupTarget, variables: En
   return withAnswers(variables, product, { TOKEN_SECRET: secret, TOKEN_SECRET_FILE: undefined });
 }
 
-async function replaceToken(ui: Dialog, subject: SetupTarget, variables: Environment): Promise<Environment> {
-  const { product } = subject;
-  const { id, secret } = await askToken(ui, subject, variables[`${product.prefix}_TOKEN_ID`]);
+async function replaceToken(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Environment> {
+  const { product } = target;
+  const { id, secret } = await askToken(ui, target, variables[`${product.prefix}_TOKEN_ID`]);
   return withAnswers(variables, product, { TOKEN_ID: id, TOKEN_SECRET: secret.reveal(), TOKEN_SECRET_FILE: undefined });
 }
 
 /** Asks for the URL and its certificate. If either has changed, the token is kept only after an explicit yes. */
-async function replaceAddress(ui: Dialog, subject: SetupTarget, variables: Environment): Promise<Environment> {
-  const { product } = subject;
+async function replaceAddress(ui: Dialog, target: SetupTarget, variables: Environment): Promise<Environment> {
+  const { product } = target;
   const oldPins = parseFingerprints(variables[`${product.prefix}_TLS_FINGERPRINT`]?.split(',') ?? []).value ?? [];
   if (oldPins.length > 0) ui.show('Pinned so far:', oldPins);
   // The token belongs to this product, so the new address must too.
-  const sameProduct = { ...subject, orElse: undefined };
+  const sameProduct = { ...target, orElse: undefined };
   const { variables: address, responds } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
   // A server that is off can't show its certificate, so the saved pin or CA stays.
   const removedVariables = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
   const newVariables = withAnswers(variables, product, { ...removedVariables, ...address });
   if (isDeepStrictEqual(newVariables, variables)) return variables;
   const keepsToken = await ui.confirm(`Send the saved token's secret to ${address.URL}?`, false);
-  return keepsToken ? newVariables : replaceToken(ui, subject, newVariables);
+  return keepsToken ? newVariables : replaceToken(ui, target, newVariables);
 }

@@ -23,7 +23,7 @@ import type { SetupTarget } from './subjects.ts';
 export type TrustOutcome = 'trusted' | 'untrusted' | 'other address' | Environment;
 
 /** Checks each node's certificate against the settings, and asks about any that doesn't fit. Only TLS handshakes are sent. */
-export async function renewTrust(ui: Dialog, subject: SetupTarget, connection: ConnectionSettings): Promise<TrustOutcome> {
+export async function renewTrust(ui: Dialog, target: SetupTarget, connection: ConnectionSettings): Promise<TrustOutcome> {
   const nodes = await inspectNodes(connection.urls, connection.tls);
   const untrustedNodes = nodes.filter(({ tls }) => tls.state === 'untrusted');
   if (untrustedNodes.length === 0) return 'trusted';
@@ -34,8 +34,8 @@ export async function renewTrust(ui: Dialog, subject: SetupTarget, connection: C
   for (const node of untrustedNodes) showCertificate(ui, node, unusedPins);
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
   const hasOnlyPinMismatches = untrustedNodes.every(({ tls }) => tls.why === 'pin');
-  if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, subject, respondingUrls);
-  if (!(await confirmFingerprint(ui, subject))) return 'untrusted';
+  if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
+  if (!(await confirmFingerprint(ui, target))) return 'untrusted';
 
   // Drop the unused pins only if a new one replaces each. Otherwise, one may belong to a node that is off, or to another
   // node behind the same address.
@@ -57,9 +57,9 @@ function showCertificate(ui: Dialog, { url, tls }: InspectedNode, oldPins: reado
 }
 
 /** Offers a pin or another CA for a certificate that the saved CA, or this machine, no longer vouches for. */
-async function chooseOtherTrust(ui: Dialog, subject: SetupTarget, urls: readonly string[]): Promise<TrustOutcome> {
+async function chooseOtherTrust(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TrustOutcome> {
   if (!(await ui.confirm('Trust it in another way? If it has only expired, answer no and renew it.', false))) return 'untrusted';
-  const answers = await askHowToTrust(ui, subject, urls, undefined);
+  const answers = await askHowToTrust(ui, target, urls, undefined);
   if (answers === 'url') return 'other address';
   if (answers === 'untested') return 'untrusted';
   return { ...NO_TLS_ANSWERS, ...answers };

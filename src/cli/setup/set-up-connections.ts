@@ -19,7 +19,7 @@ export interface SavedSetup {
   /** The settings file, as a client's entry names it. */
   readonly file: string;
   /** The main connection: the cluster, or a backup server that is used alone. */
-  readonly subject: SetupTarget;
+  readonly target: SetupTarget;
   readonly change: 'new' | 'updated' | 'none';
   /** True unless the connections were seen to work as they are saved. */
   readonly needsTest: boolean;
@@ -40,36 +40,36 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
 }
 
 async function setUpNew(ui: Dialog, suggestedFile: string, saved: SettingsFile | undefined): Promise<SavedSetup | undefined> {
-  const { subject, variables, checked } = await connect(ui, CLUSTER, { saved });
+  const { target, variables, checked } = await connect(ui, CLUSTER, { saved });
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
-  const file = await askAndWriteSettings(ui, suggestedFile, subject.product, variables, checked);
+  const file = await askAndWriteSettings(ui, suggestedFile, target.product, variables, checked);
   if (file === undefined) return undefined;
   await offerBackupServer(ui, checked?.storages ?? [], file);
-  return { file, subject, change: 'new', needsTest: !isWorking(checked) };
+  return { file, target, change: 'new', needsTest: !isWorking(checked) };
 }
 
 /** Goes through the saved connections. Returns undefined if there are none, or if the user wants another. */
 async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
-  const isSaved = (subject: SetupTarget): boolean => describeConnection(subject, saved.env) !== undefined;
-  const subject = [CLUSTER, SERVER_ALONE].find(isSaved);
-  if (subject === undefined) return offerConfigFile(ui, file, saved);
-  const connected = await reconnect(ui, subject, saved);
+  const isSaved = (target: SetupTarget): boolean => describeConnection(target, saved.env) !== undefined;
+  const target = [CLUSTER, SERVER_ALONE].find(isSaved);
+  if (target === undefined) return offerConfigFile(ui, file, saved);
+  const connected = await reconnect(ui, target, saved);
   if (connected === undefined) return undefined;
   const works = await saveChanges(ui, saved, connected);
 
   let serverWorks = true;
-  if (subject === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
+  if (target === CLUSTER && isSaved(SERVER)) serverWorks = await reviewSavedBackupServer(ui, saved);
   else await offerBackupServer(ui, connected.checked?.storages ?? [], file, { isPreselected: false });
 
   const { text } = await readSettingsFile(file);
-  return { file, subject, change: text === saved.text ? 'none' : 'updated', needsTest: !works || !serverWorks };
+  return { file, target, change: text === saved.text ? 'none' : 'updated', needsTest: !works || !serverWorks };
 }
 
 /** Offers to keep the connections of a configuration file, which setup neither tests nor edits. */
 async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
   if (!isSet(saved.env['PROXMOX_CONFIG'])) return undefined;
   const isKept = await ui.confirm('Keep the connections in the file that PROXMOX_CONFIG names? To change them, edit that file.');
-  return isKept ? { file, subject: CLUSTER, change: 'none', needsTest: true } : undefined;
+  return isKept ? { file, target: CLUSTER, change: 'none', needsTest: true } : undefined;
 }
 
 /** Returns whether the backup server was seen to work. */
@@ -86,9 +86,9 @@ async function reviewSavedBackupServer(ui: Dialog, saved: SettingsFile): Promise
 }
 
 /** Offers to write a connection if it has changed. Returns whether the file now holds one that works. */
-async function saveChanges(ui: Dialog, saved: SettingsFile, { subject, variables, checked }: Connected): Promise<boolean> {
-  const isUnchanged = isDeepStrictEqual(variables, savedAnswers(saved, subject.product));
-  const isSaved = isUnchanged || (await writeSettings(ui, saved.path, subject.product, variables));
+async function saveChanges(ui: Dialog, saved: SettingsFile, { target, variables, checked }: Connected): Promise<boolean> {
+  const isUnchanged = isDeepStrictEqual(variables, savedAnswers(saved, target.product));
+  const isSaved = isUnchanged || (await writeSettings(ui, saved.path, target.product, variables));
   return isSaved && isWorking(checked);
 }
 

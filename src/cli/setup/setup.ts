@@ -40,20 +40,20 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
     ui.outro('Nothing was written.');
     return EXIT.ok;
   }
-  const { file, subject } = setup;
+  const { file, target } = setup;
   const clients = await renewClients(ui, file);
   const newClientSteps = await configureClients(ui, file, { isPreselected: setup.change === 'new' && clients.length === 0 });
   showAdvice(ui, setup);
   const steps = [...listRemainingSteps(setup, clients, newClientSteps), ...(await listFileProblems(file))];
   if (steps.length > 0) ui.show('Left to do:', steps);
   await scheduleReport(ui, resolvePath(file, process.cwd()));
-  ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
+  ui.outro(`Then ask your assistant: ${target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
   return EXIT.ok;
 }
 
-function showAdvice(ui: Dialog, { file, subject, change }: SavedSetup): void {
+function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
   const isNew = change === 'new';
-  if (isNew && subject === CLUSTER)
+  if (isNew && target === CLUSTER)
     ui.info(
       'Health checks can wake sleeping disks: they read SMART values and list what is on storages, and the overview lists storages too. ' +
         `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}`,
