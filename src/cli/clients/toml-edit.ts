@@ -45,8 +45,8 @@ export function setToml(text: string, root: string, name: string, tables: string
 }
 
 /** Returns the index after a table's last line. Blank lines and comments before the next table belong to that table. */
-function endOfTable(lines: readonly string[], start: number, next: number): number {
-  let end = next;
+function endOfTable(lines: readonly string[], start: number, nextTableStart: number): number {
+  let end = nextTableStart;
   while (end > start + 1 && BLANK_OR_COMMENT.test(lines[end - 1] ?? '')) end -= 1;
   return end;
 }

@@ -40,8 +40,8 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   // Drop the unused pins only if a new one replaces each. Otherwise, one may belong to a node that is off, or to another
   // node behind the same address.
   const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
-  const isEveryNodeSeen = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
-  if (isEveryNodeSeen) return { TLS_FINGERPRINT: currentPins.join(',') };
+  const canDropUnusedPins = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
+  if (canDropUnusedPins) return { TLS_FINGERPRINT: currentPins.join(',') };
   ui.info(
     'The old fingerprints stay pinned, because other nodes may use them. Remove any that you no longer need from the file.',
   );
