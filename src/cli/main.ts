@@ -9,7 +9,7 @@ import { run } from './run.ts';
 // shared temporary folder could make this program run their code.
 const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
 const cacheFolder = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
-/** The cast makes the function optional, because Node 20 lacks it. */
+// The cast makes the function optional, because Node 20 lacks it.
 if (cacheFolder) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cacheFolder, 'mcp-proxmox'));
 
 await run(process.argv.slice(2));

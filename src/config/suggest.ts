@@ -1,7 +1,7 @@
 /** Returns the edit distance between two words. An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. */
 export function editDistance(a: string, b: string): number {
-  // In the table of which these are rows, each cell is the distance between the first `row` letters of `a` and the first
-  // `column` letters of `b`.
+  // Fills a table row by row. Each cell is the distance between the first `row` letters of `a` and the first `column` letters
+  // of `b`.
   let rowBeforeLast: number[] = [];
   let lastRow = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let row = 1; row <= a.length; row += 1) {

@@ -9,6 +9,7 @@ import { LOG_AREA, type OwnerFacts } from '../../models/access/token-areas.ts';
 import type { Grant } from '../../models/access/token-grants.ts';
 import { pve } from '../../pve/api/product.ts';
 import { expiryText, missingText, pathsText, reachText } from '../../tools/access/token-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { alignColumns, hangingColumns, wrapWords } from '../terminal.ts';
 import type { ProbeResult } from '../write-probe.ts';
 import type { ClusterReport } from './check-cluster.ts';
@@ -161,19 +162,18 @@ function excessLines(access: TokenAccess, options: ReportOptions): readonly stri
   const head = access.canWrite
     ? paint.bad('Yes. mcp-proxmox never does, but someone who steals the token could. Beyond reading, it holds:')
     : paint.good('No. Beyond the audit privileges, it holds:');
-  const groups = new Map<string, { cells: readonly string[]; names: string[] }>();
-  for (const excess of access.excess) {
-    const cells = [excess.effect, `on ${pathsText(excess.paths)}`, justification(excess)];
-    const key = cells.join('\t');
-    const group = groups.get(key) ?? { cells, names: [] };
-    group.names.push(excess.privilege);
-    groups.set(key, group);
-  }
-  const rows = [...groups.values()].map(({ cells: [effect = '', where = '', why = ''], names }) => [
-    effect,
-    where,
-    `${names.join(', ')} (${why})`,
-  ]);
+  const entries = access.excess.map((excess) => ({
+    privilege: excess.privilege,
+    effect: excess.effect,
+    where: `on ${pathsText(excess.paths)}`,
+    why: justification(excess),
+  }));
+  const groups = groupBy(entries, ({ effect, where, why }) => [effect, where, why].join('\t'));
+  const rows = [...groups.values()].map((group) => {
+    const [{ effect, where, why }] = group;
+    const names = group.map(({ privilege }) => privilege);
+    return [effect, where, `${names.join(', ')} (${why})`];
+  });
   return [...wrapWords(head, options.width - INDENT.length), ...hangingColumns(rows, options.width - INDENT.length).flat()];
 }
 

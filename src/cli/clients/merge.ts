@@ -45,13 +45,13 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   const existingInputs = asList(oldDocument['inputs']);
   const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
   if (isDeepStrictEqual(servers?.[name], entry) && missingInputs.length === 0) return { ok: true, text, change: 'none' };
-  const mergedText =
-    format === 'toml'
-      ? setToml(text, root, name, renderToml(root, name, entry))
-      : missingInputs.reduce(
-          (editedText, input) => appendJsonc(editedText, ['inputs'], input),
-          setJsonc(text, [root, name], entry),
-        );
+  let mergedText: string;
+  if (format === 'toml') {
+    mergedText = setToml(text, root, name, renderToml(root, name, entry));
+  } else {
+    mergedText = setJsonc(text, [root, name], entry);
+    for (const input of missingInputs) mergedText = appendJsonc(mergedText, ['inputs'], input);
+  }
   // The edit was made on the raw text, so parse the result and verify that nothing else changed.
   const expectedDocument = {
     ...oldDocument,

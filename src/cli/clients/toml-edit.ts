@@ -8,10 +8,19 @@ type MultilineDelimiter = '"""' | "'''";
 const BLANK_OR_COMMENT = /^\s*(?:#.*)?$/;
 /** Captures `a.b` in a line such as `[a.b]` or `[[a.b]] # comment`. */
 const HEADER_LINE = /^\s*\[\[?(.*?)\]\]?\s*(?:#.*)?$/;
+/** Captures one part of a dotted key, written as `"name"`, `'name'` or `name`. */
+const KEY_PART = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
+/** Matches opening triple quotes, or else a whole single-line string or comment, so that quotes inside those are ignored. */
+const STRING_OR_COMMENT = /"""|'''|"(?:[^"\\]|\\.)*"|'[^']*'|#.*/;
+/** Matches up to the closing triple quotes. Backslash escapes apply only in double-quoted strings. */
+const MULTILINE_STRING_END = { "'''": /'''/, '"""': /^(?:\\.|[^\\])*?"""/ };
 
-/** A table's header, such as `[mcp_servers.proxmox]`: the index of its line, and the parts of its key. */
-interface Header {
+/** A table's header, such as `[mcp_servers.proxmox]`, or an assignment, such as `command = "node"`. */
+interface Statement {
+  readonly kind: 'header' | 'assignment';
+  /** Counted from 0. */
   readonly line: number;
+  /** The parts of the key: `['mcp_servers', 'proxmox']`. */
   readonly path: readonly string[];
 }
 
@@ -24,24 +33,30 @@ interface Header {
 export function setToml(text: string, root: string, name: string, tables: string): string {
   const eol = text.includes('\r\n') ? '\r\n' : '\n';
   const lines = text.split(/\r?\n/);
-  const headers = findHeaders(lines);
-  refuseOtherForms(lines, headers, root, name);
-  const keptLines: string[] = [];
-  let insertAt: number | undefined;
-  let nextLineToKeep = 0;
-  for (const [index, header] of headers.entries()) {
-    if (header.path[0] !== root || header.path[1] !== name) continue;
-    keptLines.push(...lines.slice(nextLineToKeep, header.line));
-    insertAt ??= keptLines.length;
-    nextLineToKeep = endOfTable(lines, header.line, headers[index + 1]?.line ?? lines.length);
-  }
-  keptLines.push(...lines.slice(nextLineToKeep));
+  const statements = findStatements(lines);
+  refuseOtherForms(statements, root, name);
+
   const newLines = tables.trimEnd().split('\n');
-  if (insertAt === undefined) {
-    const existingLines = dropTrailingBlankLines(keptLines);
-    return [...existingLines, ...(existingLines.length === 0 ? [] : ['']), ...newLines, ''].join(eol);
-  }
-  return [...keptLines.slice(0, insertAt), ...newLines, ...keptLines.slice(insertAt)].join(eol);
+  const oldTables = findServerTables(lines, statements, root, name);
+  const [firstOldTable] = oldTables;
+  if (firstOldTable === undefined) return appendAfterBlankLine(lines, newLines).join(eol);
+  const keptLines = lines.filter((_, index) => !oldTables.some(({ start, end }) => start <= index && index < end));
+  return keptLines.toSpliced(firstOldTable.start, 0, ...newLines).join(eol);
+}
+
+/** Returns the range of lines of the table `root.name` and of each subtable. `end` is exclusive. */
+function findServerTables(
+  lines: readonly string[],
+  statements: readonly Statement[],
+  root: string,
+  name: string,
+): readonly { readonly start: number; readonly end: number }[] {
+  const headers = statements.filter(({ kind }) => kind === 'header');
+  return headers.flatMap(({ line, path }, index) => {
+    if (path[0] !== root || path[1] !== name) return [];
+    const nextTableStart = headers[index + 1]?.line ?? lines.length;
+    return [{ start: line, end: endOfTable(lines, line, nextTableStart) }];
+  });
 }
 
 /** Returns the index after a table's last line. Blank lines and comments before the next table belong to that table. */
@@ -51,53 +66,49 @@ function endOfTable(lines: readonly string[], start: number, nextTableStart: num
   return end;
 }
 
-function dropTrailingBlankLines(lines: readonly string[]): readonly string[] {
-  const last = lines.findLastIndex((line) => line.trim() !== '');
-  return lines.slice(0, last + 1);
+/** Appends lines, with exactly one blank line before them (unless the file is empty) and a final line break. */
+function appendAfterBlankLine(lines: readonly string[], newLines: readonly string[]): readonly string[] {
+  const lastTextLine = lines.findLastIndex((line) => line.trim() !== '');
+  if (lastTextLine === -1) return [...newLines, ''];
+  return [...lines.slice(0, lastTextLine + 1), '', ...newLines, ''];
 }
 
-/** Finds the table headers, ignoring any inside multi-line strings. */
-function findHeaders(lines: readonly string[]): readonly Header[] {
-  const headers: Header[] = [];
+/** Finds the table headers and assignments, ignoring any inside multi-line strings. */
+function findStatements(lines: readonly string[]): readonly Statement[] {
+  const statements: Statement[] = [];
   let openDelimiter: MultilineDelimiter | undefined;
   for (const [line, text] of lines.entries()) {
-    if (openDelimiter === undefined) {
-      const path = parseHeader(text);
-      if (path !== undefined) headers.push({ line, path });
-    }
+    const statement = openDelimiter === undefined ? parseStatement(text, line) : undefined;
+    if (statement !== undefined) statements.push(statement);
     openDelimiter = delimiterOpenAfter(text, openDelimiter);
   }
-  return headers;
+  return statements;
 }
 
 /** Returns the delimiter of any multi-line string that is still open at the end of the line. */
-function delimiterOpenAfter(line: string, openDelimiter: MultilineDelimiter | undefined): MultilineDelimiter | undefined {
-  let rest = line;
-  let open = openDelimiter;
+function delimiterOpenAfter(line: string, delimiterOpenBefore: MultilineDelimiter | undefined): MultilineDelimiter | undefined {
+  let unreadText = line;
+  let openDelimiter = delimiterOpenBefore;
   for (;;) {
-    if (open !== undefined) {
-      // Backslash escapes apply only in double-quoted strings.
-      const end = (open === "'''" ? /'''/ : /^(?:\\.|[^\\])*?"""/).exec(rest);
-      if (end === null) return open;
-      rest = rest.slice(end.index + end[0].length);
-      open = undefined;
-    }
-    // Try triple quotes first. Single-line strings and comments are consumed whole, so that quotes inside them are ignored.
-    const next = /"""|'''|"(?:[^"\\]|\\.)*"|'[^']*'|#.*/.exec(rest);
-    if (next === null) return undefined;
-    const [token] = next;
-    rest = rest.slice(next.index + token.length);
-    if (token === '"""' || token === "'''") open = token;
+    const pattern = openDelimiter === undefined ? STRING_OR_COMMENT : MULTILINE_STRING_END[openDelimiter];
+    const match = pattern.exec(unreadText);
+    if (match === null) return openDelimiter;
+    const [token] = match;
+    unreadText = unreadText.slice(match.index + token.length);
+    if (openDelimiter !== undefined) openDelimiter = undefined;
+    else if (token === '"""' || token === "'''") openDelimiter = token;
   }
 }
 
-/** Captures one part of a dotted key, written as `"name"`, `'name'` or `name`. */
-const KEY_PART = /^\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([A-Za-z0-9_-]+))\s*/;
-
-function parseHeader(line: string): readonly string[] | undefined {
-  const inner = HEADER_LINE.exec(line)?.[1];
-  const key = inner === undefined ? undefined : parseDottedKey(inner);
-  return key?.rest === '' ? key.path : undefined;
+/** Returns undefined if the line is neither a table's header nor the start of an assignment. */
+function parseStatement(text: string, line: number): Statement | undefined {
+  const textInBrackets = HEADER_LINE.exec(text)?.[1];
+  if (textInBrackets !== undefined) {
+    const key = parseDottedKey(textInBrackets);
+    return key?.rest === '' ? { kind: 'header', line, path: key.path } : undefined;
+  }
+  const key = parseDottedKey(text);
+  return key?.rest.startsWith('=') ? { kind: 'assignment', line, path: key.path } : undefined;
 }
 
 /** Splits a string into its leading dotted key and the rest. */
@@ -115,21 +126,18 @@ function parseDottedKey(text: string): { path: readonly string[]; rest: string }
 }
 
 /** Throws if an assignment outside the server's own table defines it, such as `proxmox = { ... }` under `[mcp_servers]`. */
-function refuseOtherForms(lines: readonly string[], headers: readonly Header[], root: string, name: string): void {
+function refuseOtherForms(statements: readonly Statement[], root: string, name: string): void {
   let tablePath: readonly string[] = [];
-  let openDelimiter: MultilineDelimiter | undefined;
-  for (const [index, line] of lines.entries()) {
-    const header = headers.find((candidate) => candidate.line === index);
-    if (header !== undefined) tablePath = header.path;
-    const canBeAssignment = openDelimiter === undefined && header === undefined;
-    const key = canBeAssignment ? parseDottedKey(line) : undefined;
-    openDelimiter = delimiterOpenAfter(line, openDelimiter);
-    if (key === undefined || !key.rest.startsWith('=')) continue;
-
-    const fullPath = [...tablePath, ...key.path];
+  for (const { kind, line, path } of statements) {
+    if (kind === 'header') {
+      tablePath = path;
+      continue;
+    }
+    const fullPath = [...tablePath, ...path];
+    // A server's own table has a key of two parts, `root.name`.
     const isAboveServerTables = tablePath.length < 2;
     const setsRootOrServer = fullPath[0] === root && (fullPath.length === 1 || fullPath[1] === name);
     if (isAboveServerTables && setsRootOrServer)
-      throw new TypeError(`line ${index + 1} defines ${fullPath.join('.')} without a table of its own`);
+      throw new TypeError(`line ${line + 1} defines ${fullPath.join('.')} without a table of its own`);
   }
 }

@@ -40,22 +40,41 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
     const { target } = connection;
     const variables = toVariables(target, connection, token);
     if (!connection.responds) return { target, variables, checked: undefined };
+
     const checked = await testAnswers(ui, target, variables, options.saved);
-    if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
-    if (checked.exit === EXIT.ok) {
-      announceSuccess(ui, token, checked);
-      return { target, variables, checked };
+    showTestResult(ui, token, checked);
+    if (checked.exit === EXIT.ok) return { target, variables, checked };
+
+    switch (await askNextStep(ui, target, checked)) {
+      case 'skip':
+        throw new Skipped();
+      case 'go':
+        return { target, variables, checked };
+      case 'again':
+        break;
+      case 'secret':
+        token = { ...token, secret: await askSecret(ui) };
+        break;
+      case 'token':
+        token = await askToken(ui, target, token.id);
+        break;
+      case 'connection':
+        connection = await askConnection(ui, expectedTarget, options.proposal);
+        break;
+      case 'other':
+        connection = { ...connection, target: target.orElse ?? target };
+        break;
     }
-    ui.warn(checked.reasons.join('; '));
-    const next = await askNextStep(ui, target, checked);
-    if (next === 'skip') throw new Skipped();
-    if (next === 'go') return { target, variables, checked };
-    if (next === 'secret') token = { ...token, secret: await askSecret(ui) };
-    if (next === 'token') token = await askToken(ui, target, token.id);
-    if (next === 'connection') connection = await askConnection(ui, expectedTarget, options.proposal);
-    if (next === 'other') connection = { ...connection, target: target.orElse ?? target };
-    if (connection.target !== target) token = await askToken(ui, connection.target);
+    // A cluster's token doesn't work on a backup server, or the other way round.
+    const hasProductChanged = connection.target !== target;
+    if (hasProductChanged) token = await askToken(ui, connection.target);
   }
+}
+
+function showTestResult(ui: Dialog, token: TokenAnswers, checked: Checked): void {
+  if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
+  if (checked.exit === EXIT.ok) announceSuccess(ui, token, checked);
+  else ui.warn(checked.reasons.join('; '));
 }
 
 function announceSuccess(ui: Dialog, token: TokenAnswers, checked: Checked): void {

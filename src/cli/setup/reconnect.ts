@@ -44,21 +44,20 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
 
   let step: Step = choice;
   for (;;) {
-    const variablesBefore = variables;
-    if (step === 'secret') variables = await replaceSecret(ui, target, variables);
-    if (step === 'token') variables = await replaceToken(ui, target, variables);
-    if (step === 'address') variables = await replaceAddress(ui, target, variables);
-    const hasKeptSecret = step === 'secret' && variables === variablesBefore;
+    const editedVariables = await askForReplacement(ui, target, variables, step);
+    const hasKeptSecret = step === 'secret' && editedVariables === variables;
+    variables = editedVariables;
 
+    // The token is sent only once the certificates are trusted.
     const trust = await confirmCertificates(ui, target, variables, saved);
     if (trust === 'untrusted') return { target, variables, checked: undefined };
     if (trust === 'other address') {
       step = 'address';
       continue;
     }
-    if (trust !== 'trusted') {
-      // The user has chosen new TLS settings. Check the certificates again, because a saved CA can still reject one that was
-      // just pinned.
+    const hasNewTlsSettings = typeof trust === 'object';
+    if (hasNewTlsSettings) {
+      // Check the certificates again, because a saved CA can still reject one that was just pinned.
       variables = withAnswers(variables, target.product, trust);
       step = 'test';
       continue;
@@ -72,6 +71,14 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
     step = await askNextStep(ui, checked, hasKeptSecret);
     if (step === 'keep') return { target, variables, checked };
   }
+}
+
+/** Asks for the part of the connection that the step replaces, if any, and returns the resulting variables. */
+async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Environment, step: Step): Promise<Environment> {
+  if (step === 'secret') return replaceSecret(ui, target, variables);
+  if (step === 'token') return replaceToken(ui, target, variables);
+  if (step === 'address') return replaceAddress(ui, target, variables);
+  return variables;
 }
 
 /**

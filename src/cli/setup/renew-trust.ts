@@ -37,8 +37,8 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
   if (!(await confirmFingerprint(ui, target))) return 'untrusted';
 
-  // Drop the unused pins only if a new one replaces each. Otherwise, one may belong to a node that is off, or to another
-  // node behind the same address.
+  // Drop the unused pins only if every node responded and a new pin replaces each. Otherwise, one may belong to a node that
+  // is off, or to another node behind the same address.
   const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
   const canDropUnusedPins = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
   if (canDropUnusedPins) return { TLS_FINGERPRINT: currentPins.join(',') };
