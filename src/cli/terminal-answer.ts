@@ -8,7 +8,7 @@ import { alignColumns, hangingColumns, type Paint, wrapWords } from './terminal.
 
 type Table = readonly (readonly string[])[];
 
-/** A longer cell is read as a sentence, and not compared with those above it. */
+/** A longer cell counts as prose, which is shown under its row rather than in a second table. */
 const MAX_SHORT_CELL_CHARS = 40;
 const COMMAND_COLUMNS = ['command', 'accept'];
 const IN_BACKTICKS = /`[^`]+`/g;

@@ -12,7 +12,10 @@ const FRAGMENT_BEFORE_NEXT_URL = /#[^\s,#]+(?=\s?,\s*https?:\/\/)/gi;
 
 export interface EnvironmentFile {
   readonly env: Environment;
-  /** Our variables that a `line` sets to another value than an `earlier` line. As in a shell, the last one counts. */
+  /**
+   * Each time that one of our variables is set again to a different value, with both line numbers. As in a shell, the last
+   * value counts.
+   */
   readonly repeated: readonly { readonly name: string; readonly line: number; readonly earlier: number }[];
 }
 

@@ -144,7 +144,7 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
   }
 }
 
-/** Builds the settings of one cluster or backup server. Returns undefined if its URLs or its token are invalid. */
+/** Builds the settings of one cluster or backup server. Returns undefined if a URL or the token is invalid. */
 function readConnection(
   section: Section,
   name: string,

@@ -2,7 +2,7 @@ export interface HealthThreshold {
   readonly default: number;
   /** `%`, `days`, `hours`, `seconds`, or empty for a plain number. */
   readonly unit: string;
-  /** What the threshold is compared with. */
+  /** The quantity that is measured, such as `storage usage`. */
   readonly about: string;
 }
 

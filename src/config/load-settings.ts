@@ -126,6 +126,7 @@ function hasConnectionVariables(product: ProductSettings, sources: Sources, file
   });
 }
 
+/** Records in each connection where it was defined, so that errors can say where to correct it. */
 function withOrigin<T extends ConnectionSettings>(
   connections: ReadonlyMap<string, T>,
   fromConfigFile: ReadonlyMap<string, T> | undefined,

@@ -19,6 +19,7 @@ const SECRET_VARIABLES: readonly VariableName[] = ['PROXMOX_TOKEN_SECRET', 'PBS_
 
 /** The raw inputs that settings are built from, with each known variable already looked up. */
 export interface Sources {
+  /** The variables that are set and usable. */
   readonly given: ReadonlyMap<VariableName, RawSetting>;
   /** Variables left out of `given` because they are misspelt or have an unusable value. Each is already recorded as a problem. */
   readonly refused: ReadonlySet<VariableName>;

@@ -20,7 +20,7 @@ export interface Failure {
   readonly hint: string | undefined;
 }
 
-/** The certificate and reachability of a target, which is one of the configured URLs. */
+/** The certificate and reachability of one configured URL, called a target. */
 export interface TargetReport {
   readonly url: string;
   readonly tls: TlsState;

@@ -47,7 +47,7 @@ export interface ClientSnippet {
   readonly inputs: readonly PromptInput[];
 }
 
-/** The variables that every connection needs, with the prompt that VS Code shows for each. */
+/** The variables that a connection to a cluster needs, with the prompt that VS Code shows for each. */
 const CLUSTER_VARIABLES = [
   { variable: 'PROXMOX_URL', id: 'proxmox-url', description: 'Proxmox VE URL, such as https://pve1.example.com:8006' },
   { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token ID, such as mcp@pve!assistant' },

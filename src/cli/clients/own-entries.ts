@@ -131,7 +131,7 @@ function valueAt(document: unknown, keys: KeyPath): unknown {
   return keys.reduce((parent, key) => (isRaw(parent) ? parent[key] : undefined), document);
 }
 
-/** Returns a copy of `parent` in which the value at the key path is replaced. */
+/** Returns a copy of `parent` in which the value at the key path is replaced. Only the last key can be a list's index. */
 function withValueAt(parent: unknown, [key, ...deeperKeys]: KeyPath, value: string): unknown {
   if (key === undefined) return value;
   if (Array.isArray(parent)) return parent.map((item, index) => (String(index) === key ? value : item));

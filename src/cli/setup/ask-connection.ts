@@ -21,7 +21,7 @@ interface TlsAnswers {
 }
 
 export interface ConnectionAnswers {
-  /** The product that the address turned out to belong to. */
+  /** The product that the address turned out to belong to: a cluster or a backup server. */
   readonly target: SetupTarget;
   readonly variables: TlsAnswers & { readonly URL: string };
   /** False if the user chose to go on although nothing responded. */
@@ -214,6 +214,7 @@ export async function confirmFingerprint(ui: Dialog, target: SetupTarget): Promi
   return isSame;
 }
 
+/** Asks for a CA file, and checks every node's certificate against it. Returns undefined if one isn't trusted. */
 async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
   const path = await ui.text({
     message: 'Path of the CA file',

@@ -1,3 +1,5 @@
+/** The wizard's steps for a new connection to its target, which is a cluster or a backup server. */
+
 import { dirname } from 'node:path';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
@@ -24,7 +26,7 @@ interface ConnectOptions {
 export interface Connected {
   readonly target: SetupTarget;
   readonly variables: Environment;
-  /** Undefined if the user went on without a test. */
+  /** The result of the last test. Undefined if the user went on without one. */
   readonly checked: Checked | undefined;
 }
 

@@ -111,6 +111,7 @@ async function confirmCertificates(
   }
 }
 
+/** Asks for a new secret. Returns `variables` itself if the user keeps the old one. */
 async function replaceSecret(ui: Dialog, { product }: SetupTarget, variables: Environment): Promise<Environment> {
   const fileVariable = `${product.prefix}_TOKEN_SECRET_FILE`;
   if (isSet(variables[fileVariable]))

@@ -20,6 +20,7 @@ export interface SavedSetup {
   readonly file: string;
   /** The main connection: the cluster, or a backup server that is used alone. */
   readonly target: SetupTarget;
+  /** What this run did to the saved connections. */
   readonly change: 'new' | 'updated' | 'none';
   /** True unless the connections were seen to work as they are saved. */
   readonly needsTest: boolean;
