@@ -1,5 +1,10 @@
 import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
+import { generate } from 'selfsigned';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { askConnection } from './ask-connection.ts';
 import { Skipped } from './dialog.ts';
@@ -16,4 +21,31 @@ test("the defaults lead past a proposed backup server that can't be reached", as
     choose: async (_, choices, first) => first ?? choices[0].value,
   };
   await expect(askConnection(ui, { ...SERVER, isOptional: true }, { url, storage: 'pbs' })).rejects.toBeInstanceOf(Skipped);
+});
+
+test("asks for another URL if the user wants none of the certificate's names", async () => {
+  const { cert, private: key } = await generate([{ name: 'commonName', value: 'pbs1' }], {
+    keyType: 'ec',
+    algorithm: 'sha256',
+    extensions: [{ name: 'subjectAltName', altNames: [{ type: 2, value: 'pbs1' }] }],
+  });
+  const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
+  onTestFinished(() => server.close());
+  await once(server, 'listening');
+  const caFile = join(mkdtempSync(join(tmpdir(), 'ca-')), 'ca.pem');
+  writeFileSync(caFile, cert);
+  const texts = [`https://127.0.0.1:${server.address().port}`, caFile];
+  const labels = ['Use a CA file', 'None of them: change the URL'];
+  const ui = {
+    warn: vi.fn(),
+    show: vi.fn(),
+    text: async ({ message }) => texts.shift() ?? expect.unreachable(message),
+    async choose(message, choices) {
+      const wantedLabel = labels.shift() ?? expect.unreachable(message);
+      return choices.find(({ label }) => label === wantedLabel).value;
+    },
+  };
+  // With its answers used up, the dialog throws the next question.
+  await expect(askConnection(ui, SERVER)).rejects.toThrow(SERVER.whereQuestion);
+  expect(labels).toEqual([]);
 });

@@ -215,7 +215,7 @@ export async function confirmFingerprint(ui: Dialog, target: SetupTarget): Promi
 }
 
 /** Asks for a CA file, and checks every node's certificate against it. Returns undefined if one isn't trusted. */
-async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | undefined> {
+async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TlsAnswers | 'url' | undefined> {
   const path = await ui.text({
     message: 'Path of the CA file',
     placeholder: target.exampleCaFile,
@@ -240,7 +240,7 @@ async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly stri
 
 /**
  * If the certificate is valid but doesn't match the URL's host name, asks the user to choose one of the names in the certificate to
- * verify against.
+ * verify against. Returns `url` if they would rather change the URL.
  */
 async function askServername(
   ui: Dialog,
@@ -248,14 +248,14 @@ async function askServername(
   caPem: string,
   leaf: Leaf | undefined,
   answers: TlsAnswers,
-): Promise<TlsAnswers | undefined> {
+): Promise<TlsAnswers | 'url' | undefined> {
   const names = leaf?.names.filter((name) => name.startsWith('DNS:')).map((name) => name.slice('DNS:'.length)) ?? [];
   ui.warn('The certificate is signed by this CA, but not for the name in the URL.');
   const chosenName = await ui.choose('Which of its names should be checked instead?', [
     ...names.map((name) => ({ value: name, label: name })),
     { value: '', label: 'None of them: change the URL' },
   ]);
-  if (chosenName === '') return undefined;
+  if (chosenName === '') return 'url';
   const nodes = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem, servername: chosenName });
   const unverifiedNode = nodes.find(({ tls }) => tls.state !== 'verified');
   if (unverifiedNode === undefined) return { ...answers, TLS_SERVERNAME: chosenName };
