@@ -21,3 +21,16 @@ test('without the write check, it is only named', () => {
 test('an audit token passes the write check', () => {
   expect(verdictFor([], denied)).toMatchObject({ exit: EXIT.ok, writePrivileges: [] });
 });
+
+test.each([
+  ['tls', 'pve2:8006 has no trusted certificate'],
+  ['unauthenticated', 'pve2:8006 refused the token'],
+  ['unreachable', 'pve2:8006 is not responding'],
+])('says why one URL fails while another works: %s', (kind, reason) => {
+  const targets = [
+    { url: 'https://pve1:8006', tls: {} },
+    { url: 'https://pve2:8006', tls: {}, failure: { kind } },
+  ];
+  const access = { areas: [], holdsAny: true, excess: [] };
+  expect(clusterVerdictOf({ targets, timings: [], access })).toMatchObject({ exit: EXIT.failed, reasons: [reason] });
+});

@@ -9,6 +9,12 @@ import type { ConnectionReport } from './check-targets.ts';
 
 const MAX_NAMED_PRIVILEGES = 8;
 
+/** What to say about a URL that responds but can't be used, by the kind of failure. */
+const URL_FAILURE_TEXTS: Readonly<Record<string, string>> = {
+  tls: 'has no trusted certificate',
+  unauthenticated: 'refused the token',
+};
+
 export interface Verdict {
   readonly exit: ExitCode;
   /** A short description of each problem; empty if there are none. */
@@ -92,7 +98,7 @@ function judgeConnection(report: ConnectionReport, token: TokenSummary | undefin
   if (report.failure !== undefined) return { exit: EXIT.unreachable, reasons: [report.failure.message] };
   const reasons: string[] = [];
   for (const { url, failure } of report.targets) {
-    if (failure !== undefined) reasons.push(`${new URL(url).host} is not responding`);
+    if (failure !== undefined) reasons.push(`${new URL(url).host} ${URL_FAILURE_TEXTS[failure.kind] ?? 'is not responding'}`);
   }
   // Permission errors are left out here: missing privileges are reported below, by area.
   const failedRequests = report.timings.filter((timing) => timing.failure !== undefined && timing.failure.kind !== 'forbidden');
