@@ -10,9 +10,11 @@ import type { CarriedFinding } from '../runs.ts';
 export interface Pairing {
   /** The findings that both runs have. */
   readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
+  /** The findings that only today's run has. */
   readonly appeared: readonly CurrentFinding[];
   /** Faults that an earlier release's finding on their object didn't show. They may be new or old. */
   readonly unshown: readonly CurrentFinding[];
+  /** The findings that only the earlier run has. */
   readonly gone: readonly CarriedFinding[];
 }
 
@@ -93,7 +95,8 @@ function createRenameLookup(
     if (release !== 'same') faults.push(undefined);
     const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
       name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
-    // A run of this release can have carried a finding over, or not have known its exact object.
+    // Try former names even within one release: the earlier run may have carried the finding over, or not known its exact
+    // object.
     const { formerNames = [], formerCheck } = finding;
     const candidates = [
       ...[finding.on, ...formerNames, nameWithoutNode(finding)].flatMap((name) => lookUp(byName, name)),
