@@ -224,8 +224,8 @@ function nowInSeconds(): number {
   return Math.floor(systemClock.now() / 1000);
 }
 
-function makeReportWithRetries(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
-  const { deep = false, demo = false } = flags;
+function makeReportWithRetries(settings: Settings, options: ReportOptions, plan: ReportPlan): Promise<Report | Failure> {
+  const { deep = false, demo = false } = plan;
   // V8 lets the heap grow fourfold between collections, which takes hundreds of MiB on a cluster with thousands of guests.
   setFlagsFromString('--heap-growing-percent=20');
   const runtime = createRuntime({
