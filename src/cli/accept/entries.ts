@@ -12,7 +12,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 /** What the entries for some findings have in common. There is no `cluster` if there are only backup servers. */
 export type Terms = Pick<Acceptance, 'reason' | 'until' | 'cluster' | 'clusterIdentity' | 'cause' | 'allWarnings'>;
 
-/** One entry for each fault, which holds only while it is the same object and the finding gets no worse. */
+/** Builds one entry for each fault. It applies only while the object is the same one, and the finding gets no worse. */
 export function entriesAccepting(
   findings: readonly CheckFinding[],
   clusterObjects: ClusterObjects,

@@ -51,7 +51,7 @@ export async function listAcceptedEntries(context: AcceptContext): Promise<ExitC
   return EXIT.ok;
 }
 
-/** Quoted, so that it can be copied after --remove. */
+/** Returns the entry's name, quoted so that it can be copied after --remove. */
 function entryName({ id, on, fault, tag }: Acceptance): string {
   return entryText(on === undefined ? { id, fault, tag } : { id, on: ownWord(faultName({ name: on, fault })), tag });
 }

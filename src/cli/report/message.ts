@@ -75,8 +75,8 @@ const MAX_LINE_BYTES = 500;
  */
 export function shortenMessage(message: Message, maxBytes: number, note: string): Message {
   if (sentBytes(message.text) < maxBytes) return message;
-  // Lines indented by four spaces are steps, and stay with the line above. A list of steps counts as one line, because a
-  // later step may hold the warning for an earlier one.
+  // Keep a list of steps (indented by four spaces) together with the line above it, because a later step may hold the
+  // warning for an earlier one.
   const lines = message.text.split(/\n(?! {4})/).map((line, position) => {
     const isIndented = position > 0 && line.startsWith(' ');
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };

@@ -88,8 +88,8 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
 }
 
 /**
- * Loads the settings. A run that passes on only news says where it found them only if they are wrong, and not in every
- * alarm.
+ * Loads the settings. If only news is passed on, the line that names the settings file is printed only when loading fails,
+ * so that it isn't part of every alarm.
  */
 async function openCluster(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
   if (plan.demo === true || !plan.isOnlyNews) return openOneCluster(plan, notify);
@@ -248,6 +248,7 @@ function makeReportWithRetries(settings: Settings, options: ReportOptions, plan:
   return retryUntilSettled(runtime.clock, attempt, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
+/** Marks the connections as a report's, which waits longer for a response than a chat does. */
 function markForReport<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {
   return new Map([...connections].map(([name, connection]) => [name, { ...connection, isForReport: true }]));
 }
