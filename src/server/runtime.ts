@@ -120,13 +120,9 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
       return servers.map(({ session }) => session);
     },
     close: async () => {
+      const serverSessions = (servers ?? []).map(({ session }) => session);
       // A cache keeps timers to evict its entries, and they would keep it in memory.
-      for (const session of [
-        ...configuredSessions.values(),
-        ...callerSessions.values(),
-        ...(servers ?? []).map(({ session }) => session),
-      ])
-        session.clearCache();
+      for (const session of [...configuredSessions.values(), ...callerSessions.values(), ...serverSessions]) session.clearCache();
       callerSessions.clear();
       unverifiedSessions.clear();
       const allConnections = [...connections.values(), ...(servers ?? []).map(({ connection }) => connection)];
