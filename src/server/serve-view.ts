@@ -26,7 +26,7 @@ async function callForView(runtime: Runtime, question: Question, options: CallOp
   return (await callForViewData(runtime, question, options)).reply;
 }
 
-/** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report, as `kept`. */
+/** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report. */
 export async function callForViewData(
   runtime: Runtime,
   { tool: name, args }: Question,

@@ -10,7 +10,7 @@ const SCOPE_CLAIMS: readonly string[] = ['scope', 'scp'];
 
 export function hasClaims(claims: Claims, wanted: WantedClaims): boolean {
   return Object.entries(wanted).every(([name, values]) => {
-    // An address counts only if it is verified, because at many providers users can enter any.
+    // An email address counts only if it is verified, because many providers let users enter any.
     if (name === 'email' && claims['email_verified'] !== true) return false;
     const tokenValues = [claimAt(claims, name)].flat();
     const matches = SCOPE_CLAIMS.includes(name) ? hasScopes : hasValue;

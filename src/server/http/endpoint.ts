@@ -195,8 +195,8 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
 }
 
 /**
- * Closes the response when its connection closes. When a connection closes, Node only notifies the response currently being
- * sent. Without this, pipelined requests queued behind it would count as running forever and keep querying the cluster.
+ * Closes the response when its connection closes, which Node does only for the response currently being sent. Without this,
+ * pipelined requests queued behind it would count as running forever and keep querying the cluster.
  */
 function closeWithConnection({ socket }: IncomingMessage, response: ServerResponse): void {
   const closeResponse = (): void => {

@@ -104,7 +104,7 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
   };
 }
 
-/** Without `--no-auth`, `none` is returned only after a problem has been added, so the server doesn't start with it. */
+/** Chooses how callers are identified. Invalid flags can also give `none`, but add a problem, so the server doesn't start. */
 function parseAuthMode(flags: HttpFlags, isLocal: boolean, problems: Problems): AuthMode {
   const none: AuthMode = { kind: 'none' };
   const { authFile, trustProxyHeader } = flags;

@@ -72,7 +72,7 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
   return {
     keyFor,
     issuer() {
-      // Retry here too, because a client that is given the wrong spelling may never come back with a token.
+      // Retry here too, because a client that is given the wrong spelling of the issuer may never come back with a token.
       if (keys === undefined) void renew();
       return issuer;
     },

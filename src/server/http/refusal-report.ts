@@ -4,8 +4,8 @@ import type { Refusal } from './refusal.ts';
 /** Each reason is logged at most once per interval, however many requests are refused. */
 const INTERVAL_MS = 10_000;
 /**
- * Maximum number of distinct details logged per interval. A client without a valid token can cause fewer than this, and so
- * can't crowd out the others.
+ * Maximum number of distinct details logged per interval. Clients without a valid token can't produce this many, so they
+ * can't crowd out the details about other callers.
  */
 const MAX_DETAILS = 20;
 

@@ -76,7 +76,10 @@ function nameToken({ sub }: JWTPayload): string {
   return sub === undefined ? 'the token' : `the token of sub ${quoteForLog(sub)}`;
 }
 
-/** Users choose some of these values, so none must be able to start a line or send a command to a terminal. */
+/**
+ * Quotes a value on one line. Users choose some of these values, so none must be able to start a line or send a command to a
+ * terminal.
+ */
 function quoteForLog(value: unknown): string {
   return value === undefined ? 'none' : oneLine(JSON.stringify(value), MAX_VALUE_CHARS);
 }
