@@ -123,8 +123,8 @@ export function bar(percent: number | undefined, level?: Level): Element {
 }
 
 /** The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. */
-export function clusterAndTimeLine(context: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
+export function clusterAndTimeLine(context: ViewContext, replies: Replies, ...prefix: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];
-  return mutedLine(before, context.cluster, when);
+  return mutedLine(prefix, context.cluster, when);
 }

@@ -33,7 +33,10 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   const body = [
     table(
       [
-        ['Storage', (row) => [label(context, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]]],
+        [
+          'Storage',
+          (row) => [storageLabel(context, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]],
+        ],
         ...usageBarColumns('Used', 'used_pct', { level }),
         ['Free', freeText, 'n.h'],
         [
@@ -51,7 +54,7 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   ];
   const [worst] = storages;
   if (worst === undefined) return part(context, 'Storage', emptyMessage(answer), body);
-  return part(context, 'Storage', heading(worst), body, bar(number(worst, 'used_pct'), level(worst)));
+  return part(context, 'Storage', describeWorst(worst), body, bar(number(worst, 'used_pct'), level(worst)));
 }
 
 function byUrgency(a: Row, b: Row): number {
@@ -89,13 +92,13 @@ function findingName(row: Row): string {
   return row['datastore'] === undefined ? `${text(row, 'node')}/${nameOf(row)}` : `${text(row, 'server')} ${nameOf(row)}`;
 }
 
-function label(context: ViewContext, row: Row): Child {
+function storageLabel(context: ViewContext, row: Row): Child {
   const [node, server] = [text(row, 'node'), text(row, 'server')];
   if (row['datastore'] !== undefined) return [nameOf(row), ' ', muted(`datastore on ${server}`)];
   return [link(context, route('metrics', 'storage', nameOf(row), 'month', node), nameOf(row)), ' ', muted(node ?? 'shared')];
 }
 
-function heading(worst: Row): string {
+function describeWorst(worst: Row): string {
   const host = text(worst, 'node') ?? text(worst, 'server');
   const name = host === undefined ? nameOf(worst) : `${nameOf(worst)} on ${host}`;
   const secondsLeft = secondsUntilFull(worst);
