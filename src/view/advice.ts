@@ -9,7 +9,7 @@ import { type Child, type Element, h } from './tree.ts';
 
 /** How many variants of one kind of advice are shown. */
 const MAX_VARIANTS = 12;
-/** Higher, because each fault needs its own accept command. */
+/** The limit for accept commands is higher, because each fault needs its own. */
 const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */

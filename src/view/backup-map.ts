@@ -53,7 +53,7 @@ export function hasNoBackup(row: Row): boolean {
   return backupKind(row) === 'x' || text(row, 'today') === 'none';
 }
 
-/** The overview and the list of guests ask alike, so that one answer serves both. */
+/** The overview and the list of guests share this question, so that one answer serves both. */
 export function backupStatesQuestion(node?: string): Question {
   const fields = ['vmid', 'name', 'node', 'state', 'today', 'last_backup', 'excluded', 'source'];
   return { tool: 'check_backup_coverage', args: { fields, node } };

@@ -86,7 +86,7 @@ const LEGEND = [
   ['u', 'not known'],
 ] as const;
 
-/** What a backup server adds. */
+/** The marks that need data from a backup server. */
 const SERVER_LEGEND = [
   ['b.vok', 'verified'],
   ['vno', 'failed verification'],
@@ -230,10 +230,7 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
   });
 }
 
-/**
- * Draws a job's name above its schedule and target. A job without a comment is named after its schedule and target, which
- * then needn't follow.
- */
+/** Draws a job's name above its schedule and target. Those are left out if the name is made of them, for lack of a comment. */
 function jobLabel(job: Row): Child {
   const isDescribed = job['comment'] !== undefined || job['name'] === job['id'];
   const when = `${text(job, 'schedule') ?? 'unscheduled'} to ${text(job, 'storage') ?? '?'}`;

@@ -144,7 +144,7 @@ function drawDetails(findings: readonly Row[], faults: readonly Row[], drawLine:
   return h('div', h('div.ob', lines), andMore(faults.length - MAX_OPENED_LINES), drawAdvice(findings));
 }
 
-/** The faults of one object, as one finding. */
+/** Turns the faults of one object into one row. `object_evidence` covers them all. */
 function mergeFaults([first]: readonly [Row, ...Row[]]): Row {
   return { ...first, evidence: text(first, 'object_evidence') ?? text(first, 'evidence') };
 }

@@ -28,7 +28,7 @@ import { byName, trueFirst } from './format.ts';
 const MAX_NAMED = 3;
 const UNREADABLE_DATASTORE_STATES: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
 
-/** What each question of a view reads. Saved reports have the first five names. */
+/** What each of a view's questions reads, in words. The first five are also stored in saved reports. */
 const SUBJECTS: Readonly<Record<string, string>> = {
   Backups: 'backups',
   Capacity: 'capacity',
@@ -116,8 +116,8 @@ function nameGapAt(place: Where, isNodeDown: boolean): readonly string[] {
 }
 
 /**
- * Returns an answer's failed reads. The health check's `problems` name no place but a node, so its others come from
- * `unseen`.
+ * Returns an answer's failed reads. In the health check's `problems`, only nodes are named as places, so its other failures
+ * are taken from the table `unseen`.
  */
 function problemsOf(answer: Answer): readonly Row[] {
   const problems = items(answer['problems']).map(record);

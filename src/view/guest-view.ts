@@ -163,7 +163,7 @@ function loadPart(context: ViewContext, reply: Replies[string], vmid: number): C
 }
 
 /**
- * Drops the points before the first measurement. A young guest's chart would be almost all hatching. One point without data
+ * Drops the points before the first measurement, or a new guest's chart would be almost all hatching. One point without data
  * stays, to show where its history begins.
  */
 function sinceFirstMeasured(points: readonly Row[]): readonly Row[] {

@@ -163,8 +163,8 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
 }
 
 /**
- * False if only the host's figure is known. The host's figure for a VM's memory is mostly cache, so it says nothing about
- * how busy the VM is.
+ * Whether the guest is running and reports its own memory usage. The host's figure for a VM is mostly cache, so it says
+ * nothing about how busy the VM is.
  */
 function reportsOwnMemory(guest: Row): boolean {
   return isRunning(guest) && guest['mem_from_host'] !== true;

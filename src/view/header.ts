@@ -60,10 +60,7 @@ function causeRow({ names, why }: Cause): Element {
   return h('tr', names.length === 0 ? h('td', { colspan: 2 }, why) : [h('th', shortList(names, MAX_NAMED)), h('td', why)]);
 }
 
-/**
- * Draws the commands that grant a privilege. Commands that let the token change something stay folded until they are asked
- * for.
- */
+/** Draws the commands that grant a privilege. They are folded if it would let the token change something. */
 function grantRow(steps: readonly [Row, ...Row[]]): Element {
   const risk = text(steps[0], 'risk');
   const commands = steps.flatMap((step) => text(step, 'command') ?? []);

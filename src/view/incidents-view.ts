@@ -64,7 +64,7 @@ export function parseTimeFrame(name: string | undefined): Frame {
   return FRAMES.find((frame) => frame === name) ?? 'week';
 }
 
-/** With `severity`, the answer isn't shortened for a model, and has no note about that. */
+/** Passes `severity` so that the answer isn't shortened for a model, and has no note about that. */
 export function incidentsQuestion(frame: Frame, scopeArgs: Row): Question {
   return { tool: 'get_incident_timeline', args: { since: PERIODS[frame].since, severity: 'info', ...scopeArgs } };
 }

@@ -49,7 +49,7 @@ export function loadingBar(name: string): Element {
   return h('i.bar.u.wait', { role: 'img', 'aria-label': `${name} is being read` });
 }
 
-/** Draws a section of a view, or the {@link placeholderPart} placeholder if there is no answer. */
+/** Draws a section of a view, or a placeholder if there is no answer. */
 export function partOrPlaceholder(context: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
   const answer = answerOf(reply);
   return answer === undefined ? placeholderPart(context, name, reply) : draw(answer);

@@ -7,7 +7,7 @@ import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Answer, type Question, type Row, rows, text } from './answers.ts';
 
-/** The views that draw findings ask alike, so that one answer serves them all. */
+/** The views that draw findings share this question, so that one answer serves them all. */
 export const HEALTH_QUESTIONS: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
 
 export interface Problem {

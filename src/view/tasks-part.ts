@@ -4,7 +4,7 @@ import { age, count, sentenceCase } from './format.ts';
 import { part, partOrPlaceholder, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-/** As the overview asks for them. */
+/** The period for which overview.ts asks for failed tasks. */
 const PERIOD_DAYS = 14;
 const MAX_ROWS = 3;
 
