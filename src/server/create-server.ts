@@ -78,7 +78,7 @@ export function createMcpServer({
     const [{ scopeRuntime }, opened] = await Promise.all([import('./caller.ts'), runtime()]);
     return scopeRuntime(opened, caller);
   };
-  registerContext(server, callerRuntime, { caller, audit, cards: cardSupport });
+  registerContext(server, callerRuntime, { caller, audit, cardSupport });
   return server;
 }
 

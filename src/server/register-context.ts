@@ -28,7 +28,7 @@ export interface ContextParts {
   readonly caller: Caller;
   /** Resources contain tool output and listings reveal guest names, so both are logged like tool calls. */
   readonly audit: Audit | undefined;
-  readonly cards: (ctx: ServerContext) => CardSupport;
+  readonly cardSupport: (ctx: ServerContext) => CardSupport;
 }
 
 /**
@@ -38,7 +38,7 @@ export interface ContextParts {
 export function registerContext(
   server: Server,
   runtime: () => Promise<Runtime>,
-  { caller, audit, cards: cardSupport }: ContextParts,
+  { caller, audit, cardSupport }: ContextParts,
 ): void {
   /** Records a list request in the audit log, with the MCP method in place of a tool name. */
   function auditListing(
@@ -67,7 +67,7 @@ export function registerContext(
       const session = onlySession(opened);
       if (session === undefined) return { resources: [] };
       const started = session.clock.now();
-      const { resources, last: lastVmid, asked: query } = await listResources(opened, session, afterVmid, ctx.mcpReq.signal);
+      const { resources, lastVmid, query } = await listResources(opened, session, afterVmid, ctx.mcpReq.signal);
       auditListing(session, method, {}, started, query, resources);
       return { resources, ...(lastVmid === undefined ? {} : { nextCursor: `after-${lastVmid}` }) };
     }),
@@ -116,7 +116,7 @@ export function registerContext(
       const session = hasCompletions ? onlySession(opened) : undefined;
       if (session === undefined) return { completion: { values: [], hasMore: false } };
       const started = session.clock.now();
-      const { values, asked: query } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
+      const { values, query } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
       const shown = values.slice(0, MAX_COMPLETIONS);
       auditListing(session, method, { [argument.name]: argument.value }, started, query, shown);
       return { completion: { values: shown, hasMore: values.length > shown.length } };

@@ -81,18 +81,18 @@ export type QueryOutcome = Pick<ToolOutcome, 'stats' | 'errorKind'>;
  * Lists the cluster, its nodes and one page of guests. If the cluster is unreachable, lists only static resources.
  *
  * @param after the last vmid of the previous page
- * @returns `last`, this page's last vmid, if more follow
+ * @returns `lastVmid`, this page's last vmid, if more follow
  */
 export async function listResources(
   runtime: Runtime,
   session: Session,
   after: number | undefined,
   signal: AbortSignal,
-): Promise<{ readonly resources: Resource[]; readonly last: number | undefined; readonly asked: QueryOutcome }> {
-  const { inventory, asked } = await tryReadInventory(session, signal);
+): Promise<{ readonly resources: Resource[]; readonly lastVmid: number | undefined; readonly query: QueryOutcome }> {
+  const { inventory, query } = await tryReadInventory(session, signal);
   // An empty page would read as the end of the list.
   if (inventory === undefined && after !== undefined)
-    throw new ProtocolError(ProtocolErrorCode.InternalError, `The rest of the guests can't be listed (${asked.errorKind}).`);
+    throw new ProtocolError(ProtocolErrorCode.InternalError, `The rest of the guests can't be listed (${query.errorKind}).`);
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
   const listedFamilies = enabledFamilies(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
   const hasGuests = listedFamilies.some(({ family }) => family.variable === 'vmid');
@@ -114,7 +114,7 @@ export async function listResources(
       mimeType: MIME,
     }));
   });
-  return { resources, last: remainingGuests.length > guests.length ? guests.at(-1)?.vmid : undefined, asked };
+  return { resources, lastVmid: remainingGuests.length > guests.length ? guests.at(-1)?.vmid : undefined, query };
 }
 
 export function isResourceFamily(uri: string): boolean {
@@ -174,24 +174,24 @@ export async function completeValue(
   argument: string,
   typed: string,
   signal: AbortSignal,
-): Promise<{ readonly values: readonly string[]; readonly asked: QueryOutcome }> {
-  const { inventory, asked } = await tryReadInventory(session, signal);
+): Promise<{ readonly values: readonly string[]; readonly query: QueryOutcome }> {
+  const { inventory, query } = await tryReadInventory(session, signal);
   const prefix = typed.toLowerCase();
   // Scrub before matching, so that a secret can't be guessed one character at a time.
   const candidates = ((inventory && COMPLETIONS[argument]?.(inventory)) ?? []).map((name) => session.scrubber.text(name).text);
-  return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(prefix)), asked };
+  return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(prefix)), query };
 }
 
 /** Never throws. If the query fails, lists and completions omit nodes and guests; reading a resource reports the error. */
 async function tryReadInventory(
   session: Session,
   signal: AbortSignal,
-): Promise<{ readonly inventory: Inventory | undefined; readonly asked: QueryOutcome }> {
+): Promise<{ readonly inventory: Inventory | undefined; readonly query: QueryOutcome }> {
   const call = createCall(session, { signal, budgetMs: LIMIT_MS.suggestions });
   try {
-    return { inventory: await readInventory(call), asked: { stats: call.stats, errorKind: undefined } };
+    return { inventory: await readInventory(call), query: { stats: call.stats, errorKind: undefined } };
   } catch (thrown) {
-    return { inventory: undefined, asked: { stats: call.stats, errorKind: toApiError(thrown).kind } };
+    return { inventory: undefined, query: { stats: call.stats, errorKind: toApiError(thrown).kind } };
   }
 }
 

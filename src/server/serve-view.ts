@@ -31,7 +31,7 @@ export async function callForViewData(
   runtime: Runtime,
   { tool: name, args }: Question,
   options: CallOptions & Pick<RunOptions, 'withReportData'>,
-): Promise<{ readonly reply: Reply; readonly kept?: unknown }> {
+): Promise<{ readonly reply: Reply; readonly reportData?: unknown }> {
   const tool = toolsOf(runtime.settings).find((each) => each.name === name);
   if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };
   const { viewData, reportData, text, errorKind } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
@@ -41,7 +41,7 @@ export async function callForViewData(
     ...options,
     configured: runtime.settings.clusters.size,
   });
-  return { reply: viewData === undefined ? { error: text, kind: errorKind } : { answer: viewData }, kept: reportData };
+  return { reply: viewData === undefined ? { error: text, kind: errorKind } : { answer: viewData }, reportData };
 }
 
 /** What the page and the report are about. */

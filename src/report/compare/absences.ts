@@ -21,7 +21,7 @@ export function listKnownAbsences({ told: savedKeys = [], findings }: SavedRun):
   return [...savedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
 }
 
-/** An offline node is graded `info` only if it has neither guests nor a vote. */
+/** An offline node is graded `info` only if it has no guests, and its vote never counts. */
 function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
   return check === NODE_OFFLINE && severity === 'info';
 }

@@ -140,7 +140,9 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   return {
     byHash: (hash) =>
       // Compares hashes, so that timing reveals nothing about a token.
-      index.byStart.get(hashPrefix(hash))?.find((entry) => entry.hashes.some((entryHash) => timingSafeEqual(entryHash, hash))),
+      index.byHashPrefix
+        .get(hashPrefix(hash))
+        ?.find((entry) => entry.hashes.some((entryHash) => timingSafeEqual(entryHash, hash))),
     byName: (name) => index.byName.get(name),
     byClaims: (claims) => index.withClaims.find((entry) => entry.claims !== undefined && hasClaims(claims, entry.claims)),
     someLimited: () => index.someLimited,
@@ -155,7 +157,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
 interface CallerIndex {
   readonly byName: ReadonlyMap<string, RegisteredCaller>;
   /** Keyed by the first four bytes of each token hash. */
-  readonly byStart: ReadonlyMap<number, readonly RegisteredCaller[]>;
+  readonly byHashPrefix: ReadonlyMap<number, readonly RegisteredCaller[]>;
   readonly withClaims: readonly RegisteredCaller[];
   readonly someLimited: boolean;
 }
@@ -165,13 +167,13 @@ function hashPrefix(hash: Buffer): number {
 }
 
 function indexCallers(callers: readonly RegisteredCaller[]): CallerIndex {
-  const byStart = new Map<number, RegisteredCaller[]>();
+  const byHashPrefix = new Map<number, RegisteredCaller[]>();
   for (const entry of callers) {
-    for (const prefix of entry.hashes.map(hashPrefix)) byStart.set(prefix, [...(byStart.get(prefix) ?? []), entry]);
+    for (const prefix of entry.hashes.map(hashPrefix)) byHashPrefix.set(prefix, [...(byHashPrefix.get(prefix) ?? []), entry]);
   }
   return {
     byName: new Map(callers.map((entry) => [entry.caller.name, entry])),
-    byStart,
+    byHashPrefix,
     withClaims: callers.filter(({ claims }) => claims !== undefined),
     someLimited: callers.some(({ caller }) => caller.clusters !== undefined),
   };

@@ -13,10 +13,13 @@ afterEach(() => {
 });
 
 /** Starts a server with a connection limit. The returned function opens a connection and reports whether it was accepted. */
-async function openBounded(isExempt: () => boolean, most: number): Promise<() => Promise<{ socket: Socket; isIn: boolean }>> {
+async function openBounded(
+  isExempt: () => boolean,
+  maxPerAddress: number,
+): Promise<() => Promise<{ socket: Socket; isIn: boolean }>> {
   const bounded = createServer();
   turnedAway = [];
-  limitConnections(bounded, { isExempt, most, refused: (address) => turnedAway.push(address) });
+  limitConnections(bounded, { isExempt, maxPerAddress, refused: (address) => turnedAway.push(address) });
   bounded.on('connection', (socket) => {
     opened.push(socket.on('error', () => undefined));
     if (!socket.destroyed) socket.write('in');

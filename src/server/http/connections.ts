@@ -17,15 +17,11 @@ export interface ConnectionBounds {
   readonly isExempt: (address: string) => boolean;
   /** Called for every rejected connection. */
   readonly refused: (address: string | undefined) => void;
-  /** Maximum number of connections per address. */
-  readonly most?: number;
+  readonly maxPerAddress?: number;
 }
 
 /** Limits the connections in total and per address. Connections beyond a limit are closed before anything is read from them. */
-export function limitConnections(
-  server: Server,
-  { isExempt, refused, most: maxPerAddress = MAX_PER_ADDRESS }: ConnectionBounds,
-): void {
+export function limitConnections(server: Server, { isExempt, refused, maxPerAddress = MAX_PER_ADDRESS }: ConnectionBounds): void {
   const limiter = createLimiter();
   const limits = { ratePerMinute: Number.MAX_SAFE_INTEGER, maxConcurrent: maxPerAddress };
   server.maxConnections = MAX_CONNECTIONS;
