@@ -1,0 +1,107 @@
+/**
+ * Prepares two runs for comparison, by matching each of today's findings with the same one in the earlier run. That includes the
+ * findings which the earlier run couldn't check, and only carried over.
+ */
+
+import { requirementText } from '../../api/requirement.ts';
+import type { CheckInfo } from '../../findings/check.ts';
+import type { SavedFinding } from '../../findings/health-run.ts';
+import { rankOf, type Severity } from '../../findings/severity.ts';
+import type { CarriedFinding, CurrentRun, SavedRun } from '../runs.ts';
+import { isLoggedState } from './lasting-states.ts';
+import { type EarlierRelease, type KeyOf, type Pairing, pairFindings } from './pair-findings.ts';
+import { gradingDataVisibility, hadPrivilege, type Visibility, visibilityOf, withheldDataIds } from './run-visibility.ts';
+
+/** What a comparison must know besides the two runs. */
+export interface ComparisonContext {
+  readonly checks: readonly CheckInfo[];
+  /** Finds the node that a finding's object is on now. */
+  nodeOf(finding: SavedFinding): string | undefined;
+}
+
+/** The two runs with their findings paired, which is what every step of the comparison starts from. */
+export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
+  readonly before: SavedRun;
+  readonly now: CurrentRun;
+  readonly isSameRelease: boolean;
+  readonly checkById: ReadonlyMap<string, CheckInfo>;
+  readonly visibleBefore: Visibility;
+  /** The findings that the earlier run found, and those that it carried over from runs before it. */
+  readonly earlier: readonly CarriedFinding[];
+  /** The part of `earlier` that was carried over. */
+  readonly carriedBefore: ReadonlySet<CarriedFinding>;
+}
+
+export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: ComparisonContext): PairedRuns {
+  const checkById = new Map(checks.map((check) => [check.id, check]));
+  const privilegesNeverHeld = (now.denied ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
+  const visibleBefore = visibilityOf(before, privilegesNeverHeld);
+  const { earlier, carriedBefore } = collectEarlierFindings(before, now, visibleBefore);
+  // A forecast has the same key as the finding that it predicts.
+  const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
+  const pairing = pairFindings(earlier, now.findings, earlierReleaseOf(before, now), keyOf);
+  const isSameRelease = before.release === now.release;
+  return { ...pairing, before, now, isSameRelease, checkById, nodeOf, visibleBefore, earlier, carriedBefore };
+}
+
+/** Returns the earlier run's findings, each with the time at which it was seen and the gaps that its check had then. */
+function collectEarlierFindings(
+  before: SavedRun,
+  now: CurrentRun,
+  visibleBefore: Visibility,
+): Pick<PairedRuns, 'earlier' | 'carriedBefore'> {
+  // Grading data only names a finding, sets its severity or excuses it.
+  const gradingDataBefore = gradingDataVisibility(before);
+  // Earlier releases didn't save which of that data the token couldn't read, so assume the same as today.
+  const assumedWithheld = before.withheld === undefined ? now.withheld : [];
+  const carriedBefore = new Set<CarriedFinding>(
+    before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldDataIds(old, assumedWithheld)] })),
+  );
+  // If a storage's backups can no longer be listed, drop `newestBackup`, so that only a backup made since the earlier run
+  // ends a finding. Even one that was judged partly by task logs may have come from that list.
+  const hasLostBackupList = (now.unlisted ?? []).some((storage) => !before.unlisted?.includes(storage));
+  const foundBefore = before.findings.map((finding) => ({
+    ...withAnnouncedSeverity(finding),
+    seenAt: before.asOf,
+    despite: [
+      ...visibleBefore.restrictionsOn(finding),
+      ...gradingDataBefore.restrictionsOn(finding),
+      ...withheldDataIds(finding, before.withheld ?? assumedWithheld),
+    ],
+    newestBackup: hasLostBackupList ? undefined : finding.newestBackup,
+  }));
+  return { earlier: [...foundBefore, ...carriedBefore], carriedBefore };
+}
+
+/** Whether the finding is about something that happened in a period, so that it disappears with time rather than by a repair. */
+export function isEvent(finding: SavedFinding, { checkById }: PairedRuns): boolean {
+  return checkById.get(finding.check)?.resolves === 'silently' && !isLoggedState(finding);
+}
+
+export function wasNeverAnnounced({ toldAs }: SavedFinding): boolean {
+  return toldAs === 'nothing';
+}
+
+/** Gives a finding the severity that was last announced, so that a worsening that was held back still counts as a change. */
+function withAnnouncedSeverity(finding: SavedFinding): SavedFinding {
+  return { ...finding, severity: announcedSeverity(finding) ?? finding.severity };
+}
+
+/** Returns the severity that the reader last heard of, or undefined if the finding was never announced. */
+export function announcedSeverity({ severity, toldAs }: SavedFinding): Severity | undefined {
+  if (toldAs === 'nothing') return undefined;
+  return toldAs ?? severity;
+}
+
+function earlierReleaseOf(before: SavedRun, now: CurrentRun): EarlierRelease {
+  if (before.release === now.release) return 'same';
+  return before.release === undefined ? 'unrecorded' : 'other';
+}
+
+export function isWorse(finding: SavedFinding, than: SavedFinding): boolean {
+  return rankOf(finding.severity) < rankOf(than.severity);
+}
+
+export function isOpenCritical({ severity, accepted }: SavedFinding): boolean {
+  return severity === 'critical' && accepted !== true;
+}
