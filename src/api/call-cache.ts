@@ -86,7 +86,7 @@ export function sharingResponses<E extends Endpoints>(
     }
 
     function keep(response: ApiResponse): void {
-      if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isReadAnew) return;
+      if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isNeverReused) return;
       small.delete(key);
       const cache = response.chars < LARGE_RESPONSE_CHARS ? small : large;
       cache.set(key, response, { size: response.chars });

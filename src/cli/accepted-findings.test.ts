@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { inTodaysNames } from './accepted-findings.ts';
+import { withCurrentNames } from './accepted-findings.ts';
 
 test.each([
   ['PROD', 'prod'],
@@ -7,5 +7,5 @@ test.each([
   ['Lab', 'Lab'],
 ])('an entry for the cluster %s is one for %s', (cluster, name) => {
   const hosts = new Map([['prod', ['pve1.example.com']]]);
-  expect(inTodaysNames({ id: 'PVE-B13', cluster, reason: 'r' }, hosts).cluster).toBe(name);
+  expect(withCurrentNames({ id: 'PVE-B13', cluster, reason: 'r' }, hosts).cluster).toBe(name);
 });

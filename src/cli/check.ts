@@ -10,7 +10,7 @@ import { renderClusterReport } from './check/cluster-report.ts';
 import { optionsForStdout, UNVERIFIED_RISK } from './check/report-blocks.ts';
 import { reportJson } from './check/report-json.ts';
 import { renderServerReport } from './check/server-report.ts';
-import { clusterVerdictOf, describeWritePrivileges, exitOf, serverVerdictOf, type Verdict } from './check/verdict.ts';
+import { clusterVerdictOf, describeWritePrivileges, overallExitCode, serverVerdictOf, type Verdict } from './check/verdict.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { openSettings, reportIgnoredFile } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';
@@ -107,7 +107,7 @@ async function checkAll(
   }
   if (flags.json === true) process.stdout.write(`${JSON.stringify(redactor.value(reportJson(reports)).value, undefined, 2)}\n`);
   else process.stdout.write(redactor.text(joinReports(outcomes, options.width)).text);
-  return exitOf(reports);
+  return overallExitCode(reports);
 }
 
 /** The verdict on one cluster or backup server, with its rendered report. */

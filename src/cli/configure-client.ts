@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { CLIENT_IDS, type ClientDefinition, clientOf, type SecretSource } from './clients/clients.ts';
+import { CLIENT_IDS, type ClientDefinition, findClient, type SecretSource } from './clients/clients.ts';
 import { type ClientSnippet, clientSnippet, DEFAULT_ENV_FILE, type EntryOptions, type PlainVariable } from './clients/entry.ts';
 import { hostEnvironment } from './clients/host.ts';
 import { installLink } from './clients/links.ts';
@@ -43,7 +43,7 @@ function printLine(line: string): void {
  * settings, and never shows or writes a secret.
  */
 export async function runClientConfig(id: string, flags: ClientConfigFlags): Promise<ExitCode> {
-  const client = clientOf(id);
+  const client = findClient(id);
   if (client === undefined) {
     printLine(`mcp-proxmox client-config: use one of ${CLIENT_IDS.join(', ')}`);
     return EXIT.usage;
@@ -97,7 +97,7 @@ function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): Clien
     launch: ownLaunch(),
     demo,
     secretBy,
-    envFile: absolute(file ?? DEFAULT_ENV_FILE),
+    envFile: absoluteForClient(file ?? DEFAULT_ENV_FILE),
     toolsets: flags.toolsets,
     values,
   });
@@ -107,18 +107,18 @@ function nonSecretValues(flags: ClientConfigFlags): EntryOptions['values'] {
   const values: Record<PlainVariable, string | undefined> = {
     PROXMOX_URL: flags.url,
     PROXMOX_TOKEN_ID: flags.tokenId,
-    PROXMOX_CA_FILE: flags.caFile && absolute(flags.caFile),
+    PROXMOX_CA_FILE: flags.caFile && absoluteForClient(flags.caFile),
     PROXMOX_TLS_FINGERPRINT: flags.fingerprint,
     PBS_URL: flags.pbsUrl,
     PBS_TOKEN_ID: flags.pbsTokenId,
-    PBS_CA_FILE: flags.pbsCaFile && absolute(flags.pbsCaFile),
+    PBS_CA_FILE: flags.pbsCaFile && absoluteForClient(flags.pbsCaFile),
     PBS_TLS_FINGERPRINT: flags.pbsFingerprint,
   };
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined));
 }
 
 /** Makes a path absolute, because clients can start the server in any folder. A leading `~/` is left for the server to expand. */
-export function absolute(path: string): string {
+export function absoluteForClient(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
 

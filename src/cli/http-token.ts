@@ -5,7 +5,7 @@ import { selectToolsets } from '../config/toolsets.ts';
 import { CALLER_NAME, parseExpiryTime } from '../server/http/auth-file.ts';
 import { systemClock } from '../util/time/clock.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { endIn } from './typed-end.ts';
+import { parseEndTime } from './typed-end.ts';
 
 export interface HttpTokenFlags {
   readonly clusters?: string;
@@ -45,10 +45,10 @@ export function makeHttpToken(
 }
 
 /** Parses `--expires`: a date, a period such as `90d`, or a date with a time of day, as in the --auth-file. */
-function parseExpiry(typed: string, now: number): ReturnType<typeof endIn> {
+function parseExpiry(typed: string, now: number): ReturnType<typeof parseEndTime> {
   // A date without a time needs the stricter parser, which refuses 30 February. Date.parse would make it 2 March.
   const ms = typed.includes('T') ? parseExpiryTime(typed) : Number.NaN;
-  return Number.isNaN(ms) ? endIn(typed, now) : { ms };
+  return Number.isNaN(ms) ? parseEndTime(typed, now) : { ms };
 }
 
 /** Prints a new token and its auth file entry. The entry contains only the hash, so the token can't be shown again. */

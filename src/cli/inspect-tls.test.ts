@@ -5,7 +5,7 @@ import { createServerIdentity } from 'fake-proxmox/tls.ts';
 import { generate } from 'selfsigned';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { TlsSettings } from '../config/settings.ts';
-import { inspectTls, judge, type Leaf } from './inspect-tls.ts';
+import { inspectTls, judgeCertificate, type Leaf } from './inspect-tls.ts';
 
 const PLAIN: TlsSettings = { verify: true, fingerprints: [] };
 const OTHER = Array(32).fill('AB').join(':');
@@ -40,11 +40,11 @@ describe('judge', () => {
     ],
     ['verification off', { ...PLAIN, verify: false }, 'SELF_SIGNED_CERT_IN_CHAIN', { state: 'unchecked' }],
   ] as const)('%s', (_, tls, fault, expected) => {
-    expect(judge(tls, leaf, fault)).toMatchObject(expected);
+    expect(judgeCertificate(tls, leaf, fault)).toMatchObject(expected);
   });
 
   it('a missing certificate does not match a pin', () => {
-    expect(judge({ ...PLAIN, fingerprints: ['AA:BB'] }, undefined, undefined).state).toBe('untrusted');
+    expect(judgeCertificate({ ...PLAIN, fingerprints: ['AA:BB'] }, undefined, undefined).state).toBe('untrusted');
   });
 });
 

@@ -63,14 +63,14 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMI
     socket.once('secureConnect', () => {
       const leaf = parseLeaf(socket.getPeerCertificate());
       const fault = socket.authorized ? undefined : String(socket.authorizationError ?? 'unknown');
-      resolve({ ...judge(tls, leaf, fault), leaf });
+      resolve({ ...judgeCertificate(tls, leaf, fault), leaf });
       socket.destroy();
     });
   });
 }
 
 /** Decides whether a certificate is trusted under these settings. `fault` is the chain or host name error, if any. */
-export function judge(tls: TlsSettings, leaf: Leaf | undefined, fault: string | undefined): Omit<TlsState, 'leaf'> {
+export function judgeCertificate(tls: TlsSettings, leaf: Leaf | undefined, fault: string | undefined): Omit<TlsState, 'leaf'> {
   if (!tls.verify) return { state: 'unchecked', by: undefined, why: fault };
   const by = tls.caPem === undefined ? 'system' : 'ca';
   if (tls.fingerprints.length > 0) {

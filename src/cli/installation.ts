@@ -38,7 +38,7 @@ export function thisInstallation(): Installation {
     node: process.versions['electron'] === undefined ? process.execPath : undefined,
     script: ownScript(),
     isContainer: existsSync('/.dockerenv') || existsSync('/run/.containerenv'),
-    runs: (name, file) => isSameFile(linksOnPath(name, process.env['PATH'] ?? '').at(0), file),
+    runs: (name, file) => isSameFile(findOnPath(name, process.env['PATH'] ?? '').at(0), file),
   };
 }
 
@@ -63,7 +63,7 @@ export function invocationOf(installation: Installation, argv: readonly string[]
   };
 }
 
-export function isImage({ isContainer, script }: Installation): boolean {
+export function isOwnDockerImage({ isContainer, script }: Installation): boolean {
   return isContainer && script === SCRIPT_IN_IMAGE;
 }
 
@@ -71,7 +71,7 @@ export function isImage({ isContainer, script }: Installation): boolean {
 function formatProgramCommand(installation: Installation): string {
   const { platform, node, script, runs } = installation;
   // A container can't see the options that it was started with.
-  if (isImage(installation)) return 'docker run -it --rm OPTIONS mcp-proxmox';
+  if (isOwnDockerImage(installation)) return 'docker run -it --rm OPTIONS mcp-proxmox';
   // PowerShell blocks npm's launchers by default, and takes a quoted path at the start of a line for a string.
   if (platform === 'win32') return `node ${formatPathForShell(installation, script)}`;
   if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
@@ -113,7 +113,7 @@ function ownScript(): string {
  * behind it doesn't.
  */
 export function lastingNodePath(runningNode: string, searchPath: string): string {
-  return linksOnPath(basename(runningNode), searchPath).find((link) => isSameFile(link, runningNode)) ?? runningNode;
+  return findOnPath(basename(runningNode), searchPath).find((link) => isSameFile(link, runningNode)) ?? runningNode;
 }
 
 /** Whether a path of Node.js lasts only as long as its version, like `~/.nvm/versions/node/v22.1.0/…` and `/snap/node/123/…`. */
@@ -122,7 +122,7 @@ export function isVersionedPath(path: string): boolean {
 }
 
 /** Returns every file of this name in the folders of a PATH, except in relative and short-lived folders. */
-export function linksOnPath(name: string, searchPath: string): readonly string[] {
+export function findOnPath(name: string, searchPath: string): readonly string[] {
   const links = searchPath.split(delimiter).map((folder) => join(folder, name));
   return links.filter((link) => isAbsolute(link) && !SHORT_LIVED_FOLDER.test(link) && existsSync(link));
 }

@@ -7,7 +7,7 @@ import { loadSettings } from '../config/load-settings.ts';
 import { BACKUP_SERVER, PROXMOX_VE } from '../config/products.ts';
 import { readFileFromDisk, readNamedFile, resolvePath } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
-import { asksFor, BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, isSet } from '../config/variables.ts';
+import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, hasUrlOrTokenVariable, isSet } from '../config/variables.ts';
 import { DEMO_ACCEPTED_FILE, USUAL_ACCEPTED_FILE, withAcceptedFindings } from './accepted-findings.ts';
 import { DEFAULT_ENV_FILE } from './clients/entry.ts';
 
@@ -45,7 +45,7 @@ export async function openSettings(
   if (role !== undefined) return openDemoSettings(flags, role, fault, printLine);
   if (fault !== undefined)
     throw new ConfigErrors([new ConfigError('--fault', { what: 'works only with the demo cluster', accepts: 'it with --demo' })]);
-  const loadOptions = { env: process.env, flags: await withUsualFile(flags, printLine), recordsOrigin: true };
+  const loadOptions = { env: process.env, flags: await withDefaultSettingsFile(flags, printLine), recordsOrigin: true };
   const settings = withStateFolder(await loadSettings(loadOptions));
   return { settings: await withAcceptedFindings(settings, USUAL_ACCEPTED_FILE, printLine), close: async () => undefined };
 }
@@ -95,7 +95,7 @@ function withStateFolder(settings: Settings): Settings {
  * Adds the settings file that `setup` writes to the flags, if it exists. The file is left out if any part of a connection is
  * given in another way, so that two connections are never mixed.
  */
-export async function withUsualFile(flags: ConfigFlags, printLine: (line: string) => void): Promise<ConfigFlags> {
+export async function withDefaultSettingsFile(flags: ConfigFlags, printLine: (line: string) => void): Promise<ConfigFlags> {
   const { env } = process;
   if (flags.envFile !== undefined || isConnectionInEnvironment()) return flags;
   const envFile = resolvePath(DEFAULT_ENV_FILE, process.cwd());
@@ -107,7 +107,7 @@ export async function withUsualFile(flags: ConfigFlags, printLine: (line: string
 }
 
 function isConnectionInEnvironment(): boolean {
-  return [PROXMOX_VE, BACKUP_SERVER].some((product) => asksFor(product, (name) => isSet(process.env[name])));
+  return [PROXMOX_VE, BACKUP_SERVER].some((product) => hasUrlOrTokenVariable(product, (name) => isSet(process.env[name])));
 }
 
 /** Prints a notice if the file that `setup` wrote is ignored because the environment defines a connection. */

@@ -13,7 +13,7 @@ const MAX_PERIOD_SECONDS = 10_000 * DAY;
  * Parses a date (`2027-01-31`) or a period from now (`90d`) into epoch milliseconds. A date gives the start of that day. If
  * the text is invalid or ambiguous, `wrong` is the error message.
  */
-export function endIn(typed: string, nowMs: number): { readonly ms: number } | { readonly wrong: string } {
+export function parseEndTime(typed: string, nowMs: number): { readonly ms: number } | { readonly wrong: string } {
   const [, ambiguousAmount] = /^(\d+)\s*m$/i.exec(typed.trim()) ?? [];
   if (ambiguousAmount !== undefined)
     return { wrong: `${ambiguousAmount}m can mean minutes or months; write ${ambiguousAmount}mo for months` };

@@ -1,5 +1,5 @@
 import { isLoopbackUrl } from './loopback.ts';
-import { inEntry, type Parsed } from './parsed.ts';
+import { type Parsed, withEntryPosition } from './parsed.ts';
 import { PROXMOX_VE, type ProductSettings } from './products.ts';
 
 /** Maximum number of URLs. A longer list was probably pasted by mistake. */
@@ -17,7 +17,7 @@ export function parseBaseUrls(list: string, product: ProductSettings = PROXMOX_V
   if (entries.length > MAX_URLS) return { fault: { what: `has more than ${MAX_URLS} entries`, accepts: product.urlAccepts } };
   for (const [index, entry] of entries.entries()) {
     const parsed = parseBaseUrl(entry.trim(), product);
-    if (parsed.fault !== undefined) return { fault: inEntry(index, entries, parsed.fault) };
+    if (parsed.fault !== undefined) return { fault: withEntryPosition(index, entries, parsed.fault) };
     urls.add(parsed.value);
   }
   return { value: [...urls] };

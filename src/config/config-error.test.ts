@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { ConfigError, ConfigErrors } from './config-error.ts';
-import { sentence } from './parsed.ts';
+import { sentenceProblem } from './parsed.ts';
 
 test('the message gives the variable, the problem and the accepted values', () => {
-  const error = new ConfigError('PROXMOX_VERIFY_TLS', sentence('"flase" is not a boolean', 'true or false'));
+  const error = new ConfigError('PROXMOX_VERIFY_TLS', sentenceProblem('"flase" is not a boolean', 'true or false'));
   expect(error.message).toBe('PROXMOX_VERIFY_TLS: "flase" is not a boolean; use true or false');
   expect(error).toMatchObject({ kind: 'config', variable: 'PROXMOX_VERIFY_TLS', accepts: 'true or false' });
   expect(new ConfigErrors([error]).message).toBe(`The configuration has a problem:\n- ${error.message}`);

@@ -38,7 +38,7 @@ export class ConfigErrors extends Error {
  * Builds the error for a well-formed setting that can't be used, such as a file that can't be opened or an address that is already
  * in use.
  */
-export function unusable(flag: string, thrown: unknown, accepts: string): ConfigErrors {
+export function unusableSettingError(flag: string, thrown: unknown, accepts: string): ConfigErrors {
   const code = thrown instanceof Error && 'code' in thrown ? ` (${String(thrown.code)})` : '';
   return new ConfigErrors([new ConfigError(flag, { what: `can't be used${code}`, accepts })]);
 }

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { daysMeant } from '../util/time/typed-times.ts';
 import { HEALTH_SKIP_NAMES, MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
-import { SMALL, TOOLSET_WORDS } from './toolsets.ts';
+import { SMALL_PRESET, TOOLSET_WORDS } from './toolsets.ts';
 
 /** Cluster names are short, lower case and safe to include in any answer. */
 const CLUSTER_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
@@ -157,7 +157,7 @@ export const fileSchema = z.strictObject({
   clusters: namedEntriesSchema(clusterSchema, 'Clusters'),
   backupServers: namedEntriesSchema(backupServerSchema, 'Proxmox Backup Servers'),
   toolsets: z
-    .array(z.enum([...TOOLSET_WORDS, SMALL.word]))
+    .array(z.enum([...TOOLSET_WORDS, SMALL_PRESET.word]))
     .min(1)
     .optional()
     .describe('Enabled toolsets, or "small"; "default" if omitted.'),

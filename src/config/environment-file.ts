@@ -1,4 +1,4 @@
-import { type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { Environment } from './variables.ts';
 
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
@@ -31,7 +31,7 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     const line = index + 1;
     const written = lines[index]?.trim() ?? '';
     if (written === '' || written.startsWith('#')) continue;
-    const fault = (what: string): Parsed<never> => ({ fault: sentence(`line ${line} ${what}`, ACCEPTS) });
+    const fault = (what: string): Parsed<never> => ({ fault: sentenceProblem(`line ${line} ${what}`, ACCEPTS) });
     const [, name, rawValue = ''] = ASSIGNMENT.exec(written) ?? [];
     if (name === undefined || /^\$env:/i.test(name)) return fault(whyNoAssignment(written));
     const ownName = OWN_VARIABLE.exec(name)?.[0];

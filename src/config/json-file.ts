@@ -1,6 +1,6 @@
 /** Reads the JSON files that people edit by hand. Comments and trailing commas are allowed. */
 import { getNodeValue, type JSONPath, type ParseErrorCode, parseTree, printParseErrorCode, visit } from 'jsonc-parser';
-import { type Parsed, sentence, type ValueProblem } from './parsed.ts';
+import { type Parsed, sentenceProblem, type ValueProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 
 /** Limits nesting, because the parser recurses. Our deepest setting is on the fifth level. */
@@ -48,7 +48,7 @@ type RepeatedKeyHandler = (path: JSONPath, problem: ValueProblem) => boolean;
 /** Parses a file's text. A fault names the line and the cause, and quotes nothing but a plain key: values may be secrets. */
 export function parseJsonFile(written: string, maxValues: number = MAX_VALUES, onRepeat?: RepeatedKeyHandler): Parsed<unknown> {
   const text = withPlainIndents(written);
-  if (text.trim() === '') return { fault: sentence('the file is empty', ACCEPTS) };
+  if (text.trim() === '') return { fault: sentenceProblem('the file is empty', ACCEPTS) };
   const fault = findFirstProblem(text, maxValues, onRepeat);
   if (fault !== undefined) return { fault };
   const tree = parseTree(text, [], PARSER_OPTIONS);
@@ -104,7 +104,7 @@ function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKey
     if (earlierLine === undefined) return;
     const accepts = 'each name once: rename or remove one of them';
     const what = `line ${line + 1} repeats ${quoted(key)} from line ${earlierLine + 1}`;
-    const isHandled = onRepeat?.(path(), sentence(what, accepts)) ?? false;
+    const isHandled = onRepeat?.(path(), sentenceProblem(what, accepts)) ?? false;
     if (!isHandled) throw new InvalidJson(what, accepts);
   };
   const onError = (code: ParseErrorCode, _offset: number, _length: number, line: number, column: number): void => {
@@ -126,7 +126,7 @@ function findFirstProblem(text: string, maxValues: number, onRepeat: RepeatedKey
     );
     return undefined;
   } catch (thrown) {
-    if (thrown instanceof InvalidJson) return sentence(thrown.message, thrown.accepts);
+    if (thrown instanceof InvalidJson) return sentenceProblem(thrown.message, thrown.accepts);
     throw thrown;
   }
 }

@@ -11,12 +11,12 @@ import { BACKUP_SERVER, PROXMOX_VE, type ProductSettings } from './products.ts';
 import { type ReadFile, readFileFromDisk, readNamedFile, resolvePath } from './read-file.ts';
 import { type ClusterSettings, type ConnectionSettings, MAX_ANSWER_CHARS, NO_HEALTH, type Settings } from './settings.ts';
 import { gatherSources, type Sources } from './sources.ts';
-import { BACKUP_SERVER_TOOLSET, DEFAULT_GROUP, SMALL, type ToolChoice, type ToolsetName } from './toolsets.ts';
+import { BACKUP_SERVER_TOOLSET, DEFAULT_GROUP, SMALL_PRESET, type ToolChoice, type ToolsetName } from './toolsets.ts';
 import {
-  asksFor,
   BACKUP_SERVER_VARIABLES,
   CONNECTION_VARIABLES,
   type Environment,
+  hasUrlOrTokenVariable,
   type RawSetting,
   type VariableName,
 } from './variables.ts';
@@ -74,7 +74,8 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
     ...(small && { small }),
     ...(clusters.size === 0 && backupServers.size > 0 && { withoutCluster: true }),
     output: behaviour.output ?? file?.output ?? 'text',
-    maxAnswerChars: behaviour.maxAnswerChars ?? file?.maxAnswerChars ?? (small ? SMALL.answerChars : MAX_ANSWER_CHARS.default),
+    maxAnswerChars:
+      behaviour.maxAnswerChars ?? file?.maxAnswerChars ?? (small ? SMALL_PRESET.answerChars : MAX_ANSWER_CHARS.default),
     logExcerpts: behaviour.logExcerpts ?? file?.logExcerpts,
     health: { ...(file?.health ?? NO_HEALTH), ...(behaviour.healthSkip && { skip: behaviour.healthSkip }) },
     acceptedFile: acceptedPath(sources, file?.clusters && file.path, flags),
@@ -120,7 +121,7 @@ function resolveConnections({ sources, flags, isFileNamed, file, timeoutMs }: Co
  * configuration file doesn't count.
  */
 function hasConnectionVariables(product: ProductSettings, sources: Sources, file: FileSettings | undefined): boolean {
-  return asksFor(product, (name) => {
+  return hasUrlOrTokenVariable(product, (name) => {
     if (sources.refused.has(name)) return true;
     return sources.given.has(name) && !file?.secretVariables.has(name);
   });

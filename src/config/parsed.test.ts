@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { parseJsonFile } from './json-file.ts';
-import { inEntry } from './parsed.ts';
+import { withEntryPosition } from './parsed.ts';
 
 test('a problem gets the subject "entry" only in a list of several', () => {
   const problem = { what: 'is empty', accepts: 'a name' };
-  expect(inEntry(0, ['a'], problem)).toEqual(problem);
-  expect(inEntry(0, ['a', 'b'], problem)).toMatchObject({ hasSubject: true });
+  expect(withEntryPosition(0, ['a'], problem)).toEqual(problem);
+  expect(withEntryPosition(0, ['a', 'b'], problem)).toMatchObject({ hasSubject: true });
 });
 
 test.each(['', '{', '{"a":1,"a":2}'])('the problem of the file %j has its own subject', (text) => {

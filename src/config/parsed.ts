@@ -16,11 +16,13 @@ export type Parsed<T> =
   { readonly value: T; readonly fault?: undefined } | { readonly value?: undefined; readonly fault: ValueProblem };
 
 /** A problem that is a full sentence, such as `"flase" is not a boolean` or `the file is empty`. */
-export function sentence(what: string, accepts: string): ValueProblem {
+export function sentenceProblem(what: string, accepts: string): ValueProblem {
   return { what, accepts, hasSubject: true };
 }
 
 /** Says which entry of a list has the problem, if there are several. */
-export function inEntry(index: number, entries: readonly unknown[], problem: ValueProblem): ValueProblem {
-  return entries.length === 1 ? problem : sentence(`entry ${index + 1} of ${entries.length} ${problem.what}`, problem.accepts);
+export function withEntryPosition(index: number, entries: readonly unknown[], problem: ValueProblem): ValueProblem {
+  return entries.length === 1
+    ? problem
+    : sentenceProblem(`entry ${index + 1} of ${entries.length} ${problem.what}`, problem.accepts);
 }

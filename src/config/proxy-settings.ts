@@ -1,7 +1,7 @@
 /** What a reverse proxy in front of the API may ask for: extra headers and a client certificate. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { Secret } from '../redact/secret.ts';
-import { type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { Problems } from './problems.ts';
 import { permissionWarning, readNamedFile } from './read-file.ts';
 import type { ClientCertificate, ExtraHeaders } from './settings.ts';
@@ -46,7 +46,7 @@ function parseHeaders(text: string): Parsed<ExtraHeaders> {
   for (const [index, written] of text.split('\n').entries()) {
     const line = written.trim();
     if (line === '' || line.startsWith('#')) continue;
-    const fault = (what: string, accepts = HEADERS_ACCEPTS) => ({ fault: sentence(`line ${index + 1} ${what}`, accepts) });
+    const fault = (what: string, accepts = HEADERS_ACCEPTS) => ({ fault: sentenceProblem(`line ${index + 1} ${what}`, accepts) });
     const [, name, value = ''] = HEADER_LINE.exec(line) ?? [];
     if (name === undefined) return fault('does not start with a header name and a colon');
     if (RESERVED_HEADER.test(name))
@@ -82,11 +82,11 @@ export function readClientCertificate(
 
 function parseChain(text: string, accepts: string): Parsed<string> {
   const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-  if (blocks === null) return { fault: sentence('the file contains no PEM certificate', accepts) };
+  if (blocks === null) return { fault: sentenceProblem('the file contains no PEM certificate', accepts) };
   try {
     return { value: blocks.map((block) => new X509Certificate(block).toString()).join('') };
   } catch {
-    return { fault: sentence('the file contains a damaged certificate', accepts) };
+    return { fault: sentenceProblem('the file contains a damaged certificate', accepts) };
   }
 }
 
@@ -94,7 +94,7 @@ const KEY_FILE_ACCEPTS = "the path of a PEM file with the client certificate's k
 
 /** Parses a private key, and checks that it belongs to the certificate. `hasOwnFile` is false if the two share a file. */
 function parseKey(text: string, certPem: string, hasOwnFile: boolean): Parsed<Secret> {
-  const fault = (what: string): Parsed<Secret> => ({ fault: sentence(what, KEY_FILE_ACCEPTS) });
+  const fault = (what: string): Parsed<Secret> => ({ fault: sentenceProblem(what, KEY_FILE_ACCEPTS) });
   if (!text.includes('PRIVATE KEY-----')) {
     if (hasOwnFile) return fault('the file contains no PEM private key');
     return { fault: { what: "is not set, and the certificate's file contains no key", accepts: KEY_FILE_ACCEPTS } };

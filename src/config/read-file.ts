@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { decodeText } from './decode-text.ts';
-import { type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { RawSetting } from './variables.ts';
 
 /** A file's text, and its permission bits if the system has them (Windows doesn't). */
@@ -100,17 +100,19 @@ export interface NamedFile extends FileText {
 
 /** Reads the file that a setting points to. Errors include the file name and the reason, never the contents. */
 export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: string): Parsed<NamedFile> {
-  if (given.text.includes('\0')) return { fault: sentence('the file name contains a NUL character', accepts) };
+  if (given.text.includes('\0')) return { fault: sentenceProblem('the file name contains a NUL character', accepts) };
   // In JSON, "C:\new\test.pem" is valid, and holds a line break and a tab.
   if (/[\b\f\n\r\t]/.test(given.text))
-    return { fault: sentence('the file name contains a control character (in JSON, write each backslash twice)', accepts) };
+    return {
+      fault: sentenceProblem('the file name contains a control character (in JSON, write each backslash twice)', accepts),
+    };
   const path = resolvePath(given.text, given.base);
   // A value that doesn't look like a path may be a misplaced secret. Check the raw value, not the resolved path.
-  const shown = isSafeToShow(given.text) ? `"${fromHome(path)}"` : 'the file';
+  const shown = isSafeToShow(given.text) ? `"${abbreviateHome(path)}"` : 'the file';
   try {
     return { value: { ...readFile(path), path, shown } };
   } catch (error) {
-    return { fault: sentence(`${shown} ${whyUnreadable(error)}`, accepts) };
+    return { fault: sentenceProblem(`${shown} ${whyUnreadable(error)}`, accepts) };
   }
 }
 
@@ -118,7 +120,7 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
  * Replaces the home folder in a path with `~`. `report --send` passes an error on to a push service, which needn't learn the
  * user's name.
  */
-export function fromHome(path: string): string {
+export function abbreviateHome(path: string): string {
   const home = homeFolder();
   return path.startsWith(`${home}${sep}`) ? `~${path.slice(home.length)}` : path;
 }

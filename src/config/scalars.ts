@@ -1,4 +1,4 @@
-import { type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 import { HEALTH_SKIP_NAMES, type HealthSkip, MAX_ANSWER_CHARS, type OutputForm, TIMEOUT_SECONDS } from './settings.ts';
 
@@ -16,14 +16,14 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
 /** Parses `true/false`, `1/0`, `yes/no` or `on/off`, case-insensitively. */
 export function parseBoolean(text: string): Parsed<boolean> {
   const value = BOOLEANS.get(text.toLowerCase());
-  if (value === undefined) return { fault: sentence(`${quoted(text)} is not a boolean`, 'true or false') };
+  if (value === undefined) return { fault: sentenceProblem(`${quoted(text)} is not a boolean`, 'true or false') };
   return { value };
 }
 
 /** Parses a number of seconds, with up to three decimal places, and returns milliseconds. */
 export function parseTimeout(text: string): Parsed<number> {
   if (!/^\d{1,9}(\.\d{1,3})?$/.test(text)) {
-    return { fault: sentence(`${quoted(text)} is not a number of seconds`, timeoutAccepts) };
+    return { fault: sentenceProblem(`${quoted(text)} is not a number of seconds`, timeoutAccepts) };
   }
   return timeoutFromSeconds(Number(text));
 }
@@ -32,7 +32,7 @@ export function parseTimeout(text: string): Parsed<number> {
 export function timeoutFromSeconds(seconds: number): Parsed<number> {
   if (seconds >= TIMEOUT_SECONDS.min && seconds <= TIMEOUT_SECONDS.max) return { value: Math.round(seconds * 1000) };
   const unit = seconds >= 1000 ? ' (the unit is seconds, not milliseconds)' : '';
-  return { fault: sentence(`${quoted(String(seconds))} is out of range${unit}`, timeoutAccepts) };
+  return { fault: sentenceProblem(`${quoted(String(seconds))} is out of range${unit}`, timeoutAccepts) };
 }
 
 const timeoutAccepts = `seconds from ${TIMEOUT_SECONDS.min} to ${TIMEOUT_SECONDS.max}, for example ${TIMEOUT_SECONDS.default}`;
@@ -42,7 +42,7 @@ export function parseMaxAnswerChars(text: string): Parsed<number> {
   const value = Number(text);
   if (/^\d{1,9}$/.test(text) && value >= MAX_ANSWER_CHARS.min && value <= MAX_ANSWER_CHARS.max) return { value };
   const accepts = `a whole number from ${MAX_ANSWER_CHARS.min} to ${MAX_ANSWER_CHARS.max}`;
-  return { fault: sentence(`${quoted(text)} is not an accepted length`, accepts) };
+  return { fault: sentenceProblem(`${quoted(text)} is not an accepted length`, accepts) };
 }
 
 /** Parses a comma-separated list of the reads that health checks leave out. */
@@ -51,7 +51,7 @@ export function parseHealthSkip(text: string): Parsed<readonly HealthSkip[]> {
   const unknown = words.find((word) => !HEALTH_SKIP_NAMES.some((name) => name === word));
   if (unknown === undefined) return { value: HEALTH_SKIP_NAMES.filter((name) => words.includes(name)) };
   return {
-    fault: sentence(`${quoted(unknown)} is not a read that can be skipped`, `a list of ${HEALTH_SKIP_NAMES.join(', ')}`),
+    fault: sentenceProblem(`${quoted(unknown)} is not a read that can be skipped`, `a list of ${HEALTH_SKIP_NAMES.join(', ')}`),
   };
 }
 
@@ -59,5 +59,5 @@ export function parseHealthSkip(text: string): Parsed<readonly HealthSkip[]> {
 export function parseOutput(text: string): Parsed<OutputForm> {
   const word = text.toLowerCase();
   if (word === 'text' || word === 'structured') return { value: word };
-  return { fault: sentence(`${quoted(text)} is not an output format`, 'text or structured') };
+  return { fault: sentenceProblem(`${quoted(text)} is not an output format`, 'text or structured') };
 }

@@ -2,7 +2,7 @@
 
 import type * as z from 'zod';
 import { acceptanceSchema, backupServerSchema, clusterSchema, fileSchema, healthSchema } from './config-schema.ts';
-import { sentence, type ValueProblem } from './parsed.ts';
+import { sentenceProblem, type ValueProblem } from './parsed.ts';
 import type { Problems } from './problems.ts';
 import { quoted } from './quoted.ts';
 import { HEALTH_SKIP_NAMES, MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
@@ -117,15 +117,18 @@ export function unknownSetting(key: string, knownNames: readonly string[]): Valu
   const shown = maskUnsafeKey(key);
   if (shown === '…') return { what: 'has an unknown setting', accepts };
   const suggestion = closest(key, knownNames);
-  return sentence(`"${shown}" is not a setting${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`, accepts);
+  return sentenceProblem(
+    `"${shown}" is not a setting${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
+    accepts,
+  );
 }
 
 function describeWrongValue(value: unknown, options: readonly string[], accepts: string): ValueProblem {
   if (value === undefined) return { what: 'is missing', accepts };
-  if (Array.isArray(value)) return sentence(`a list of ${value.length} is not accepted here`, accepts);
-  if (typeof value === 'object' && value !== null) return sentence('this object is not accepted here', accepts);
+  if (Array.isArray(value)) return sentenceProblem(`a list of ${value.length} is not accepted here`, accepts);
+  if (typeof value === 'object' && value !== null) return sentenceProblem('this object is not accepted here', accepts);
   const suggestion = typeof value === 'string' ? closest(value, options) : undefined;
-  return sentence(
+  return sentenceProblem(
     `${quoted(String(value))} is not accepted here${suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`}`,
     accepts,
   );

@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { inEntry, type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem, withEntryPosition } from './parsed.ts';
 import { quoted } from './quoted.ts';
 
 const CA_ACCEPTS = 'a PEM file with the CA certificate, such as /etc/pve/pve-root-ca.pem copied from a node';
@@ -52,7 +52,7 @@ export function parseFingerprints(entries: readonly string[]): Parsed<readonly s
   const pins = new Set<string>();
   if (entries.length > MAX_PINS) return { fault: { what: `has more than ${MAX_PINS} entries`, accepts: PIN_ACCEPTS } };
   for (const [index, entry] of entries.entries()) {
-    const fault = (what: string): Parsed<never> => ({ fault: inEntry(index, entries, { what, accepts: PIN_ACCEPTS }) });
+    const fault = (what: string): Parsed<never> => ({ fault: withEntryPosition(index, entries, { what, accepts: PIN_ACCEPTS }) });
     // Strip the prefix that openssl prints: "SHA256 Fingerprint=AA:BB".
     const hex = entry.trim().replace(/^sha-?256\s*(fingerprint)?\s*[:=]\s*/i, '');
     if (hex === '') return fault('is empty');
@@ -71,7 +71,7 @@ export function parseServername(text: string): Parsed<string> {
   if (isIP(text.replace(/^\[|\]$/g, '')) !== 0) return { fault: { what: 'is an address, not a host name', accepts } };
   const label = '[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?';
   if (text.length > MAX_HOST_NAME_CHARS || !new RegExp(`^${label}(\\.${label})*$`).test(text)) {
-    return { fault: sentence(`${quoted(text)} is not a host name`, accepts) };
+    return { fault: sentenceProblem(`${quoted(text)} is not a host name`, accepts) };
   }
   return { value: text.toLowerCase() };
 }

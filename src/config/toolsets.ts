@@ -1,6 +1,6 @@
 /** A toolset is a named group of tools that the settings switch on or off together. */
 
-import { type Parsed, sentence } from './parsed.ts';
+import { type Parsed, sentenceProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 import { closest } from './suggest.ts';
 
@@ -55,7 +55,7 @@ export function selectToolsets(words: readonly string[]): Parsed<readonly Toolse
   for (const written of words) {
     const word = written.trim().toLowerCase();
     const names = GROUPS.get(word) ?? (isToolsetName(word) ? [word] : undefined);
-    if (names === undefined) return { fault: sentence(unknownToolset(word), ACCEPTS) };
+    if (names === undefined) return { fault: sentenceProblem(unknownToolset(word), ACCEPTS) };
     for (const name of names) chosen.add(name);
   }
   if (chosen.size === 0) return { fault: { what: 'lists no toolsets', accepts: ACCEPTS } };
@@ -63,7 +63,7 @@ export function selectToolsets(words: readonly string[]): Parsed<readonly Toolse
 }
 
 /** The preset for models with a small context: a few tools, and short answers. */
-export const SMALL = {
+export const SMALL_PRESET = {
   word: 'small',
   toolsets: ['cluster', 'guests', 'backups', 'tasks', BACKUP_SERVER_TOOLSET],
   tools: [
@@ -107,17 +107,20 @@ export function isInToolsets(toolsets: readonly ToolsetName[] | undefined, { nam
   return toolsets.some((listed) => listed === toolset || listed === FORMER_TOOLSETS.get(name));
 }
 
-export function isChosen({ toolsets, small, withoutCluster }: ToolChoice, tool: NamedTool): boolean {
+export function isToolChosen({ toolsets, small, withoutCluster }: ToolChoice, tool: NamedTool): boolean {
   if (withoutCluster === true && tool.name === WORKS_WITHOUT_CLUSTER) return true;
-  return isInToolsets(toolsets, tool) && (!small || SMALL.tools.some((name) => name === tool.name));
+  return isInToolsets(toolsets, tool) && (!small || SMALL_PRESET.tools.some((name) => name === tool.name));
 }
 
 /** Like {@link selectToolsets}, but also accepts the preset `small`, which can be chosen only for the whole server. */
 export function selectTools(words: readonly string[]): Parsed<ToolChoice> {
-  if (words.some((word) => word.trim().toLowerCase() === SMALL.word)) {
-    if (words.length === 1) return { value: { toolsets: SMALL.toolsets, small: true } };
+  if (words.some((word) => word.trim().toLowerCase() === SMALL_PRESET.word)) {
+    if (words.length === 1) return { value: { toolsets: SMALL_PRESET.toolsets, small: true } };
     return {
-      fault: { what: `combines ${SMALL.word} with other toolsets`, accepts: `${SMALL.word} alone, or a list without it` },
+      fault: {
+        what: `combines ${SMALL_PRESET.word} with other toolsets`,
+        accepts: `${SMALL_PRESET.word} alone, or a list without it`,
+      },
     };
   }
   const { value, fault } = selectToolsets(words);

@@ -36,7 +36,7 @@ export const BACKUP_SERVER_VARIABLES = [
 ] as const;
 
 /** Whether any of the variables that a connection to the product needs is set. */
-export function asksFor({ prefix }: ProductSettings, isSet: (name: VariableName) => boolean): boolean {
+export function hasUrlOrTokenVariable({ prefix }: ProductSettings, isSet: (name: VariableName) => boolean): boolean {
   return (['URL', 'TOKEN_ID', 'TOKEN_SECRET', 'TOKEN_SECRET_FILE'] as const).some((name) => isSet(`${prefix}_${name}`));
 }
 
@@ -76,7 +76,7 @@ export interface Misspelt {
  * backup server is being configured.
  */
 export function misspeltVariables(env: Environment): Misspelt[] {
-  const products = asksFor(BACKUP_SERVER, (name) => isSet(env[name])) ? [PROXMOX_VE, BACKUP_SERVER] : [PROXMOX_VE];
+  const products = hasUrlOrTokenVariable(BACKUP_SERVER, (name) => isSet(env[name])) ? [PROXMOX_VE, BACKUP_SERVER] : [PROXMOX_VE];
   const misspellings: Misspelt[] = [];
   for (const [written, value] of Object.entries(env)) {
     const upperCaseName = written.toUpperCase();

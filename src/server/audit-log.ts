@@ -1,7 +1,7 @@
 /** One JSON line per call: caller, tool, arguments, cluster, cost and outcome. Secrets and answers are never logged. */
 import { createWriteStream } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { unusable } from '../config/config-error.ts';
+import { unusableSettingError } from '../config/config-error.ts';
 import { configuredSecrets } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { knownSecrets } from '../redact/fields/known-secrets.ts';
@@ -138,7 +138,7 @@ export async function openAuditLog(path: string, settings: Settings, printLine: 
   try {
     await (await open(path, 'a', 0o600)).close();
   } catch (thrown) {
-    throw unusable('--audit-log', thrown, 'a writable file, or - for standard error');
+    throw unusableSettingError('--audit-log', thrown, 'a writable file, or - for standard error');
   }
   const stream = createWriteStream(path, { flags: 'a', mode: 0o600 });
   let hasFailed = false;

@@ -1,5 +1,5 @@
 import type { CallToolResult } from '@modelcontextprotocol/server';
-import { isChosen } from '../config/toolsets.ts';
+import { isToolChosen } from '../config/toolsets.ts';
 import { withCardData } from './apps.ts';
 import type { Audit } from './audit-log.ts';
 import { type Caller, scopeRuntime } from './caller.ts';
@@ -28,7 +28,7 @@ export async function callTool(
   const { settings, clock } = runtime;
   const started = clock.now();
   // Only this tool's code is loaded. A tool that the settings don't enable counts as unknown.
-  const tool = await TOOL_INDEX.find((entry) => entry.name === name && isChosen(settings, entry))?.load();
+  const tool = await TOOL_INDEX.find((entry) => entry.name === name && isToolChosen(settings, entry))?.load();
   if (tool === undefined) {
     audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome: undefined });
     return undefined;

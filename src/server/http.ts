@@ -3,7 +3,7 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
+import { ConfigError, ConfigErrors, unusableSettingError } from '../config/config-error.ts';
 import { isLoopback } from '../config/loopback.ts';
 import { readFileFromDisk } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
@@ -231,7 +231,7 @@ function createHttpOrTlsServer(
   try {
     server = createTlsServer({ ...limits, handshakeTimeout: LIMIT_MS.client.headers, ...readTlsFiles() }, listener);
   } catch (thrown) {
-    throw unusable('--tls-cert', thrown, 'a PEM certificate chain and its key');
+    throw unusableSettingError('--tls-cert', thrown, 'a PEM certificate chain and its key');
   }
   const renew = (): void => {
     try {
@@ -270,7 +270,7 @@ function createMetricsServer(metrics: Metrics): Server {
 /** Resolves with `host:port` once the server is listening. */
 function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(unusable(flag, error, 'an unused address on this machine')));
+    server.once('error', (error) => reject(unusableSettingError(flag, error, 'an unused address on this machine')));
     server.listen(port, host, () => {
       const bound = server.address();
       if (typeof bound !== 'object' || bound === null) return resolve(`${urlHost(host)}:${port}`);

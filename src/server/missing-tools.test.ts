@@ -4,7 +4,7 @@ import { suggestedCalls } from '../../test/support/follow-next.ts';
 import { type Harness, type HarnessOptions, openHarness } from '../../test/support/harness.ts';
 import { linesOf } from '../../test/support/read-answer.ts';
 import type { ClusterSettings } from '../config/settings.ts';
-import { DEFAULT_TOOLSETS, SMALL } from '../config/toolsets.ts';
+import { DEFAULT_TOOLSETS, SMALL_PRESET } from '../config/toolsets.ts';
 import { callTool } from './call-tool.ts';
 import { type Caller, scopeRuntime } from './caller.ts';
 import { missingTools } from './missing-tools.ts';
@@ -63,7 +63,7 @@ test("a limit that somebody chose isn't questioned", async () => {
     await ask(usual, ...CEPH, { name: 'desk', toolsets: new Set(['cluster']) }),
     await ask(usual, ...CEPH, { name: 'desk', clusters: new Set(['demo']) }),
     await ask(await open({ settings: { toolsets, clusters: clusters({ name: 'lab', toolsets }) } }), ...CEPH),
-    await ask(await open({ settings: { toolsets: SMALL.toolsets, small: true } }), ...CEPH),
+    await ask(await open({ settings: { toolsets: SMALL_PRESET.toolsets, small: true } }), ...CEPH),
   ];
   expect(answers.map(({ tools, settings }) => [tools[0], settings])).toEqual(answers.map(() => ['check_health', []]));
 });

@@ -1,8 +1,8 @@
 import {
   BACKUP_SERVER_TOOLSET,
   DEFAULT_TOOLSETS,
-  isChosen,
   isInToolsets,
+  isToolChosen,
   OPT_IN_TOOLSETS,
   type ToolsetName,
 } from '../config/toolsets.ts';
@@ -21,7 +21,7 @@ export function missingTools({ settings, isLimited }: Runtime, cluster?: string)
   const clusterToolsets = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
   const clusterTools = TOOL_INDEX.filter(({ toolset }) => toolset !== BACKUP_SERVER_TOOLSET);
   const missing = [
-    ...TOOL_INDEX.filter((tool) => !isChosen(settings, tool)),
+    ...TOOL_INDEX.filter((tool) => !isToolChosen(settings, tool)),
     ...clusterTools.filter((tool) => !isInToolsets(clusterToolsets, tool)),
   ];
   // Offer a setting only for tools that are off by default, which the owner may not know of. Any other is off by choice.

@@ -1,4 +1,4 @@
-import { isChosen, type ToolChoice } from '../config/toolsets.ts';
+import { isToolChosen, type ToolChoice } from '../config/toolsets.ts';
 import type { Tool } from '../toolkit/define-tool.ts';
 import { checkTokenAccess } from './access/check-token-access.ts';
 import { listPools } from './access/list-pools.ts';
@@ -87,5 +87,5 @@ export const catalog: readonly Tool[] = [
 
 /** Returns the tools that are switched on. */
 export function toolsOf(choice: ToolChoice): readonly Tool[] {
-  return catalog.filter((tool) => isChosen(choice, tool));
+  return catalog.filter((tool) => isToolChosen(choice, tool));
 }

@@ -5,7 +5,7 @@ import { acceptanceSchema } from '../../config/config-schema.ts';
 import { knownCheckOf } from '../../health/run/select-checks.ts';
 import { isoDay } from '../../util/time/typed-times.ts';
 import { UsageError } from '../shell/tool-words.ts';
-import { endIn, TRANSIENT_DAYS } from '../typed-end.ts';
+import { parseEndTime, TRANSIENT_DAYS } from '../typed-end.ts';
 import type { ClusterFlags } from '../view.ts';
 import type { Wanted } from './names.ts';
 
@@ -60,7 +60,7 @@ function parseWanted([check, ...names]: readonly string[], { tag }: AcceptFlags)
 }
 
 function parseLastDay(typed: string, nowMs: number): string {
-  const end = endIn(typed, nowMs);
+  const end = parseEndTime(typed, nowMs);
   if ('wrong' in end) throw new UsageError(`--until: ${end.wrong}`);
   const day = isoDay(end.ms);
   if (day < isoDay(nowMs)) throw new UsageError(`--until: ${day} is in the past`);

@@ -1,7 +1,7 @@
 /** Reads the file of accepted findings, which several clusters can share, and sorts its entries by whose they are. */
 
 import type { Acceptance } from '../../config/settings.ts';
-import { withTodaysIds } from '../accepted-findings.ts';
+import { withCurrentIds } from '../accepted-findings.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { editEntries, readEntries } from './edit-file.ts';
 import { replacementKey } from './entries.ts';
@@ -19,7 +19,7 @@ export interface StoredEntries {
 
 /** @throws UnusableFile */
 export async function readStoredEntries(context: AcceptContext): Promise<StoredEntries> {
-  const entries = (await readEntries(context.file)).map(withTodaysIds);
+  const entries = (await readEntries(context.file)).map(withCurrentIds);
   const matchCluster = await context.readClusterMatch(entries);
   return {
     own: entries.filter((entry) => matchCluster(entry) === 'own'),
@@ -28,7 +28,7 @@ export async function readStoredEntries(context: AcceptContext): Promise<StoredE
     change(add, remove) {
       const keys = new Set([...add, ...remove].map(replacementKey));
       const removes = (entry: Acceptance): boolean =>
-        keys.has(replacementKey(withTodaysIds(entry))) && matchCluster(entry) === 'own';
+        keys.has(replacementKey(withCurrentIds(entry))) && matchCluster(entry) === 'own';
       return editEntries(context.file, { add, removes });
     },
   };

@@ -6,13 +6,13 @@ import { missingText, reachText } from '../../tools/access/token-text.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import type { ServerReport } from './check-server.ts';
 import type { ConnectionReport } from './check-targets.ts';
-import { clusterVerdictOf, exitOf, type Reports, serverVerdictOf, type Verdict } from './verdict.ts';
+import { clusterVerdictOf, overallExitCode, type Reports, serverVerdictOf, type Verdict } from './verdict.ts';
 
 /** Converts the reports to JSON, with stable keys and no secrets. Keys for time values include the unit. */
 export function reportJson(reports: Reports): unknown {
   return {
     program: `mcp-proxmox ${VERSION}`,
-    exit_code: exitOf(reports),
+    exit_code: overallExitCode(reports),
     clusters: reports.clusters.map(clusterJson),
     backup_servers: reports.servers.length === 0 ? undefined : reports.servers.map(serverJson),
   };

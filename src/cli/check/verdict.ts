@@ -119,7 +119,7 @@ function judgeConnection(report: ConnectionReport, token: TokenSummary | undefin
  * Returns the worst exit code. If there is also a cluster, an unreachable backup server gives only `EXIT.failed`, because
  * many are switched off by day.
  */
-export function exitOf({ clusters, servers }: Reports): ExitCode {
+export function overallExitCode({ clusters, servers }: Reports): ExitCode {
   const clusterCodes = clusters.map((report) => clusterVerdictOf(report).exit);
   const serverCodes = servers.map((report) => serverVerdictOf(report).exit);
   const mainCodes = clusters.length > 0 ? clusterCodes : serverCodes;

@@ -229,6 +229,6 @@ export const CLIENTS: readonly ClientDefinition[] = [
 
 export const CLIENT_IDS: readonly string[] = CLIENTS.map((client) => client.id);
 
-export function clientOf(id: string): ClientDefinition | undefined {
+export function findClient(id: string): ClientDefinition | undefined {
   return CLIENTS.find((client) => client.id === id);
 }

@@ -74,7 +74,7 @@ function expandHome(path: string): string {
  * Whether the entry runs an installed `mcp-proxmox` command that no longer exists, as after its version of Node.js was
  * removed.
  */
-export function hasLostCommand({ command }: OwnEntry): boolean {
+export function hasMissingCommand({ command }: OwnEntry): boolean {
   const path = expandHome(command);
   return !NODE_EXECUTABLE.test(path) && isAbsolute(path) && !existsSync(path);
 }

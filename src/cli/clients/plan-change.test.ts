@@ -2,12 +2,12 @@ import { mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { clientOf } from './clients.ts';
+import { findClient } from './clients.ts';
 import { planChange } from './plan-change.ts';
 
 const snippet = { name: 'proxmox', entry: { command: 'node', args: [] }, inputs: [] };
 const newPath = () => join(mkdtempSync(join(tmpdir(), 'plan-')), 'file');
-const plan = (id: string, file: string) => planChange(clientOf(id) ?? expect.unreachable(), snippet, file);
+const plan = (id: string, file: string) => planChange(findClient(id) ?? expect.unreachable(), snippet, file);
 
 it.each([
   ['cursor', Buffer.from('{"a": "José"}', 'latin1'), 'WINDOWS-1252'],

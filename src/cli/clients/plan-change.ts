@@ -1,4 +1,4 @@
-import { encodingOf } from '../../config/decode-text.ts';
+import { detectEncoding } from '../../config/decode-text.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { backupAndWrite, readIfExists } from './backup-and-write.ts';
 import type { ClientDefinition } from './clients.ts';
@@ -49,7 +49,7 @@ async function readAndMerge(client: ClientDefinition, snippet: ClientSnippet, fi
     if (thrown instanceof UnusableFile) return { ok: false, why: `it ${thrown.why}` };
     throw thrown;
   }
-  const encoding = bytes === undefined ? 'utf-8' : encodingOf(bytes);
+  const encoding = bytes === undefined ? 'utf-8' : detectEncoding(bytes);
   if (encoding !== 'utf-8') return { ok: false, why: `it is saved as ${encoding.toUpperCase()}; save it as UTF-8` };
   return mergeClientFile(client, snippet, bytes?.toString());
 }

@@ -14,7 +14,7 @@ import { hasPassed } from '../../util/time/has-passed.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Failure } from '../../view/answers.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { withUsualFile } from '../open-settings.ts';
+import { withDefaultSettingsFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
 import { exitCodeFor } from '../shell/call.ts';
 import { type OneCluster, openOneCluster } from '../view.ts';
@@ -94,7 +94,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
 async function openCluster(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
   if (plan.demo === true || !plan.isOnlyNews) return openOneCluster(plan, notify);
   const originLines: string[] = [];
-  const { envFile, config } = await withUsualFile({ envFile: plan.settings, config: plan.config }, (line) =>
+  const { envFile, config } = await withDefaultSettingsFile({ envFile: plan.settings, config: plan.config }, (line) =>
     originLines.push(line),
   );
   return openOneCluster({ ...plan, settings: envFile, config }, notify).catch((thrown: unknown) => {

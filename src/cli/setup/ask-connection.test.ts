@@ -8,7 +8,7 @@ import { generate } from 'selfsigned';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { askConnection } from './ask-connection.ts';
 import { Skipped } from './dialog.ts';
-import { SERVER } from './subjects.ts';
+import { SERVER } from './setup-targets.ts';
 
 test("the defaults lead past a proposed backup server that can't be reached", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');

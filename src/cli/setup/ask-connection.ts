@@ -8,10 +8,10 @@ import { readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import type { TlsSettings } from '../../config/settings.ts';
 import { parseCaPem } from '../../config/tls-values.ts';
 import { systemClock } from '../../util/time/clock.ts';
-import { absolute } from '../configure-client.ts';
+import { absoluteForClient } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
-import type { SetupTarget } from './subjects.ts';
+import type { SetupTarget } from './setup-targets.ts';
 
 /** How the certificate is verified. The keys are variables' names without the product's prefix. */
 interface TlsAnswers {
@@ -29,7 +29,7 @@ export interface ConnectionAnswers {
 }
 
 /** A backup server's address and fingerprint, as a storage of the cluster defines them. The wizard suggests these. */
-export interface Proposal {
+export interface BackupServerProposal {
   readonly storage: string;
   readonly url: string | undefined;
   readonly fingerprint: string | undefined;
@@ -55,7 +55,7 @@ const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 export async function askConnection(
   ui: Dialog,
   expectedTarget: SetupTarget,
-  proposal?: Proposal,
+  proposal?: BackupServerProposal,
   suggestedUrl = proposal?.url,
 ): Promise<ConnectionAnswers> {
   let initial = suggestedUrl;
@@ -92,7 +92,7 @@ export async function askHowToTrust(
   ui: Dialog,
   target: SetupTarget,
   urls: readonly string[],
-  proposal: Proposal | undefined,
+  proposal: BackupServerProposal | undefined,
 ): Promise<TlsAnswers | 'url' | 'untested'> {
   for (;;) {
     const nodes = await inspectNodes(urls, SYSTEM_TRUST);
@@ -149,7 +149,7 @@ async function askTrustMethod(
 async function askAfterFailure(
   ui: Dialog,
   target: SetupTarget,
-  proposal: Proposal | undefined,
+  proposal: BackupServerProposal | undefined,
 ): Promise<'url' | 'again' | 'untested'> {
   const trustHint =
     proposal?.fingerprint === undefined ? 'needs a certificate that this machine trusts' : "pins the storage's fingerprint";
@@ -170,7 +170,11 @@ async function askAfterFailure(
  * Offers the fingerprint that the cluster's storage pins, if the server presents it. The user needn't compare it, because
  * the cluster was reached over a trusted connection.
  */
-async function acceptsStoragePin(ui: Dialog, nodes: readonly InspectedNode[], proposal: Proposal | undefined): Promise<boolean> {
+async function acceptsStoragePin(
+  ui: Dialog,
+  nodes: readonly InspectedNode[],
+  proposal: BackupServerProposal | undefined,
+): Promise<boolean> {
   if (proposal?.fingerprint === undefined) return false;
   if (nodes.every(({ tls }) => tls.leaf?.fingerprint === proposal.fingerprint))
     return ui.confirm(`The cluster's storage ${proposal.storage} pins the same certificate. Pin it here too?`);
@@ -178,7 +182,7 @@ async function acceptsStoragePin(ui: Dialog, nodes: readonly InspectedNode[], pr
   return false;
 }
 
-function proposedPin(proposal: Proposal | undefined): TlsAnswers {
+function proposedPin(proposal: BackupServerProposal | undefined): TlsAnswers {
   return proposal?.fingerprint === undefined ? {} : { TLS_FINGERPRINT: proposal.fingerprint };
 }
 
@@ -224,7 +228,7 @@ async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly stri
   const { pem: caPem = '' } = readCa(path);
   const nodes = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem });
   const unverifiedNode = nodes.find(({ tls }) => tls.state !== 'verified');
-  const answers = { CA_FILE: absolute(path) };
+  const answers = { CA_FILE: absoluteForClient(path) };
   if (unverifiedNode === undefined) {
     ui.success('The certificate is signed by this CA.');
     return answers;

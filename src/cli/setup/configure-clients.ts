@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
-import { CLIENTS, type ClientDefinition, claudeCodeFolder, clientOf, type HostEnvironment } from '../clients/clients.ts';
+import { CLIENTS, type ClientDefinition, claudeCodeFolder, findClient, type HostEnvironment } from '../clients/clients.ts';
 import { clientSnippet } from '../clients/entry.ts';
 import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
-import { linksOnPath, ownLaunch } from '../installation.ts';
+import { findOnPath, ownLaunch } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
 /**
@@ -28,7 +28,7 @@ export async function configureClients(
   const preselected = isPreselected ? installedClients[0] : undefined;
   let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], preselected?.id ?? 'none');
   // The choice `none` matches no client, which ends the loop.
-  for (let client = clientOf(id); client !== undefined; client = clientOf(id)) {
+  for (let client = findClient(id); client !== undefined; client = findClient(id)) {
     const userWideClient = { ...client, ...client.userScope };
     const step = await configureClient(ui, userWideClient, userWideClient.file(host), envFile);
     if (step !== undefined) remainingSteps.set(client, `${client.title}: ${step}`);
@@ -43,7 +43,7 @@ export async function configureClients(
  */
 function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
   if (client.userScope === undefined) return host.exists(dirname(client.file(host)));
-  const commands = linksOnPath('claude', host.env['PATH'] ?? '');
+  const commands = findOnPath('claude', host.env['PATH'] ?? '');
   return [claudeCodeFolder(host), client.userScope.file(host), ...commands].some(host.exists);
 }
 

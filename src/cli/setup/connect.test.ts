@@ -4,8 +4,8 @@ import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
 import { connect } from './connect.ts';
 import type { Dialog } from './dialog.ts';
 import { offerToolsets } from './offer-toolsets.ts';
-import { changesFor } from './settings-file.ts';
-import { CLUSTER } from './subjects.ts';
+import { variableChangesFor } from './settings-file.ts';
+import { CLUSTER } from './setup-targets.ts';
 
 liftTimeLimits();
 
@@ -43,7 +43,7 @@ test('tells whether the token reads the system log', async () => {
 test('sees what the cluster uses, and the toolsets for it reach the settings', async () => {
   const checked = await tryOut(demo.url, demo.token('auditor'));
   const toolsets = await offerToolsets({ confirm: async () => true }, checked, {});
-  expect(changesFor(CLUSTER.product, toolsets)).toMatchObject({ PROXMOX_TOOLSETS: 'default,ceph,sdn,maintenance' });
+  expect(variableChangesFor(CLUSTER.product, toolsets)).toMatchObject({ PROXMOX_TOOLSETS: 'default,ceph,sdn,maintenance' });
 });
 
 test('suggests another secret only if the token was refused', async () => {

@@ -9,25 +9,25 @@ import type { Environment } from '../../config/variables.ts';
 import { logGrantLines } from '../../models/access/token-grants.ts';
 import { Secret } from '../../redact/secret.ts';
 import { EXIT } from '../exit-codes.ts';
-import { askConnection, type ConnectionAnswers, type Proposal } from './ask-connection.ts';
+import { askConnection, type BackupServerProposal, type ConnectionAnswers } from './ask-connection.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
-import { hasUrls, keptIn, type SettingsFile, withAnswers } from './settings-file.ts';
-import type { SetupTarget } from './subjects.ts';
-import { askAboutSystemLog, tellIfNotAsChosen } from './system-log.ts';
+import { preservedVariables, type SettingsFile, usesOnlySavedHosts, withAnswers } from './settings-file.ts';
+import type { SetupTarget } from './setup-targets.ts';
+import { askAboutSystemLog, reportSystemLogMismatch } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
-import { type Checked, isWorking, verify } from './verify.ts';
+import { type ConnectionTestResult, isWorking, verifyConnection } from './verify.ts';
 
 interface ConnectOptions {
   /** An earlier setup, whose proxy settings the test may need. */
   readonly saved: SettingsFile | undefined;
-  readonly proposal?: Proposal;
+  readonly proposal?: BackupServerProposal;
 }
 
 export interface Connected {
   readonly target: SetupTarget;
   readonly variables: Environment;
   /** The result of the last test. Undefined if the user went on without one. */
-  readonly checked: Checked | undefined;
+  readonly checked: ConnectionTestResult | undefined;
 }
 
 /**
@@ -73,13 +73,13 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
   }
 }
 
-function showTestResult(ui: Dialog, token: TokenAnswers, checked: Checked): void {
-  if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
+function showTestResult(ui: Dialog, token: TokenAnswers, checked: ConnectionTestResult): void {
+  if (checked.readsSystemLog !== undefined) reportSystemLogMismatch(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
   if (checked.exit === EXIT.ok) announceSuccess(ui, token, checked);
   else ui.warn(checked.reasons.join('; '));
 }
 
-function announceSuccess(ui: Dialog, token: TokenAnswers, checked: Checked): void {
+function announceSuccess(ui: Dialog, token: TokenAnswers, checked: ConnectionTestResult): void {
   const lacksSystemLog = token.wantsSystemLog && checked.readsSystemLog === false;
   const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
   if (checked.writePrivileges?.length) ui.info(`${opening} token sees everything it should, but it isn't read-only.`);
@@ -93,7 +93,8 @@ export function loadAnswers(
   saved: SettingsFile | undefined,
 ): Promise<Settings> {
   // A proxy's credentials are sent only to the address for which they were saved.
-  const proxyVariables = saved !== undefined && hasUrls(saved, product, variables) ? keptIn(saved, product) : {};
+  const proxyVariables =
+    saved !== undefined && usesOnlySavedHosts(saved, product, variables) ? preservedVariables(saved, product) : {};
   return loadSettings({ env: { ...proxyVariables, ...variables }, ...(saved && { cwd: dirname(saved.path) }) });
 }
 
@@ -102,9 +103,9 @@ export async function testAnswers(
   target: SetupTarget,
   variables: Environment,
   saved: SettingsFile | undefined,
-): Promise<Checked> {
+): Promise<ConnectionTestResult> {
   try {
-    return await verify(ui, await loadAnswers(target, variables, saved));
+    return await verifyConnection(ui, await loadAnswers(target, variables, saved));
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     return { exit: EXIT.usage, reasons: [thrown.message] };
@@ -115,13 +116,13 @@ export async function testAnswers(
 type NextStep = 'again' | 'go' | 'secret' | 'token' | 'connection' | 'other' | 'skip';
 
 /** Returns the choice to preselect. `EXIT.failed` means that the token was accepted, but the check found problems. */
-function suggestNextStep({ exit, isRefused, hasNoPermissions }: Checked): NextStep {
+function suggestNextStep({ exit, isRefused, hasNoPermissions }: ConnectionTestResult): NextStep {
   if (hasNoPermissions === true) return 'again';
   if (exit === EXIT.failed) return 'go';
   return isRefused === true ? 'secret' : 'connection';
 }
 
-function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: Checked): Promise<NextStep> {
+function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: ConnectionTestResult): Promise<NextStep> {
   const works = isWorking(checked);
   const isProductConfirmed = checked.exit === EXIT.failed;
   return ui.choose<NextStep>(

@@ -7,11 +7,11 @@ import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
-import type { Proposal } from './ask-connection.ts';
+import type { BackupServerProposal } from './ask-connection.ts';
 import { connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';
 import { readSettingsFile } from './settings-file.ts';
-import { SERVER } from './subjects.ts';
+import { SERVER } from './setup-targets.ts';
 import { writeSettings } from './write-settings.ts';
 
 /** If the cluster backs up to a Proxmox Backup Server, offers to add that to the settings file. */
@@ -45,10 +45,10 @@ export async function offerBackupServer(
  */
 async function chooseServer(
   ui: Dialog,
-  proposals: readonly Proposal[],
+  proposals: readonly BackupServerProposal[],
   hasSavedServer: boolean,
   isPreselected: boolean,
-): Promise<Proposal | undefined> {
+): Promise<BackupServerProposal | undefined> {
   const chosen = await ui.choose(
     'The cluster uses a Proxmox Backup Server, which knows whether backups are verified and copied. Connect it?',
     [
@@ -67,8 +67,8 @@ async function chooseServer(
  * Returns one proposal for each backup server that the storages use, preferring a storage that pins a fingerprint. Disabled
  * storages count too: people disable them while the server is switched off.
  */
-export function proposalsFrom(storages: readonly StorageDefinition[]): readonly Proposal[] {
-  const proposals = storages.flatMap(({ storage, backupServer }): Proposal[] => {
+export function proposalsFrom(storages: readonly StorageDefinition[]): readonly BackupServerProposal[] {
+  const proposals = storages.flatMap(({ storage, backupServer }): BackupServerProposal[] => {
     if (backupServer === undefined) return [];
     const { host, port, fingerprint } = backupServer;
     return [

@@ -10,8 +10,8 @@ import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { Cancelled, type Dialog } from './dialog.ts';
 import { parseNtfyAddress } from './ntfy-address.ts';
-import { ownerOnly } from './protect-file.ts';
-import { HOUR, type ReportJob } from './schedule.ts';
+import { restrictToOwner } from './protect-file.ts';
+import { REPORT_HOUR, type ReportJob } from './schedule.ts';
 
 const PUBLIC_SERVER = 'https://ntfy.sh';
 /** Options that make curl fail on a redirect. By default, a redirect to HTTPS or to a login page would count as a delivery. */
@@ -20,7 +20,7 @@ const FAIL_ON_REDIRECT = ['location', 'max-redirs = 0'];
 /** Asks whether the user wants the daily report, unless its address is saved already. Ctrl-C counts as no. */
 export async function wantsDailyReport(ui: Dialog, { addressFile }: ReportJob): Promise<boolean> {
   if (existsSync(addressFile)) return true;
-  const question = `Do you want a daily check at ${HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
+  const question = `Do you want a daily check at ${REPORT_HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
   return ui.confirm(question, false).catch((thrown: unknown) => {
     if (!(thrown instanceof Cancelled)) throw thrown;
     return false;
@@ -66,7 +66,7 @@ async function offerToSaveAddress(ui: Dialog, file: string, topic: string): Prom
   // The file may have appeared meanwhile, or be a link to a disk that isn't mounted.
   if ((await readIfExists(file)) !== undefined) throw new UnusableFile(file, 'already exists; it was left as it is');
   const lines = [`url = ${url.href}`, ...FAIL_ON_REDIRECT];
-  await backupAndWrite(file, `${lines.join('\n')}\n`, { mode: 0o600, protect: ownerOnly });
+  await backupAndWrite(file, `${lines.join('\n')}\n`, { mode: 0o600, protect: restrictToOwner });
   ui.success(`Written to ${file}; only you can read it.`);
   ui.show(`In the ntfy app, subscribe to this topic on ${url.origin}:`, [url.pathname.slice(1)]);
 }

@@ -1,13 +1,13 @@
 import { parseTools, type ToolsetName } from '../../config/toolsets.ts';
 import type { Environment } from '../../config/variables.ts';
 import type { Dialog } from './dialog.ts';
-import type { Checked } from './verify.ts';
+import type { ConnectionTestResult } from './verify.ts';
 
 interface Offer {
   readonly toolset: ToolsetName;
   readonly question: string;
   /** Whether the cluster has a use for the toolset. */
-  fits(cluster: Checked): boolean;
+  fits(cluster: ConnectionTestResult): boolean;
 }
 
 const OFFERS: readonly Offer[] = [
@@ -34,7 +34,11 @@ const OFFERS: readonly Offer[] = [
  *
  * @returns the setting, if it changes
  */
-export async function offerToolsets(ui: Dialog, cluster: Checked | undefined, saved: Environment): Promise<Environment> {
+export async function offerToolsets(
+  ui: Dialog,
+  cluster: ConnectionTestResult | undefined,
+  saved: Environment,
+): Promise<Environment> {
   const savedList = saved['PROXMOX_TOOLSETS'] || 'default';
   const savedChoice = parseTools(savedList).value;
   // The preset for small models can't be added to, and `check` reports a list that is wrong.

@@ -2,14 +2,14 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ownerOnly } from './protect-file.ts';
+import { restrictToOwner } from './protect-file.ts';
 
 it.skipIf(process.platform === 'win32')('makes a file accessible only to its owner', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-protect-'));
   try {
     const file = join(folder, 'x');
     await writeFile(file, '', { mode: 0o644 });
-    await ownerOnly(file);
+    await restrictToOwner(file);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -18,7 +18,7 @@ it.skipIf(process.platform === 'win32')('makes a file accessible only to its own
 
 it('on Windows, removes inherited permissions and grants access only to the user', async () => {
   const ran: [string, readonly string[]][] = [];
-  await ownerOnly('C:\\x y.env', 'win32', async (program, args) => void ran.push([program, args]));
+  await restrictToOwner('C:\\x y.env', 'win32', async (program, args) => void ran.push([program, args]));
   expect(ran).toHaveLength(1);
   const [program, args] = ran[0] ?? [];
   expect(program).toBe('icacls');
@@ -27,5 +27,5 @@ it('on Windows, removes inherited permissions and grants access only to the user
 });
 
 it('fails when the permissions cannot be set', async () => {
-  await expect(ownerOnly('x', 'win32', () => Promise.reject(new Error('no')))).rejects.toThrow('no');
+  await expect(restrictToOwner('x', 'win32', () => Promise.reject(new Error('no')))).rejects.toThrow('no');
 });

@@ -11,7 +11,11 @@ const runProgram: RunProgram = (program, args) => promisify(execFile)(program, [
  * Makes a file readable only by its owner (mode 0600). Windows ignores modes, so there the file gets a single-entry ACL with
  * inheritance disabled.
  */
-export async function ownerOnly(path: string, platform: NodeJS.Platform = process.platform, run = runProgram): Promise<void> {
+export async function restrictToOwner(
+  path: string,
+  platform: NodeJS.Platform = process.platform,
+  run = runProgram,
+): Promise<void> {
   if (platform !== 'win32') {
     await chmod(path, 0o600);
     return;

@@ -12,8 +12,8 @@ import { askToken, type Connected, loadAnswers, testAnswers } from './connect.ts
 import type { Dialog } from './dialog.ts';
 import { renewTrust, type TrustOutcome } from './renew-trust.ts';
 import { type SettingsFile, savedAnswers, withAnswers } from './settings-file.ts';
-import type { SetupTarget } from './subjects.ts';
-import { type Checked, onlyConnection } from './verify.ts';
+import type { SetupTarget } from './setup-targets.ts';
+import { type ConnectionTestResult, onlyConnection } from './verify.ts';
 
 /** What to do next: test the connection as it is, replace one part of it first, or keep it despite its problems. */
 type Step = 'test' | 'secret' | 'token' | 'address' | 'keep';
@@ -85,7 +85,7 @@ async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Env
  * Asks how to go on after a failed test. If the token was refused, preselects a new secret, unless the user has just
  * declined to enter one.
  */
-function askNextStep(ui: Dialog, checked: Checked, hasKeptSecret: boolean): Promise<Step> {
+function askNextStep(ui: Dialog, checked: ConnectionTestResult, hasKeptSecret: boolean): Promise<Step> {
   ui.warn(checked.reasons.join('; '));
   const needsSecret = checked.isRefused === true && !hasKeptSecret;
   return ui.choose<Step>(

@@ -1,11 +1,11 @@
 /** An MCP client starts this server by the full paths of Node.js and of the program, and an upgrade can change either. */
 
-import { decodeText, encodingOf } from '../../config/decode-text.ts';
+import { decodeText, detectEncoding } from '../../config/decode-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
 import { CLIENTS, type ClientDefinition } from '../clients/clients.ts';
 import { hostEnvironment } from '../clients/host.ts';
-import { findOwnEntries, hasLostCommand, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
+import { findOwnEntries, hasMissingCommand, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
 import { ownLaunch } from '../installation.ts';
 import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
@@ -52,7 +52,7 @@ async function renewFile(
 
   const changes = entries.flatMap((entry) => listPathChanges(entry, ownLaunch()));
   const paths = changes.length > 0 ? await offerChanges(ui, client, file, changes) : 'current';
-  if (entries.some(hasLostCommand)) return 'unfixed';
+  if (entries.some(hasMissingCommand)) return 'unfixed';
   if (paths === 'current') ui.success(`${client.title} is configured already, in ${file}.`);
   return paths;
 }
@@ -68,7 +68,7 @@ async function offerChanges(
   if (!(await ui.confirm('Update them? Everything else in the file stays.'))) return 'unfixed';
   // The file is read again, because a running client may have saved its own state there while the user was deciding.
   const bytes = (await readIfExists(file)) ?? Buffer.alloc(0);
-  if (encodingOf(bytes) !== 'utf-8') throw new UnusableFile(file, 'was not changed; save it as UTF-8');
+  if (detectEncoding(bytes) !== 'utf-8') throw new UnusableFile(file, 'was not changed; save it as UTF-8');
   const newText = changes.reduce((text, change) => replacePath(client, text, change), bytes.toString());
   ui.success(`Written. Backup: ${await backupAndWrite(file, newText)}`);
   return 'renewed';

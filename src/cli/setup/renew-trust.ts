@@ -12,7 +12,7 @@ import {
   NO_TLS_ANSWERS,
 } from './ask-connection.ts';
 import type { Dialog } from './dialog.ts';
-import type { SetupTarget } from './subjects.ts';
+import type { SetupTarget } from './setup-targets.ts';
 
 /**
  * - `trusted`: the saved settings reject no certificate

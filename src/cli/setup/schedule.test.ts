@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unescapeHtml } from '../../view/tree.ts';
-import { reportJob, scheduleSteps, testLine } from './schedule.ts';
+import { formatTestCommand, reportJob, scheduleSteps } from './schedule.ts';
 
 const SHOW_ARGUMENTS = ['-e', 'console.log(JSON.stringify(process.argv.slice(1)))', '--'];
 
@@ -12,7 +12,7 @@ function stepsOn(platform: string, home: string, more = {}) {
   const launch = { command: process.execPath, args: SHOW_ARGUMENTS };
   const machine = { platform, home, launch, settingsFile: `${home}/lab.env`, curl: '/usr/bin/curl', ...more };
   const job = reportJob(machine);
-  return [...scheduleSteps(machine, job).map(({ lines }) => lines), [testLine(machine, job)]];
+  return [...scheduleSteps(machine, job).map(({ lines }) => lines), [formatTestCommand(machine, job)]];
 }
 
 const flagsIn = (home: string) => [

@@ -3,7 +3,7 @@
 import { posix, win32 } from 'node:path';
 import { shellWord } from '../../util/words/shell-word.ts';
 import { escapeHtml } from '../../view/tree.ts';
-import { isImage, type Launch, linksOnPath, ownLaunch, thisInstallation } from '../installation.ts';
+import { findOnPath, isOwnDockerImage, type Launch, ownLaunch, thisInstallation } from '../installation.ts';
 
 /**
  * The machine that will run the report. A scheduler has neither the user's PATH nor their current folder, so all paths are
@@ -37,7 +37,7 @@ interface Step {
  * can read them, so it stays out of the command line.
  */
 const ADDRESS_FILE = 'mcp-proxmox.curl';
-export const HOUR = 6;
+export const REPORT_HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
 const MAX_CRON_COMMAND_BYTES = 998;
 
@@ -47,9 +47,9 @@ const MAX_CRON_COMMAND_BYTES = 998;
  */
 export function thisMachine(settingsFile: string): Machine | undefined {
   const installation = thisInstallation();
-  if (isImage(installation)) return undefined;
+  if (isOwnDockerImage(installation)) return undefined;
   const { platform, home } = installation;
-  const [curl] = linksOnPath(platform === 'win32' ? 'curl.exe' : 'curl', process.env['PATH'] ?? '');
+  const [curl] = findOnPath(platform === 'win32' ? 'curl.exe' : 'curl', process.env['PATH'] ?? '');
   return { platform, home, launch: ownLaunch(), settingsFile, curl };
 }
 
@@ -74,7 +74,7 @@ export function scheduleSteps({ platform, home }: Machine, job: ReportJob): read
  * Returns the command that sends a test message. PowerShell 5 and 7 pass on quotation marks differently, except through
  * Start-Process.
  */
-export function testLine({ platform }: Machine, { command, args, folder }: ReportJob): string {
+export function formatTestCommand({ platform }: Machine, { command, args, folder }: ReportJob): string {
   const testArgs = [...args, '--test'];
   if (platform !== 'win32') return shellLine(command, testArgs);
   return `Start-Process ${quoteForPowerShell(command)} -NoNewWindow -Wait -WorkingDirectory ${quoteForPowerShell(folder)} -ArgumentList ${windowsArguments(testArgs)}`;
@@ -116,8 +116,8 @@ function cronSteps({ command, args, folder, name }: ReportJob): readonly Step[] 
 
 function cronStep(line: string): Step {
   return {
-    title: `For a daily report, run crontab -e, and add this line or replace your old one. The machine must be on at ${HOUR}:00:`,
-    lines: [`0 ${HOUR} * * * ${escapedForCron(line)}`],
+    title: `For a daily report, run crontab -e, and add this line or replace your old one. The machine must be on at ${REPORT_HOUR}:00:`,
+    lines: [`0 ${REPORT_HOUR} * * * ${escapedForCron(line)}`],
   };
 }
 
@@ -134,14 +134,14 @@ function launchdSteps({ command, args, name }: ReportJob, home: string): readonl
     '<plist version="1.0"><dict>',
     `<key>Label</key>${plistString(label)}`,
     `<key>ProgramArguments</key><array>${[command, ...args].map(plistString).join('')}</array>`,
-    `<key>StartCalendarInterval</key><dict><key>Hour</key><integer>${HOUR}</integer><key>Minute</key><integer>0</integer></dict>`,
+    `<key>StartCalendarInterval</key><dict><key>Hour</key><integer>${REPORT_HOUR}</integer><key>Minute</key><integer>0</integer></dict>`,
     `<key>StandardErrorPath</key>${plistString(posix.join(home, 'Library/Logs', `${name}.log`))}`,
     '</dict></plist>',
   ];
   // launchd refuses to load a job over its earlier version.
   const unload = `launchctl bootout gui/$(id -u)/${shellWord(label)} 2>/dev/null`;
   return [
-    { title: `For a report at ${HOUR}:00, or when the Mac next wakes, save this as ${file}:`, lines: plist },
+    { title: `For a report at ${REPORT_HOUR}:00, or when the Mac next wakes, save this as ${file}:`, lines: plist },
     { title: 'Then load it:', lines: [unload, `launchctl bootstrap gui/$(id -u) ${shellWord(file)}`] },
   ];
 }
@@ -149,11 +149,11 @@ function launchdSteps({ command, args, name }: ReportJob, home: string): readonl
 function windowsTaskSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
   const task = [
     `$action = New-ScheduledTaskAction -Execute ${quoteForPowerShell(command)} -WorkingDirectory ${quoteForPowerShell(folder)} -Argument ${windowsArguments(args)}`,
-    `$trigger = New-ScheduledTaskTrigger -Daily -At ${HOUR}:00`,
+    `$trigger = New-ScheduledTaskTrigger -Daily -At ${REPORT_HOUR}:00`,
     '$settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries',
     `Register-ScheduledTask -TaskName ${quoteForPowerShell(`${name} report`)} -Action $action -Trigger $trigger -Settings $settings -Force`,
   ];
-  return [{ title: `For a report at ${HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
+  return [{ title: `For a report at ${REPORT_HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
 }
 
 /** Joins arguments into one PowerShell string. No shell reads its contents, so only an argument with a space needs quoting. */

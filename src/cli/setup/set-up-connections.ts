@@ -4,14 +4,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
 import { isSet } from '../../config/variables.ts';
-import { absolute } from '../configure-client.ts';
+import { absoluteForClient } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { type Connected, connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';
 import { offerBackupServer } from './offer-backup-server.ts';
 import { describeConnection, reconnect } from './reconnect.ts';
 import { readSettingsFile, type SettingsFile, savedAnswers } from './settings-file.ts';
-import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './subjects.ts';
+import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './setup-targets.ts';
 import { isWorking } from './verify.ts';
 import { askAndWriteSettings, writeSettings } from './write-settings.ts';
 
@@ -36,7 +36,7 @@ export async function setUpConnections(ui: Dialog, file: string): Promise<SavedS
     ui.error(`${thrown.message}. To keep a connection that is saved there, press Ctrl+C, correct the file, and run setup again.`);
     return undefined;
   });
-  const reviewedSetup = saved && (await reviewSavedConnections(ui, absolute(file), saved));
+  const reviewedSetup = saved && (await reviewSavedConnections(ui, absoluteForClient(file), saved));
   return reviewedSetup ?? setUpNew(ui, file, saved);
 }
 

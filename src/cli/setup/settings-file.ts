@@ -41,19 +41,19 @@ function listVariableNames({ prefix }: ProductSettings): readonly string[] {
  * Returns the answers, plus undefined (meaning remove) for the other variables of the address, token and TLS, so that a
  * stale fingerprint isn't left alongside a new CA.
  */
-export function changesFor(product: ProductSettings, answers: Environment): Environment {
+export function variableChangesFor(product: ProductSettings, answers: Environment): Environment {
   const askedNames = listVariableNames(product).filter((name) => !NOT_ASKED.test(name));
   return { ...Object.fromEntries(askedNames.map((name) => [name, undefined])), ...answers };
 }
 
 /** The product's saved variables that the wizard leaves alone. */
-export function keptIn({ env }: SettingsFile, product: ProductSettings): Environment {
+export function preservedVariables({ env }: SettingsFile, product: ProductSettings): Environment {
   const keptNames = listVariableNames(product).filter((name) => NOT_ASKED.test(name) && isSet(env[name]));
   return Object.fromEntries(keptNames.map((name) => [name, env[name]]));
 }
 
 /** Whether every URL in the answers has a host and port that the file has too. */
-export function hasUrls({ env }: SettingsFile, product: ProductSettings, answers: Environment): boolean {
+export function usesOnlySavedHosts({ env }: SettingsFile, product: ProductSettings, answers: Environment): boolean {
   const hostsIn = (variables: Environment): readonly string[] =>
     parseBaseUrls(variables[`${product.prefix}_URL`] ?? '', product).value?.map((url) => new URL(url).host) ?? [];
   return hostsIn(answers).every((host) => hostsIn(env).includes(host));

@@ -7,9 +7,9 @@ import { configureClients } from './configure-clients.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerMessages, wantsDailyReport } from './offer-messages.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
-import { reportJob, scheduleSteps, testLine, thisMachine } from './schedule.ts';
+import { formatTestCommand, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
 import { listFileProblems, type SavedSetup, setUpConnections } from './set-up-connections.ts';
-import { CLUSTER } from './subjects.ts';
+import { CLUSTER } from './setup-targets.ts';
 
 /**
  * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
@@ -105,5 +105,5 @@ async function scheduleReport(ui: Dialog, settingsFile: string): Promise<void> {
   }
   const isTested = await offerMessages(ui, job);
   for (const { title, lines } of scheduleSteps(machine, job)) ui.show(title, lines);
-  if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [testLine(machine, job)]);
+  if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [formatTestCommand(machine, job)]);
 }

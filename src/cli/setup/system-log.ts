@@ -12,7 +12,7 @@ export function askAboutSystemLog(ui: Dialog): Promise<boolean> {
  * Tells the user if the token's access to the system log differs from their choice. It can, because setup changes nothing on
  * the cluster.
  */
-export function tellIfNotAsChosen(ui: Dialog, tokenId: string, wantsAccess: boolean, hasAccess: boolean): void {
+export function reportSystemLogMismatch(ui: Dialog, tokenId: string, wantsAccess: boolean, hasAccess: boolean): void {
   if (wantsAccess && !hasAccess)
     ui.show("The token can't read the system log yet. To allow it, run on any node:", logGrantLines(tokenId));
   if (hasAccess && !wantsAccess)

@@ -12,7 +12,7 @@ import { EXIT } from '../exit-codes.ts';
 import type { Dialog } from './dialog.ts';
 
 /** The result of the setup wizard's test of a connection. For a cluster, it includes what the later questions depend on. */
-export interface Checked extends Verdict, Pick<ClusterReport, 'nodes' | 'storages' | 'networks'> {
+export interface ConnectionTestResult extends Verdict, Pick<ClusterReport, 'nodes' | 'storages' | 'networks'> {
   /**
    * Whether the token has Sys.Syslog. Undefined for a backup server, and if the token has no privileges or they couldn't be
    * read.
@@ -23,17 +23,17 @@ export interface Checked extends Verdict, Pick<ClusterReport, 'nodes' | 'storage
 }
 
 /** Whether the token was accepted and has some permissions. `EXIT.failed` means that the check connected, but found problems. */
-export function isWorking(checked: Checked | undefined): boolean {
+export function isWorking(checked: ConnectionTestResult | undefined): boolean {
   if (checked === undefined || checked.hasNoPermissions === true) return false;
   return checked.exit === EXIT.ok || checked.exit === EXIT.failed;
 }
 
 /** Runs `check` on the one connection in the settings, and shows the report only if something is wrong. */
-export function verify(ui: Dialog, settings: Settings): Promise<Checked> {
+export function verifyConnection(ui: Dialog, settings: Settings): Promise<ConnectionTestResult> {
   return settings.clusters.size > 0 ? verifyCluster(ui, settings) : verifyServer(ui, settings);
 }
 
-async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
+async function verifyCluster(ui: Dialog, settings: Settings): Promise<ConnectionTestResult> {
   const cluster = onlyConnection(settings);
   const report = await checkCluster(cluster, { writeProbe: false, progress: ui.info });
   const verdict = clusterVerdictOf(report);
@@ -48,7 +48,7 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   return { ...verdict, nodes, storages, networks, readsSystemLog, isRefused: report.failure?.kind === 'unauthenticated' };
 }
 
-async function verifyServer(ui: Dialog, settings: Settings): Promise<Checked> {
+async function verifyServer(ui: Dialog, settings: Settings): Promise<ConnectionTestResult> {
   const server = onlyConnection(settings);
   const report = await checkServer(server, ui.info);
   const verdict = serverVerdictOf(report);

@@ -1,14 +1,14 @@
 import type { ProductSettings } from '../../config/products.ts';
 import { type Environment, isSet } from '../../config/variables.ts';
 import { backupAndWrite } from '../clients/backup-and-write.ts';
-import { absolute } from '../configure-client.ts';
+import { absoluteForClient } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
 import { setVariables } from './env-file-text.ts';
 import { offerToolsets } from './offer-toolsets.ts';
-import { ownerOnly } from './protect-file.ts';
-import { changesFor, hasUrls, keptIn, readSettingsFile } from './settings-file.ts';
-import type { Checked } from './verify.ts';
+import { restrictToOwner } from './protect-file.ts';
+import { preservedVariables, readSettingsFile, usesOnlySavedHosts, variableChangesFor } from './settings-file.ts';
+import type { ConnectionTestResult } from './verify.ts';
 
 const NEW_FILE_HEADER = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';
 const OWNER_ONLY_MODE = 0o600;
@@ -23,7 +23,7 @@ export async function askAndWriteSettings(
   suggestedFile: string,
   product: ProductSettings,
   variables: Environment,
-  checked: Checked | undefined,
+  checked: ConnectionTestResult | undefined,
 ): Promise<string | undefined> {
   for (;;) {
     const typedPath = await ui.text({
@@ -34,7 +34,7 @@ export async function askAndWriteSettings(
     try {
       const toolsets = await offerToolsets(ui, checked, (await readSettingsFile(typedPath)).env);
       const isWritten = await writeSettings(ui, typedPath, product, { ...variables, ...toolsets });
-      return isWritten ? absolute(typedPath) : undefined;
+      return isWritten ? absoluteForClient(typedPath) : undefined;
     } catch (thrown) {
       if (!(thrown instanceof UnusableFile)) throw thrown;
       ui.error(`${thrown.message}.`);
@@ -56,7 +56,7 @@ export async function writeSettings(
 ): Promise<boolean> {
   const file = await readSettingsFile(typedPath);
   const { path, text: oldText } = file;
-  const wantedValues = { ...changesFor(product, variables) };
+  const wantedValues = { ...variableChangesFor(product, variables) };
   // An undefined value removes its variable. Spare PROXMOX_CONFIG if this file already defines the cluster: the
   // configuration file that it names then holds no clusters that could conflict.
   if (isSet(file.env['PROXMOX_URL'])) delete wantedValues['PROXMOX_CONFIG'];
@@ -64,7 +64,7 @@ export async function writeSettings(
   const newText = setVariables(oldText ?? NEW_FILE_HEADER, Object.fromEntries(changes));
   if (newText === oldText) {
     // The content is unchanged, but the file's permissions may still be too open.
-    await ownerOnly(path);
+    await restrictToOwner(path);
     ui.success(`${path} already contains these settings.`);
     return true;
   }
@@ -72,16 +72,16 @@ export async function writeSettings(
   const removedNames = Object.keys(wantedValues).filter(
     (name) => wantedValues[name] === undefined && file.env[name] !== undefined,
   );
-  const keptNames = Object.keys(keptIn(file, product));
+  const keptNames = Object.keys(preservedVariables(file, product));
   ui.show(oldText === undefined ? `${path} (new file):` : `${path} (the old file is kept as a backup):`, [
     ...setVariables('', wantedValues).trimEnd().split('\n').map(maskSecret),
     ...removedNames.map((name) => `(without ${name})`),
     ...keptNames.map((name) => `(${name} stays as it is)`),
   ]);
-  if (keptNames.length > 0 && !hasUrls(file, product, variables))
+  if (keptNames.length > 0 && !usesOnlySavedHosts(file, product, variables))
     ui.warn(`${keptNames.join(', ')} will now be used with a new address. Remove what was meant for the old one.`);
   if (!(await ui.confirm('Write it?'))) return false;
-  const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: ownerOnly });
+  const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: restrictToOwner });
   ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
   return true;
 }

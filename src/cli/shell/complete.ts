@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { OPT_IN_TOOLSETS, SMALL, TOOLSET_WORDS } from '../../config/toolsets.ts';
+import { OPT_IN_TOOLSETS, SMALL_PRESET, TOOLSET_WORDS } from '../../config/toolsets.ts';
 import { catalog } from '../../tools/catalog.ts';
 import { CALL_FLAGS, flagOf, parametersOf } from './tool-words.ts';
 
@@ -20,7 +20,7 @@ const PATH_FLAGS = new Set([
 ]);
 /** Accepted values for flags whose choices aren't declared to Commander. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
-  '--toolsets': [...TOOLSET_WORDS, SMALL.word, ...OPT_IN_TOOLSETS.map((name) => `default,${name}`)],
+  '--toolsets': [...TOOLSET_WORDS, SMALL_PRESET.word, ...OPT_IN_TOOLSETS.map((name) => `default,${name}`)],
   '--output': ['text', 'structured'],
 };
 

@@ -6,7 +6,7 @@ import { isSet } from '../../config/variables.ts';
 import { describeTool } from '../../server/list-tools.ts';
 import { toolsOf } from '../../tools/catalog.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { withUsualFile } from '../open-settings.ts';
+import { withDefaultSettingsFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
 import { hangingColumns, paintFor, widthOf } from '../terminal.ts';
 
@@ -64,7 +64,7 @@ async function settingsToList({ toolsets: toolsetsFlag, settings: envFile }: Too
 /** Returns undefined without a settings file. An invalid one is an error only if `--settings` named it. */
 async function readSavedSettings(envFile: string | undefined): Promise<Settings | undefined> {
   const printLine = linePrinter('tools');
-  const flags = await withUsualFile({ envFile }, printLine);
+  const flags = await withDefaultSettingsFile({ envFile }, printLine);
   if (flags.envFile === undefined && !isSet(process.env['PROXMOX_CONFIG'])) return undefined;
   try {
     return await loadSettings({ env: process.env, flags });

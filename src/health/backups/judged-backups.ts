@@ -21,18 +21,18 @@ type CoverageFacts = Pick<FactData, (typeof COVERAGE_FACTS.needs)[number]> & {
 };
 
 /** The last coverage computed from each `backups` fact. Several checks ask for it, and there can be thousands of guests. */
-const cache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
+const coverageCache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
 
 export function coverageOfGuests(facts: CoverageFacts, context: CheckContext): readonly GuestCoverage[] {
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   const inputs = [context.now, jobs, guests, nodes, definitions, allStorages];
-  const cached = cache.get(backups);
+  const cached = coverageCache.get(backups);
   if (cached?.inputs.every((value, index) => value === inputs[index])) return cached.coverage;
   const { server, creationTimes } = backups;
   const coverage = guests.map(
     createBackupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, context),
   );
-  cache.set(backups, { inputs, coverage });
+  coverageCache.set(backups, { inputs, coverage });
   return coverage;
 }
 

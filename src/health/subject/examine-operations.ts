@@ -90,14 +90,14 @@ async function readNeedsByNode(
     return {
       node,
       storages: [...storages, ...guestStorages],
-      withWayTo: storages,
+      withRouteTo: storages,
       bridges: usesNetwork === true ? guestNeeds.bridges : [],
     };
   };
   const byNode = [...groupBy(operations.map(needsOf), ({ node }) => node)].map(([node, operationNeeds]) => ({
     node,
     storages: [...new Set(operationNeeds.flatMap(({ storages }) => storages))],
-    withWayTo: operationNeeds.flatMap(({ withWayTo }) => withWayTo),
+    withRouteTo: operationNeeds.flatMap(({ withRouteTo }) => withRouteTo),
     bridges: operationNeeds.flatMap(({ bridges }) => bridges),
   }));
   return withGaps(

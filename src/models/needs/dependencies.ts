@@ -79,10 +79,10 @@ export function neededStorages({ node, storages }: Needs, { inventory, definitio
   return nodeStorages.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
 }
 
-/** Returns the servers whose route is shown: those of the inactive storages, and of the storages in `withWayTo`. */
+/** Returns the servers whose route is shown: those of the inactive storages, and of the storages in `withRouteTo`. */
 export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
   const inactiveStorages = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
-  const names = [...inactiveStorages.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
+  const names = [...inactiveStorages.map(({ storage }) => storage), ...(needs.withRouteTo ?? [])];
   return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
 }
 
@@ -112,11 +112,11 @@ function describeNode(name: string, { nodes }: Inventory): NodeDependency {
   return { kind: 'node', name, figures: joinParts(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
 }
 
-function describeStorage(storage: Storage, { withWayTo = [] }: Needs, { inventory, definitions }: NodeParts): NodeDependency {
+function describeStorage(storage: Storage, { withRouteTo = [] }: Needs, { inventory, definitions }: NodeParts): NodeDependency {
   const { storage: name, state, plugin, place, used, total } = storage;
   const { options = [], server } = definitions.find((entry) => entry.storage === name) ?? {};
   const location = place && `${plugin} at ${place}`;
-  const settingsIfActive = withWayTo.includes(name)
+  const settingsIfActive = withRouteTo.includes(name)
     ? joinParts(server && location, notableOptions(options).join(' '))
     : undefined;
   return {

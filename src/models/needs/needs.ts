@@ -12,7 +12,7 @@ export interface Needs {
   /** True if it sends tagged traffic over one of its bridges. */
   readonly hasVlan?: boolean;
   /** The storages whose settings and route are shown even if they can be reached. */
-  readonly withWayTo?: readonly string[];
+  readonly withRouteTo?: readonly string[];
   /** Leaves out the node's own state: its memory, load, root file system, services and quorum. */
   readonly withoutNode?: boolean;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { askToken } from '../../../src/cli/setup/connect.ts';
-import { CLUSTER, SERVER } from '../../../src/cli/setup/subjects.ts';
-import { tellIfNotAsChosen } from '../../../src/cli/setup/system-log.ts';
+import { CLUSTER, SERVER } from '../../../src/cli/setup/setup-targets.ts';
+import { reportSystemLogMismatch } from '../../../src/cli/setup/system-log.ts';
 
 function dialog(answer?: boolean) {
   const said: string[] = [];
@@ -33,6 +33,6 @@ test.each([
   [false, false, []],
 ])('the system log, wanted: %s, held: %s', (wanted, held, cures) => {
   const { ui, names } = dialog();
-  tellIfNotAsChosen(ui, 'mcp@pve!assistant', wanted, held);
+  reportSystemLogMismatch(ui, 'mcp@pve!assistant', wanted, held);
   expect(['pveum', 'PROXMOX_LOG_EXCERPTS'].filter(names)).toEqual(cures);
 });

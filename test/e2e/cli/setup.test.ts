@@ -11,7 +11,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { parseJsonc } from '../../../src/cli/clients/jsonc-edit.ts';
-import { linksOnPath } from '../../../src/cli/installation.ts';
+import { findOnPath } from '../../../src/cli/installation.ts';
 import { DIST, runCli } from '../../support/run-cli.ts';
 import { CTRL_C, DOWN, ENTER, hasTerminal, openTerminal, type TerminalSession } from '../../support/terminal-session.ts';
 import { talkTo } from '../packaging/talk.ts';
@@ -42,7 +42,7 @@ afterEach(async () => {
 /** A client on the developer's own PATH would change what is preselected. */
 const PATH = await mkdtemp(join(tmpdir(), 'mcp-proxmox-path-'));
 for (const name of ['script', 'stty', 'curl']) {
-  const [program] = linksOnPath(name, process.env['PATH'] ?? '');
+  const [program] = findOnPath(name, process.env['PATH'] ?? '');
   if (program !== undefined) symlinkSync(program, join(PATH, name));
 }
 
