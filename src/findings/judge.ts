@@ -24,7 +24,7 @@ export interface Judgement<C> {
 
 export interface JudgeOptions {
   /** The time and the thresholds, which every check gets. */
-  readonly by: CheckContext;
+  readonly context: CheckContext;
   readonly acceptances: readonly Acceptance[];
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
   readonly unsure?: readonly Acceptance[];
@@ -45,7 +45,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,
   {
-    by: context,
+    context: context,
     acceptances,
     unsure: unsureEntries = [],
     skipped = [],

@@ -29,5 +29,5 @@ export function verdictOn(
   { guests = [], acceptances = [] }: { guests?: readonly Guest[]; acceptances?: readonly Acceptance[] } = {},
 ) {
   const focus = { node: undefined, vmid: undefined };
-  return judgeHealth(checks, factsOf({}), { by: checkContext(NOW * 1000, {}), focus, guests, acceptances });
+  return judgeHealth(checks, factsOf({}), { context: checkContext(NOW * 1000, {}), focus, guests, acceptances });
 }

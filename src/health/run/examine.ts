@@ -66,7 +66,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const { inventory } = currentBase;
 
   const fullVerdict = judgeHealth(checks, facts, {
-    by: checkContext(call.now(), health.thresholds),
+    context: checkContext(call.now(), health.thresholds),
     focus: { node, vmid, includes: request.includes },
     guests: inventory.guests,
     acceptances: accepted.entries,

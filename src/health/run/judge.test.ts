@@ -27,7 +27,12 @@ const judge = (
 ) => {
   const guests = [guest(100, { name: 'mail' })];
   const asked = checks.map((each) => (typeof each === 'string' ? check(each) : each));
-  const verdict = judgeHealth(asked, facts, { by: checkContext(NOW * 1000, {}), focus: { node, vmid }, guests, acceptances });
+  const verdict = judgeHealth(asked, facts, {
+    context: checkContext(NOW * 1000, {}),
+    focus: { node, vmid },
+    guests,
+    acceptances,
+  });
   return { ...verdict, groups: dataRows(groupsOf(verdict.findings, minimum), rowContext(guests)) };
 };
 

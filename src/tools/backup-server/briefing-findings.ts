@@ -44,7 +44,7 @@ export async function judgeReports(
   const { entries: acceptances } = await entriesFor(health, undefined);
   const facts: ServerFacts = { reports, unread, retired: (group) => whyRetired(claimsOn(group)) };
   return runChecks(CHECKS, facts, {
-    by: checkContext(now * 1000, health.thresholds),
+    context: checkContext(now * 1000, health.thresholds),
     acceptances,
   });
 }

@@ -95,7 +95,7 @@ export async function examineServers(
   const checkSettings = checkContext(context.now(), health.thresholds);
   const focus = { node: undefined, vmid: undefined };
   const verdict = judgeHealth(checks, withOtherFactsAbsent(facts), {
-    by: checkSettings,
+    context: checkSettings,
     focus,
     guests: [],
     acceptances,

@@ -65,5 +65,7 @@ test.each([
   ['Ceph osd.0', 'OSD_NEARFULL osd.0', onOsds('OSD_NEARFULL', 0, 1), 1],
 ])('what stays open after accepting %s: %s', (on, fault, facts, open) => {
   const acceptances = [{ id: 'PVE-E01', on, exact: true, fault }];
-  expect(runChecks(cephChecks, factsOf(facts), { by: checkContext(NOW * 1000, {}), acceptances }).findings).toHaveLength(open);
+  expect(runChecks(cephChecks, factsOf(facts), { context: checkContext(NOW * 1000, {}), acceptances }).findings).toHaveLength(
+    open,
+  );
 });

@@ -256,7 +256,7 @@ describe('what was saved about "Ceph"', () => {
       { id: 'PVE-E01', on: 'Ceph', exact: true, fault: 'PG_AVAILABILITY', severity: 'critical' },
       { id: 'PVE-E02', on: 'Ceph', exact: true, fault: '1 down', severity: 'warning' },
     ] as const;
-    const { findings, accepted } = runChecks(own, factsOf(exact), { by: checkContext(NOW * 1000, {}), acceptances });
+    const { findings, accepted } = runChecks(own, factsOf(exact), { context: checkContext(NOW * 1000, {}), acceptances });
     expect([findings.length, accepted.length]).toEqual([0, 3]);
   });
 });

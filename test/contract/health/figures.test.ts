@@ -28,7 +28,7 @@ const alarms = healthChecks.flatMap((check) => {
   const { fires, second } = CASES[check.id] ?? {};
   return [fires, second].flatMap((given) => {
     if (typeof given !== 'object') return [];
-    const { findings } = runChecks([check], factsOf(given), { by: checkContext(NOW * 1000, {}), acceptances: [] });
+    const { findings } = runChecks([check], factsOf(given), { context: checkContext(NOW * 1000, {}), acceptances: [] });
     const quotes = Object.entries(given).flatMap(([name, data]) => (PLAIN_FACTS.has(name) ? [] : quotesIn(data)));
     return findings.filter(({ severity }) => severity !== 'info').map((found) => ({ found, quotes }));
   });
