@@ -45,7 +45,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,
   {
-    context: context,
+    context,
     acceptances,
     unsure: unsureEntries = [],
     skipped = [],

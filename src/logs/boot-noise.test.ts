@@ -5,6 +5,6 @@ test.each([
   ['kvm: guest clock will not be reliable', 1],
   ['kvm: guest clock is in use', 0],
 ])('at a boot, "%s" gives %d lines', (line, count) => {
-  const { unusual: news } = digestOfRows([...ordinaryDays(), [900, 'kernel: Linux version 6.14.0'], [890, `kernel: ${line}`, 4]]);
-  expect(news).toHaveLength(count);
+  const { unusual } = digestOfRows([...ordinaryDays(), [900, 'kernel: Linux version 6.14.0'], [890, `kernel: ${line}`, 4]]);
+  expect(unusual).toHaveLength(count);
 });

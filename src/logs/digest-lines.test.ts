@@ -50,8 +50,8 @@ describe('the report of a fault', () => {
   );
 
   test('stands once in a summary, though it is a last line too', () => {
-    const { unusual: news, boots } = digest(...ofKernel('Oops: 0002', 'Call Trace:'), BOOT);
-    expect(summaryLines(news, boots, 0).filter((line) => line.includes('Oops'))).toHaveLength(1);
+    const { unusual, boots } = digest(...ofKernel('Oops: 0002', 'Call Trace:'), BOOT);
+    expect(summaryLines(unusual, boots, 0).filter((line) => line.includes('Oops'))).toHaveLength(1);
   });
 });
 
@@ -136,8 +136,8 @@ describe("a new line whose words don't tell", () => {
   const unexplained = (...rows: Row[]) => digest(...rows).unusual.filter(({ isUnexplained }) => isUnexplained);
 
   test('ranks next to the trouble if it came alone', () => {
-    const { unusual: news } = digest(line, ...crowd(600), [590, 'pvestatd[5]: update failed']);
-    expect(news.slice(0, 2)).toMatchObject([{ level: 'error' }, { example: 'widget0: gone fishing', isUnexplained: true }]);
+    const { unusual } = digest(line, ...crowd(600), [590, 'pvestatd[5]: update failed']);
+    expect(unusual.slice(0, 2)).toMatchObject([{ level: 'error' }, { example: 'widget0: gone fishing', isUnexplained: true }]);
   });
 
   test("can't push the effects of trouble far down", () => {

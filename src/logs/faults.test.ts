@@ -30,7 +30,7 @@ const EXAMPLES: Record<FaultKind, string> = {
 };
 
 test.each(Object.entries(FAULTS))('%s is recognised, and has the level of its grade', (kind, { grade }) => {
-  const { faults, unusual: news } = digestOfRows([[900, EXAMPLES[kind] ?? expect.unreachable('The fault needs an example.')]]);
+  const { faults, unusual } = digestOfRows([[900, EXAMPLES[kind] ?? expect.unreachable('The fault needs an example.')]]);
   expect(faults).toMatchObject([{ kind }]);
-  expect(news).toMatchObject([{ fault: kind, level: grade === 'mild' ? 'warning' : 'error' }]);
+  expect(unusual).toMatchObject([{ fault: kind, level: grade === 'mild' ? 'warning' : 'error' }]);
 });

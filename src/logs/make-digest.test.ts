@@ -5,22 +5,22 @@ import type { Digest } from './digest.ts';
 import { groupText, problemLinesIn } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]): Digest => digestOfRows([...ordinaryDays(), ...rows]);
-const examples = ({ unusual: news }: Digest) => news.map(({ example }) => example);
+const examples = ({ unusual }: Digest) => unusual.map(({ example }) => example);
 
 describe('what is news', () => {
   test('ordinary days are not, nor is what people and timers do for the first time', () => {
-    const { unusual: news, chronic } = digest(
+    const { unusual, chronic } = digest(
       [900, 'sshd[40]: Accepted publickey for anna from 192.0.2.9 port 50022 ssh2'],
       [800, 'systemd[1]: Starting fstrim.service - Discard unused blocks...'],
       [700, 'kernel: vmbr0: port 5(tap140i0) entered disabled state'],
     );
-    expect([news, chronic]).toEqual([[], []]);
+    expect([unusual, chronic]).toEqual([[], []]);
   });
 
   test('a line that suddenly repeats stands once, whatever its words', () => {
-    const { unusual: news } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
-    expect(news).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, category: 'new', level: 'warning' }]);
-    expect(news.map(({ first, last }) => last - first)).toEqual([390]);
+    const { unusual } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
+    expect(unusual).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, category: 'new', level: 'warning' }]);
+    expect(unusual.map(({ first, last }) => last - first)).toEqual([390]);
   });
 
   test('a container that starts again and again is news, but not a few starts of many', () => {
@@ -72,14 +72,14 @@ describe('what is news', () => {
   });
 
   test('trouble that began shortly before the period is still news', () => {
-    const { unusual: news } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
-    expect(news).toMatchObject([{ category: 'new' }]);
+    const { unusual } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
+    expect(unusual).toMatchObject([{ category: 'new' }]);
   });
 
   test('a fault is shown however long it has lasted, behind what is new', () => {
     const old = repeated(100, 4 * DAY + HOUR, HOUR, () => 'kernel: I/O error, dev sdc2, sector 8 op 0x0:(READ)');
-    const { unusual: news, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
-    expect(news.map(({ category }) => category)).toEqual(['new', 'fault']);
+    const { unusual, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
+    expect(unusual.map(({ category }) => category)).toEqual(['new', 'fault']);
     expect(faults).toMatchObject([{ kind: 'disk', device: 'sdc' }]);
   });
 
@@ -209,8 +209,8 @@ describe('folding and order', () => {
     const trace = ['Call Trace:', ' <TASK>', ' wait_for_it+0x10/0x20', ' report_error+0x1/0x2'].map(
       (line): Row => [500, `kernel: ${line}`],
     );
-    const { unusual: news } = digest([500, 'kernel: INFO: task sync:44 blocked for more than 120 seconds.'], ...trace);
-    expect(news).toMatchObject([{ fault: 'hang', related: 4 }]);
+    const { unusual } = digest([500, 'kernel: INFO: task sync:44 blocked for more than 120 seconds.'], ...trace);
+    expect(unusual).toMatchObject([{ fault: 'hang', related: 4 }]);
   });
 
   test('the cause leads, and its effects leave room for a second incident', () => {

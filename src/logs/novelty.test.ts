@@ -16,10 +16,10 @@ test.each([
   [[0, 1, 2, 3], { isDaily: true, isOnset: true }],
   [[0, 1, 2, 3, 4, 5, 6, 7], { isDaily: true, isOnset: false }],
 ])('a service that failed %j days ago stays an error, and says since when', (days, history) => {
-  const { unusual: news, chronic } = digest(...onDays(days));
-  const since = (news[0]?.first ?? 0) - Math.max(...days) * DAY;
-  expect([news.length, news[0]?.level, chronic]).toEqual([1, 'error', []]);
-  expect(news[0]?.history).toEqual(history && { ...history, since });
+  const { unusual, chronic } = digest(...onDays(days));
+  const since = (unusual[0]?.first ?? 0) - Math.max(...days) * DAY;
+  expect([unusual.length, unusual[0]?.level, chronic]).toEqual([1, 'error', []]);
+  expect(unusual[0]?.history).toEqual(history && { ...history, since });
 });
 
 test('the row of a daily failure has its first day', () => {

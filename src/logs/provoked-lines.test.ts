@@ -26,32 +26,28 @@ test('a failure of timedated is real', () => {
 });
 
 test.each([PING, 'VM 140 qga command failed - unable to open monitor socket'])('%s is no trouble and no fault', (text) => {
-  const { unusual: news } = digest(...often(`pvedaemon[7]: ${text}`));
-  expect(news).toMatchObject([{ level: 'info', isProvoked: true, vmids: [140] }]);
-  expect(complaintsIn(news)).toEqual([]);
-  expect(news.map(groupText).join()).not.toMatch(/\d times/);
+  const { unusual } = digest(...often(`pvedaemon[7]: ${text}`));
+  expect(unusual).toMatchObject([{ level: 'info', isProvoked: true, vmids: [140] }]);
+  expect(complaintsIn(unusual)).toEqual([]);
+  expect(unusual.map(groupText).join()).not.toMatch(/\d times/);
 });
 
 test('a fault that requests reveal stands once, with its value, whichever daemons answered and for however many days', () => {
   const daily = repeated(5, 4 * DAY + HOUR, DAY, () => `pvedaemon[7]: ${BAD_VALUE}`);
-  const { unusual: news, chronic } = digest(
-    ...daily,
-    ...often(`pvedaemon[8]: ${BAD_VALUE}`),
-    ...often(`pveproxy[9]: ${BAD_VALUE}`),
-  );
-  expect(complaintsIn(news)).toMatchObject([{ level: 'info', example: expect.stringContaining("got '2G'") }]);
+  const { unusual, chronic } = digest(...daily, ...often(`pvedaemon[8]: ${BAD_VALUE}`), ...often(`pveproxy[9]: ${BAD_VALUE}`));
+  expect(complaintsIn(unusual)).toMatchObject([{ level: 'info', example: expect.stringContaining("got '2G'") }]);
   expect(chronic).toEqual([]);
 });
 
 test.each([AWAY, BAD_VALUE, "widget 'a' failed in a way that no list knows"])('only pvestatd dates and counts: %s', (text) => {
-  const { unusual: news } = digest(...often(`pvedaemon[7]: ${text}`), [900, `pvestatd[8]: ${text}`]);
-  expect(news).toMatchObject([{ program: 'pvestatd', level: 'error', isProvoked: false, count: 1, first: NOW - 900 }]);
+  const { unusual } = digest(...often(`pvedaemon[7]: ${text}`), [900, `pvestatd[8]: ${text}`]);
+  expect(unusual).toMatchObject([{ program: 'pvestatd', level: 'error', isProvoked: false, count: 1, first: NOW - 900 }]);
 });
 
 test('the same words from a task are real', () => {
   const upid = `UPID:n1:000001F4:00000001:${(NOW - 900).toString(16).toUpperCase()}:qmstart:140:root@pam:`;
-  const { unusual: news } = digest([900, `pvedaemon[70]: <root@pam> starting task ${upid}`], [899, `pvedaemon[500]: ${AWAY}`]);
-  expect(news).toMatchObject([{ level: 'error', isProvoked: false, vmids: [140] }]);
+  const { unusual } = digest([900, `pvedaemon[70]: <root@pam> starting task ${upid}`], [899, `pvedaemon[500]: ${AWAY}`]);
+  expect(unusual).toMatchObject([{ level: 'error', isProvoked: false, vmids: [140] }]);
 });
 
 test("a daemon's own trouble is real", () => {
@@ -72,8 +68,8 @@ test('a fault that a restarted daemon repeats stands once', () => {
     [900, 'systemd[1]: Stopping pvestatd.service - PVE Status Daemon...'],
     [890, 'systemd[1]: Started pvestatd.service - PVE Status Daemon.'],
   ];
-  const { unusual: news } = digest([2_000, `pvestatd[7]: ${BAD_VALUE}`], ...restart, [889, `pvestatd[8]: ${BAD_VALUE}`]);
-  expect(news).toMatchObject([{ level: 'error', first: NOW - 2_000 }]);
+  const { unusual } = digest([2_000, `pvestatd[7]: ${BAD_VALUE}`], ...restart, [889, `pvestatd[8]: ${BAD_VALUE}`]);
+  expect(unusual).toMatchObject([{ level: 'error', first: NOW - 2_000 }]);
 });
 
 test("what Ceph's manager logs when it is asked about an OSD is no problem", () => {

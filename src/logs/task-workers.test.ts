@@ -18,10 +18,8 @@ const fails = (pid: number, ago: number, program = 'pvedaemon'): Row => [ago, `$
 
 /** For each complaint, its guests and whether it is a task's. */
 function owners(...rows: readonly Row[]) {
-  const { unusual: news } = digestOfRows([...ordinaryDays(), ...rows]).linesAbout(
-    ({ example }) => example === 'widget is locked',
-  );
-  return problemLinesIn(news)
+  const { unusual } = digestOfRows([...ordinaryDays(), ...rows]).linesAbout(({ example }) => example === 'widget is locked');
+  return problemLinesIn(unusual)
     .toSorted((a, b) => a.first - b.first)
     .map(({ vmids, isOfTask }) => [...vmids, isOfTask]);
 }
@@ -79,6 +77,6 @@ test('the lines of a backup job belong to the guest whose turn it is', () => {
 test("a worker's complaint about a file that all guests share is not its guest's", () => {
   const complaint = "file /etc/pve/storage.cfg line 11 (section 'nas') - unable to parse value of 'prune': unknown property type";
   const digest = digestOfRows([...ordinaryDays(), begins(500, 900, 'vzdump:140'), [899, `pvedaemon[500]: ${complaint}`, 4]]);
-  const { unusual: news } = digest.linesAbout(({ example = '' }) => example.includes('storage.cfg'));
-  expect(news).toMatchObject([{ vmids: [], isOfTask: false }]);
+  const { unusual } = digest.linesAbout(({ example = '' }) => example.includes('storage.cfg'));
+  expect(unusual).toMatchObject([{ vmids: [], isOfTask: false }]);
 });

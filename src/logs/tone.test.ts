@@ -46,9 +46,9 @@ test('what a daemon says as it starts is no trouble for its priority alone', () 
 });
 
 test('the counters of a memory dump belong to its report', () => {
-  const { unusual: news } = digestOfRows([
+  const { unusual } = digestOfRows([
     [500, 'kernel: active_anon:1 inactive_anon:2 isolated_anon:3 dirty:0', 4],
     [500, 'kernel: Out of memory: Killed process 77 (x)', 3],
   ]);
-  expect(news).toMatchObject([{ fault: 'host-oom', related: 1 }]);
+  expect(unusual).toMatchObject([{ fault: 'host-oom', related: 1 }]);
 });

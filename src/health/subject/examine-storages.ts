@@ -200,5 +200,5 @@ async function screen(
     readAcceptedEntries(call, inventory),
   ]);
   const context = checkContext(call.now(), call.session.health.thresholds);
-  return judgeHealth(SCREENING_CHECKS, facts, { context: context, focus, guests: inventory.guests, acceptances });
+  return judgeHealth(SCREENING_CHECKS, facts, { context, focus, guests: inventory.guests, acceptances });
 }

@@ -150,7 +150,7 @@ function judge(
   facts: HealthFacts,
 ): HealthVerdict {
   const focus = { node: undefined, vmid: undefined };
-  const verdict = judgeHealth(checks, facts, { context: context, focus, guests: base.inventory.guests, acceptances });
+  const verdict = judgeHealth(checks, facts, { context, focus, guests: base.inventory.guests, acceptances });
   const checkGaps = [
     ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
     ...unknownRuleGaps(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),

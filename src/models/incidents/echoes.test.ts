@@ -10,9 +10,9 @@ const TIMEOUT: Row = [900, `pve-guests[5]: ${FAILURE}`, 3];
 const hang = (ago: number): Row => [ago, 'kernel: INFO: task scan:77 blocked for more than 122 seconds.', 3];
 
 function eventsOf(...rows: readonly Row[]): readonly TimelineEvent[] {
-  const { unusual: news } = digestOfRows([...ordinaryDays(), ...rows]);
+  const { unusual } = digestOfRows([...ordinaryDays(), ...rows]);
   const common = { source: 'journal', node: 'pve1', vmid: undefined } as const;
-  return news
+  return unusual
     .map((lines, place) => ({ ...common, time: lines.first, grade: lines.level, what: lines.example ?? '', lines, place }))
     .sort((a, b) => a.time - b.time);
 }

@@ -5,9 +5,9 @@ import { reasonClause } from './read-ha-causes.ts';
 
 test("HA's reason is a new error, and not its report of the effect", () => {
   const clauses = (...rows: Row[]) => {
-    const { unusual: news, chronic } = digestOfRows([...ordinaryDays(), ...rows]);
+    const { unusual, chronic } = digestOfRows([...ordinaryDays(), ...rows]);
     return reasonClause(
-      [...chronic, ...news].map((group) => ({ node: 'a', group })),
+      [...chronic, ...unusual].map((group) => ({ node: 'a', group })),
       [],
       0,
     );
