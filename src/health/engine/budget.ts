@@ -14,7 +14,7 @@ import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './
 /** If a cluster exceeds both this and `FULLY_CHECKED` guests, its nodes are asked only for what critical checks need. */
 const MAX_FULLY_CHECKED_NODES = 16;
 /** If the budget doesn't cover everything, one fact takes at most this share of the remaining requests. */
-const MAX_SHARE_PER_FACT = 2 / 3;
+const MAX_SHARE_PER_BUNDLE = 2 / 3;
 
 export { FULLY_CHECKED };
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
@@ -60,7 +60,7 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
     const bundle = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
     const isLast = bundle.length === unbudgeted.size;
     const coversEverything = costOf([...unbudgeted]) * guests.length <= requestsLeft;
-    const share = isLast || coversEverything ? requestsLeft : requestsLeft * MAX_SHARE_PER_FACT;
+    const share = isLast || coversEverything ? requestsLeft : requestsLeft * MAX_SHARE_PER_BUNDLE;
     // A fact can't be read for more guests than the facts that it depends on.
     const sourceLimits = bundle.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
     const limit = Math.min(guests.length, Math.floor(share / costOf(bundle)), ...sourceLimits);
