@@ -49,30 +49,50 @@ export function requestsPerGuest(checks: readonly Check[]): number {
   return costOf(guestFactsOf(checks));
 }
 
+/** Facts that are read for the same number of guests. */
+type Bundle = readonly FactDefinition<unknown>[];
+
 /** Decides for how many guests each fact is read, starting with the facts that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
-  const unbudgeted = new Set(guestFactsOf([...checks].sort(bySeverity)));
+  const bundles = bundleFacts(guestFactsOf([...checks].sort(bySeverity)));
+  const limits = fundBundles(bundles, guests.length);
+  const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
+  // A caller who selects certain checks gets the node facts for them, however large the cluster is.
+  const hasSelectedChecks = checks.length !== healthChecks.length;
+  const leftOut = isLarge && !hasSelectedChecks ? nonCriticalNodeFacts() : [];
+  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(leftOut) };
+}
+
+/**
+ * Puts each fact in a bundle, keeping their order. Most are alone in theirs. But it isn't worth disturbing a guest only to learn
+ * that its agent answers, so such a fact is bundled with those that depend on it, such as the guest's file systems.
+ */
+function bundleFacts(facts: readonly FactDefinition<unknown>[]): readonly Bundle[] {
+  const [first, ...others] = facts;
+  if (first === undefined) return [];
+  const disturbsGuest = first.disturbs !== undefined;
+  const dependants = disturbsGuest ? others.filter((other) => withSources(other).includes(first)) : [];
+  const unbundled = others.filter((other) => !dependants.includes(other));
+  return [[first, ...dependants], ...bundleFacts(unbundled)];
+}
+
+/** Shares the requests out among the bundles, in order. Returns for how many guests each fact is read. */
+function fundBundles(bundles: readonly Bundle[], guestCount: number): Budget['limits'] {
   const limits = new Map<FactDefinition<unknown>, number>();
   let requestsLeft = FULLY_CHECKED * requestsPerGuest(healthChecks);
-  for (const fact of unbudgeted) {
-    // A fact that `disturbs` guests, such as whether the agent answers, is useless alone. It is funded with those that
-    // depend on it.
-    const bundle = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
-    const isLast = bundle.length === unbudgeted.size;
-    const coversEverything = costOf([...unbudgeted]) * guests.length <= requestsLeft;
-    const share = isLast || coversEverything ? requestsLeft : requestsLeft * MAX_SHARE_PER_BUNDLE;
-    // A fact can't be read for more guests than the facts that it depends on.
+  for (const [index, bundle] of bundles.entries()) {
+    const isLast = index === bundles.length - 1;
+    const requestsStillWanted = costOf(bundles.slice(index).flat()) * guestCount;
+    const mustLeaveSome = !isLast && requestsStillWanted > requestsLeft;
+    const allowance = mustLeaveSome ? requestsLeft * MAX_SHARE_PER_BUNDLE : requestsLeft;
+    const affordableGuests = Math.floor(allowance / costOf(bundle));
+    // A fact can't be read for more guests than its sources.
     const sourceLimits = bundle.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
-    const limit = Math.min(guests.length, Math.floor(share / costOf(bundle)), ...sourceLimits);
+    const limit = Math.min(guestCount, affordableGuests, ...sourceLimits);
+    for (const fact of bundle) limits.set(fact, limit);
     requestsLeft -= limit * costOf(bundle);
-    for (const funded of bundle) {
-      limits.set(funded, limit);
-      unbudgeted.delete(funded);
-    }
   }
-  const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
-  const runsAllChecks = checks.length === healthChecks.length;
-  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge && runsAllChecks ? nonCriticalNodeFacts() : []) };
+  return limits;
 }
 
 /** Returns the budget of a scheduled report, which reads every fact for every guest. */

@@ -283,9 +283,8 @@ export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet
 
 /** Returns a gap for each node that has stopped reporting, so that its part of the inventory is too old to judge. */
 export function staleNodeGaps(nodes: readonly Node[]): readonly FactGap[] {
-  return nodes
-    .filter(({ reportedAgo }) => reportedAgo !== undefined)
-    .map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
+  const hasStoppedReporting = ({ reportedAgo }: Node): boolean => reportedAgo !== undefined;
+  return nodes.filter(hasStoppedReporting).map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
 }
 
 /** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
@@ -302,10 +301,14 @@ export function toFactGaps(gaps: Gaps): readonly FactGap[] {
   ];
   if (gaps.coverage === 'complete') return factGaps;
   const isFullyExplained = factGaps.length > 0 && gaps.why === undefined;
-  if (isFullyExplained) return factGaps;
+  return isFullyExplained ? factGaps : [...factGaps, gapForOtherReasons(gaps)];
+}
+
+/** Describes what is missing although no read failed or was denied, such as the end of a truncated list. */
+function gapForOtherReasons(gaps: Gaps): FactGap {
   const why = gaps.why?.join('; ') ?? "this token can't see all of it";
-  const isByDesign = gaps.why?.every((clause) => isLimit(gaps, clause)) || undefined;
-  return [...factGaps, { why, isByDesign, isLate: gaps.isLate }];
+  const areAllExpected = gaps.why?.every((clause) => isLimit(gaps, clause));
+  return { why, isByDesign: areAllExpected ? true : undefined, isLate: gaps.isLate };
 }
 
 function toFactGap(problem: ReadProblem): FactGap {

@@ -34,8 +34,8 @@ export interface Pass {
  */
 export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
-  const guestsCall = backlog === undefined ? call : withTimeout(call, call.remaining() * GUESTS_TIME_SHARE);
-  const firstPassCall = backlog === undefined ? call : withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE);
+  const guestsCall = isReport(call) ? withTimeout(call, call.remaining() * GUESTS_TIME_SHARE) : call;
+  const firstPassCall = isReport(call) ? withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE) : call;
   const firstPass = await readPass(firstPassCall, 'guests', nodeData);
   const agentPass = await readPass(guestsCall, 'agents', agentData);
   const lastPass = await readPass(guestsCall, 'guests', { ...nodeData, guests: firstPass.left });
@@ -52,7 +52,11 @@ function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promis
     return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
   }
   const ordered = backlogFirst(call.backlog, kind, guests, backlogName);
-  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), call.backlog === undefined ? read : readQueued);
+  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), isReport(call) ? readQueued : read);
+}
+
+function isReport({ backlog }: Call): boolean {
+  return backlog !== undefined;
 }
 
 function backlogName({ vmid }: Guest): string {

@@ -24,9 +24,9 @@ interface Read {
   readonly node: string;
   /** Set if the read is prone to hanging: names its target in the error message, e.g. `The storage`. */
   readonly hangProneTarget?: string;
-  /** Whether the read is still waiting for the limiter, or has only just been sent. */
-  isQueued?(): boolean;
-  /** The queue in which the read waits. Each node has its own. */
+  /** Whether the limiter may only be making the read wait for another, so that its delay is no sign of a hang. */
+  mayBeWaitingForLimiter?(): boolean;
+  /** The queue of this file that the read goes through, before it reaches the limiter. Each node has its own. */
   readonly queue?: { readonly name: string; readonly concurrency: number };
 }
 
@@ -60,56 +60,81 @@ function classifyRead(call: Call, path: string, { node: nodeParam = '', storage,
   }
   const isResourceOverdue = (): boolean =>
     overdueRequestsOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
-  // Requests that can hang for ever are sent one at a time, so this one may only be waiting behind a disk that spins up.
-  const isQueued = (): boolean => isUnbounded(path) && !isResourceOverdue();
+  // The limiter sends requests that can hang for ever (unbounded ones) one at a time. Unless a request for the same resource is
+  // overdue, this one may only be waiting behind a disk that spins up.
+  const mayBeWaitingForLimiter = (): boolean => isUnbounded(path) && !isResourceOverdue();
+  const read = { node, mayBeWaitingForLimiter };
   if (resource === 'storage')
-    return { node, hangProneTarget: 'The storage', isQueued, queue: { name: `storage ${storage}`, concurrency: 1 } };
-  if (vmid === undefined) return { node, isQueued };
-  return { node, isQueued, queue: { name: resource ?? 'guests', concurrency: CONCURRENT_GUEST_READS } };
+    return { ...read, hangProneTarget: 'The storage', queue: { name: `storage ${storage}`, concurrency: 1 } };
+  if (vmid === undefined) return read;
+  return { ...read, queue: { name: resource ?? 'guests', concurrency: CONCURRENT_GUEST_READS } };
+}
+
+/** Returns a function that sends a read once, and waits until it is answered or the stall detector gives up on it. */
+function createStallGuard(call: Call) {
+  const detector = createStallDetector(call.now);
+  return async function sendUnlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+    const givenUpError = () => lateError(read.hangProneTarget ?? 'Some data', dataAt(call.session.product, path));
+    detector.allowTimeFor(read);
+    if (detector.hasGivenUpOn(read)) throw givenUpError();
+    const request = detector.trackWhileOpen(read, send);
+    // Other reads can put the stall check off while this one waits, so it may have to wait several times.
+    while (!detector.hasGivenUpOn(read)) {
+      const response = await withTimeout(call, detector.msUntilCheck()).wait(request);
+      if (response !== undefined) {
+        detector.noteResponse(read);
+        return response;
+      }
+      detector.checkIfDue();
+    }
+    throw givenUpError();
+  };
 }
 
 /**
- * Returns a function that sends a read, and waits for it until the health check stalls. That happens when the grace period is
- * over, a hang-prone read is open, and no read is merely queued. Each response extends the grace period a little.
+ * Watches all reads of a health check for a stall: responses have stopped coming while a hang-prone read is open. The first
+ * check is due after 7.5 s, but never within a second of a response. A stall is permanent: later responses don't end it.
  */
-function createStallGuard(call: Call) {
+function createStallDetector(now: () => number) {
   const openReads = new Set<Read>();
   const respondingNodes = new Set<string>();
-  let graceEndsAt = call.now() + LIMIT_MS.optionalPart;
+  let checkDueAt = now() + LIMIT_MS.optionalPart;
   let isStalled = false;
-  const hasHangProneRead = (): boolean => [...openReads].some(({ hangProneTarget }) => hangProneTarget !== undefined);
+  const hasHangProneRead = (): boolean => [...openReads].some(isHangProne);
+  const isDelayExplained = (): boolean => [...openReads].some((read) => read.mayBeWaitingForLimiter?.());
 
-  function shouldGiveUp({ node, hangProneTarget }: Read): boolean {
-    if (!isStalled) return false;
-    if (hangProneTarget !== undefined) return true;
-    // If its node has responded, the read is stuck behind the hang. Otherwise wait: its timeout shows that the node is silent.
-    return node !== '' && respondingNodes.has(node);
+  function postponeCheck(): void {
+    checkDueAt = Math.max(checkDueAt, now() + LIMIT_MS.nextResponse);
   }
 
-  function extendGrace(): void {
-    graceEndsAt = Math.max(graceEndsAt, call.now() + LIMIT_MS.nextResponse);
-  }
-
-  function checkForStall(): void {
-    if (call.now() < graceEndsAt) return;
-    isStalled ||= hasHangProneRead() && ![...openReads].some(({ isQueued }) => isQueued?.());
-    extendGrace();
-  }
-
-  return async function sendUnlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
-    if (read.hangProneTarget !== undefined && !hasHangProneRead()) extendGrace();
-    let request: Promise<ApiResponse> | undefined;
-    while (!shouldGiveUp(read)) {
+  return {
+    msUntilCheck: (): number => checkDueAt - now(),
+    /** Keeps a new hang-prone read from causing a stall the moment that it is sent. */
+    allowTimeFor(read: Read): void {
+      if (isHangProne(read) && !hasHangProneRead()) postponeCheck();
+    },
+    trackWhileOpen(read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
       openReads.add(read);
-      request ??= send().finally(() => openReads.delete(read));
-      const response = await withTimeout(call, graceEndsAt - call.now()).wait(request);
-      if (response !== undefined) {
-        respondingNodes.add(read.node);
-        extendGrace();
-        return response;
-      }
-      checkForStall();
-    }
-    throw lateError(read.hangProneTarget ?? 'Some data', dataAt(call.session.product, path));
+      return send().finally(() => openReads.delete(read));
+    },
+    noteResponse({ node }: Read): void {
+      respondingNodes.add(node);
+      postponeCheck();
+    },
+    checkIfDue(): void {
+      if (now() < checkDueAt) return;
+      if (!isStalled && hasHangProneRead() && !isDelayExplained()) isStalled = true;
+      postponeCheck();
+    },
+    hasGivenUpOn(read: Read): boolean {
+      if (!isStalled) return false;
+      if (isHangProne(read)) return true;
+      // If its node has responded, the read is stuck behind the hang. Otherwise wait: its timeout shows that the node is silent.
+      return read.node !== '' && respondingNodes.has(read.node);
+    },
   };
+}
+
+function isHangProne({ hangProneTarget }: Read): boolean {
+  return hangProneTarget !== undefined;
 }

@@ -1,7 +1,19 @@
 /**
  * When a finding disappears, a report must know whether it was fixed, or whether its data is merely missing: a response can
- * lack a disk's temperature without any error. So each fact lists its objects, with the values that it has for each. An
- * object passes a check only if none of the values that the check needs is marked as missing, as in `{ state: undefined }`.
+ * lack a disk's temperature without any error. So each fact lists its objects, with the values that it has for each.
+ *
+ * An object passes a check, so that its finding counts as fixed, unless a value that the check needs is listed as `MISSING`. A
+ * value that isn't mentioned is no obstacle. Nor is an object that isn't listed, unless `mustList` demands it or its node.
+ *
+ * For example, yesterday a disk was too hot, and today there is no finding:
+ *
+ * | today's entry for the disk | does it pass? |
+ * | --- | --- |
+ * | `{ name, temperature: 35 }` | yes |
+ * | `{ name, temperature: MISSING }` | no |
+ * | none, with `mustList: 'object'` | no: the disk may have died |
+ * | none, with `mustList: 'node'` | only if its node has an entry |
+ * | none, without `mustList` | yes: removing the object counts as a repair |
  */
 
 import { EVERY_OBJECT, type FactValues, type ObjectValues } from '../../findings/fact-values.ts';
@@ -20,12 +32,19 @@ export interface PassEvidence<T> extends Pick<FactValues, 'mustList'> {
 
 type Values = Omit<ObjectValues, 'name'>;
 
-/** For settings and lists, where no value can be missing: whatever is absent has been removed. */
+/** Marks a value as missing. It is `undefined`, so that a field which a response lacks marks itself. */
+const MISSING = undefined;
+/** Values with which an object passes every check. */
+const NOTHING_MISSING: Values = {};
+/** Values with which an object passes no check, because every check needs a `state`. */
+const STATE_MISSING: Values = { state: MISSING };
+
+/** Lets everything pass. For settings and lists, where whatever is absent has been removed. */
 export const COMPLETE: PassEvidence<unknown> = { objects: () => [] };
 /** Like `COMPLETE`, but the object's node must have answered. */
-export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => ({}));
-/** Lets nothing pass, because every check needs a `state`. Only for facts that no check lists in `needs`. */
-export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => ({ state: undefined }));
+export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => NOTHING_MISSING);
+/** Lets nothing pass. Only for auxiliary facts, which no check lists in `needs`. */
+export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => STATE_MISSING);
 
 /** The usual options of a fact that holds settings or a list, and is always read. */
 export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
@@ -52,7 +71,7 @@ export function perPart<T>(valuesOf: (part: T, node: string) => ObjectValues): P
 
 /** For a fact with one set of values for each guest. A guest that wasn't read doesn't pass. */
 export function perGuest<T>(valuesOf: (detail: T) => Values): PassEvidence<ReadonlyMap<number, T>> {
-  const valuesOrMissing = (detail: T | undefined): Values => (detail === undefined ? { state: undefined } : valuesOf(detail));
+  const valuesOrMissing = (detail: T | undefined): Values => (detail === undefined ? STATE_MISSING : valuesOf(detail));
   return {
     objects: (details, { guests }) => guests.map(({ vmid }) => ({ name: String(vmid), ...valuesOrMissing(details.get(vmid)) })),
   };
@@ -64,8 +83,9 @@ export function perGuest<T>(valuesOf: (detail: T) => Values): PassEvidence<Reado
  */
 export function perStorage<T>(valuesOf: (data: T, storage: Storage) => Values): PassEvidence<T> {
   const objectsFor = (data: T, storage: Storage): readonly ObjectValues[] => [
-    ...[undefined, ...storage.nodes].map((node) => ({ ...onStorage(storage.storage, node), ...valuesOf(data, storage) })),
-    ...storage.unreachableFrom.map((node) => ({ ...onStorage(storage.storage, node), space: undefined })),
+    { ...onStorage(storage.storage, undefined), ...valuesOf(data, storage) },
+    ...storage.nodes.map((node) => ({ ...onStorage(storage.storage, node), ...valuesOf(data, storage) })),
+    ...storage.unreachableFrom.map((node) => ({ ...onStorage(storage.storage, node), space: MISSING })),
     ...storage.nodes.map((name) => ({ name })),
   ];
   const enabledStorages = ({ storages }: ClusterLists): readonly Storage[] => storages.filter((s) => s.state !== 'disabled');
