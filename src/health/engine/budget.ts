@@ -13,18 +13,18 @@ import { type Budget, type FactDefinition, FULLY_CHECKED, withSources } from './
 
 /** If a cluster exceeds both this and `FULLY_CHECKED` guests, its nodes are asked only for what critical checks need. */
 const MAX_FULLY_CHECKED_NODES = 16;
-/** If the budget doesn't cover everything, one fact takes at most this share of the remaining requests. */
+/** If the budget doesn't cover everything, one bundle of facts takes at most this share of the remaining requests. */
 const MAX_SHARE_PER_BUNDLE = 2 / 3;
 
 export { FULLY_CHECKED };
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
 
-/** Returns the facts of these checks that cost requests for each guest, with their sources. */
+/** Returns those of the checks' facts that cost requests for each guest. */
 function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   return factsUsedBy(checks).filter((fact) => (fact.requestsPerGuest ?? 0) > 0);
 }
 
-/** Returns the definitions of all facts that these checks use, and of the facts that those depend on. */
+/** Returns the definitions of all facts that these checks use, and of their sources: the facts that they depend on. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(factDefinitionOf);
   return [...new Set(facts.flatMap(withSources))];
@@ -40,6 +40,7 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   return factsUsedBy(healthChecks).filter((fact) => fact.requestsPerNode !== undefined && !vital.has(fact));
 }
 
+/** Returns how many requests these facts take for one guest. */
 function costOf(facts: readonly FactDefinition<unknown>[]): number {
   return facts.reduce((sum, fact) => sum + (fact.requestsPerGuest ?? 0), 0);
 }
@@ -101,7 +102,10 @@ export function wholeBudget(guests: readonly Guest[]): Budget {
   return { guests: guests.toSorted(byRisk), limits, leftOut: new Set() };
 }
 
-/** Sorts guests: first VMs that didn't answer pvestatd, then guests in use, then those under HA, then the largest. */
+/**
+ * Sorts guests: first VMs that didn't answer their node's status daemon (`isGuessed`), then guests in use, then those under
+ * HA, then the largest.
+ */
 export function byRisk(a: Guest, b: Guest): number {
   return (
     Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||

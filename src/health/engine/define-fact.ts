@@ -64,15 +64,16 @@ export interface HealthScope {
   /** True for the cluster overview. Most chats begin with it, so it avoids reads that load disks and servers, and says so. */
   readonly isOverview?: boolean | undefined;
   /**
-   * Set if the answer is about one guest, node, task or storage, and holds the storages that this subject uses. Such an
-   * answer wakes no disk, and its first pass lists only what the subject's own node can reach.
+   * Set if the answer is about one guest, node, task or storage. Such an answer wakes no disk.
+   * - `storages`: those that the subject uses
+   * - `isFirstPass`: true in the first round of reads, which lists only what the subject's own node can reach
    */
   readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstPass: boolean } | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */
   readonly budget?: Budget | undefined;
   /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */
   readonly vmid?: number | undefined;
-  /** Only guests with a vmid above this one. */
+  /** With `upTo`, selects one page of a deep check: only guests with a vmid above this one. */
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
@@ -85,9 +86,9 @@ export interface HealthScope {
 /** The context passed to a fact's `read` function. */
 export interface ReadContext extends HealthScope {
   readonly call: Call;
-  /** All the data sources that this health check will read. */
+  /** All the facts that this health check will read. */
   readonly wanted: readonly FactDefinition<unknown>[];
-  /** Runs a read function only once, however many checks need its result. */
+  /** Runs a read function only once, however many facts need its result. The function is the cache key, so pass the same one. */
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
   /** Returns `base` with its inventory corrected by the live statuses that this health check reads. Waits for those reads. */
   currentBase(): Promise<HealthBase>;
@@ -133,7 +134,7 @@ export interface FactDefinition<T> extends FactUse<T> {
 
 export type Facts = Readonly<Record<string, FactDefinition<unknown>>>;
 
-/** Returns a `FactDefinition` and all its transitive dependencies. */
+/** Returns a fact's sources, which are all the facts that it depends on directly or indirectly, and then the fact itself. */
 export function withSources(fact: FactDefinition<unknown>): readonly FactDefinition<unknown>[] {
   return [...(fact.dependsOn ?? []).flatMap(withSources), fact];
 }
@@ -141,7 +142,7 @@ export function withSources(fact: FactDefinition<unknown>): readonly FactDefinit
 type FactOptions<T> = FactUse<T> &
   Pick<FactDefinition<unknown>, 'requestsPerNode' | 'dependsOn' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>;
 
-/** Defines a `Fact` that is read once for the whole cluster. */
+/** Defines a `Fact` that is read once for the whole cluster, with at most this many requests. */
 export function clusterFact<T>(
   what: string,
   requests: number,
@@ -200,7 +201,7 @@ export function baseFact<T>(
   };
 }
 
-/** Marks the data as missing for offline nodes. */
+/** Wraps a fact so that it has a gap for each offline node, and isn't read at all if no node in scope is online. */
 export function onlineOnly<T>(fact: FactDefinition<T>): FactDefinition<T> {
   return {
     ...fact,
@@ -315,7 +316,8 @@ function toFactGap(problem: ReadProblem): FactGap {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return denied(problem.needs, nodes);
-  // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
+  // A feature that the release lacks or the cluster doesn't use isn't missing data. `skipped: 'asked'` means "doesn't
+  // apply".
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = asClause(problem.message);
   const factGap = {
@@ -326,5 +328,6 @@ function toFactGap(problem: ReadProblem): FactGap {
     about: problem.about,
     broken: problem.broken,
   };
+  // A storage's gap keeps the problem, so that the answer blames the storage and not its node.
   return storage === undefined ? factGap : { ...factGap, why: phrase`${storage}: ${words}`, problem };
 }

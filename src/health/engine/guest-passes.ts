@@ -44,6 +44,7 @@ export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass):
   return [firstPass, agentPass, lastPass].flatMap(({ gaps }) => gaps.problems);
 }
 
+/** Reads the guests, first those that the previous report didn't reach. The result's `left` has those that time ran out for. */
 function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promise<FanOut<Guest, void>> {
   const queues = new Map<string, LimitFunction>();
   function readQueued(guest: Guest): Promise<void> {

@@ -53,6 +53,7 @@ export function paced(call: Call, isPatient: boolean): Call {
 
 function classifyRead(call: Call, path: string, { node: nodeParam = '', storage, vmid }: Params): Read {
   const node = String(nodeParam);
+  // What the request can block on, such as `vm`, `storage` or `lvm`.
   const [resource] = resourcesOf({ path });
   if (resource === 'vm') {
     const hangProneTarget = path.includes('/agent/') ? 'The guest agent' : "The VM's status";

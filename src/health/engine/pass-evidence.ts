@@ -46,9 +46,9 @@ export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode
 /** Lets nothing pass. Only for auxiliary facts, which no check lists in `needs`. */
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => STATE_MISSING);
 
-/** The usual options of a fact that holds settings or a list, and is always read. */
+/** Options for defining a fact that holds settings or a list, and is always read. */
 export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
-/** The usual options of a fact that is always read, but that checks list only in `also` or `uses`. */
+/** Options for defining an auxiliary fact that is always read. */
 export const EXTRA = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
 /** For a fact with one set of values, on which all objects depend. */
