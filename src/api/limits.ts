@@ -8,7 +8,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 const MAX_PER_NODE = 3;
 const MAX_PER_CLUSTER = 8;
 /** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all the slots. */
-const MAX_PER_COLD_NODE = 2;
+const MAX_PER_UNTRIED_NODE = 2;
 /**
  * Maximum number of concurrent requests with tokens that the API hasn't accepted yet. The limit leaves room on the entry node for
  * at least one request with a verified token.
@@ -48,7 +48,7 @@ export function createLimits(): Limits {
   const nodeQueues = new Map<string | undefined, NodeQueue>();
 
   function queueOf(node: string | undefined): NodeQueue {
-    const allowed = node === undefined ? MAX_PER_NODE : MAX_PER_COLD_NODE;
+    const allowed = node === undefined ? MAX_PER_NODE : MAX_PER_UNTRIED_NODE;
     const queue = nodeQueues.get(node) ?? { limit: pLimit(allowed), allowed, lingering: 0 };
     nodeQueues.set(node, queue);
     return queue;

@@ -192,10 +192,10 @@ export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
   const { kind, words, reason, needs, hides, broken, about } = error;
   // A timeout of one request doesn't show that its node is unreachable, since the cluster has answered others.
-  const isLate = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
+  const isRequestTimeout = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
     where,
-    kind: isLate ? 'timeout' : kind,
+    kind: isRequestTimeout ? 'timeout' : kind,
     message: words,
     needs,
     ...(reason === undefined ? {} : { reason }),

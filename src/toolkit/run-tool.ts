@@ -161,7 +161,8 @@ function renderScrubbed(
   { beside }: PageStart,
   { form, maxChars, scrub }: AnswerContext,
 ): Pick<ToolOutcome, 'text' | 'structured'> {
-  const render = (redacted: number) => renderAnswer(output, answer, { form, maxChars, redacted, beside, ...options });
+  const render = (extraRedactions: number) =>
+    renderAnswer(output, answer, { form, maxChars, redacted: extraRedactions, beside, ...options });
   let rendered = render(0);
   let scrubbed = scrub.text(rendered.text);
   // If scrubbing the rendered text finds more secrets, render again so that the redaction count includes them.
