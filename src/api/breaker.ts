@@ -21,21 +21,22 @@ export interface Dependency {
 }
 
 /** How a node failed. Requests that skip it report the same, so that the diagnosis doesn't change from one call to the next. */
-type NodeFailure = Pick<ApiError, 'kind' | 'broken'>;
+export type NodeFailure = Pick<ApiError, 'kind' | 'broken'>;
 
 /** A dependency that is marked as unresponsive. */
-interface SilentDependency extends Dependency {
+export interface SilentDependency extends Dependency {
   readonly kind: ErrorKind;
 }
 
 /** A circuit breaker that tracks unresponsive dependencies, so that later requests to them fail fast. */
 export interface Breaker {
+  /** Throws if a dependency of the request was marked as unresponsive in the last {@link SILENCE_MS}, or is being probed. */
+  throwIfTripped(route: Route): void;
   /**
-   * Throws if a dependency of the request is marked unresponsive. After {@link SILENCE_MS}, one request is let through as a probe.
-   *
-   * @returns the unresponsive dependency that this request probes, if any
+   * Call this after `throwIfTripped`. If a dependency still has an older mark, returns it, and makes the request its probe: the
+   * one request that tests for a recovery, while the others keep failing fast.
    */
-  check(route: Route): SilentDependency | undefined;
+  claimProbe(route: Route): SilentDependency | undefined;
   /** Marks one of the request's dependencies as unresponsive. Passing `entry` marks all of the configured nodes. */
   trip(route: Route, silent: Exclude<Blame, 'nobody'>, failure?: NodeFailure): void;
   /** Records that the request got a response, which clears the marks on its dependencies (but see {@link needsProbe}). */
@@ -96,37 +97,29 @@ export function createBreaker(product: Product, now: () => number): Breaker {
     silences.set(String(label), { since, until: since + SILENCE_MS, probing: false, failure });
   }
 
-  function silentDependenciesOf(route: Route): { readonly dependency: SilentDependency; readonly entry: Silence }[] {
+  function silentDependenciesOf(route: Route): { readonly dependency: SilentDependency; readonly mark: Silence }[] {
     if (silences.size === 0) return [];
     return dependenciesOf(product, route).flatMap((dependency) => {
-      const entry = silences.get(String(dependency.label));
-      if (entry === undefined) return [];
-      const kind = entry.failure?.kind ?? 'timeout';
-      const outage = entry.failure?.broken ?? dependency.outage;
-      return [{ dependency: { ...dependency, kind, outage }, entry }];
+      const mark = silences.get(String(dependency.label));
+      if (mark === undefined) return [];
+      const kind = mark.failure?.kind ?? 'timeout';
+      const outage = mark.failure?.broken ?? dependency.outage;
+      return [{ dependency: { ...dependency, kind, outage }, mark }];
     });
   }
 
   return {
-    check(route) {
+    throwIfTripped(route) {
       const time = now();
-      const affected = silentDependenciesOf(route);
-      for (const { dependency, entry } of affected) {
-        if (time >= entry.until) continue;
-        const ago = variable('number', Math.max(1, Math.round((time - entry.since) / 1000)));
-        const wait = variable('number', Math.ceil((entry.until - time) / 1000));
-        const next = entry.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
-        const { label, kind, outage, hint } = dependency;
-        throw new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, {
-          hint,
-          broken: outage,
-          isUnsent: true,
-        });
+      for (const { dependency, mark } of silentDependenciesOf(route)) {
+        if (time < mark.until) throw trippedError(dependency, mark, time);
       }
-      // Let this request through to test whether the target has recovered. Other requests keep failing fast until it completes.
-      for (const { entry } of affected) {
-        entry.until = time + SILENCE_MS;
-        entry.probing = true;
+    },
+    claimProbe(route) {
+      const affected = silentDependenciesOf(route);
+      for (const { mark } of affected) {
+        mark.until = now() + SILENCE_MS;
+        mark.probing = true;
       }
       return affected[0]?.dependency;
     },
@@ -137,13 +130,19 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       if (!canHangForever(route)) markSilent(route.part);
     },
     reset(route) {
-      for (const { dependency, entry } of silentDependenciesOf(route)) {
-        if (entry.probing || !needsProbe(route, dependency)) silences.delete(String(dependency.label));
+      for (const { dependency, mark } of silentDependenciesOf(route)) {
+        if (mark.probing || !needsProbe(route, dependency)) silences.delete(String(dependency.label));
       }
     },
     releaseProbe(route) {
-      for (const { entry } of silentDependenciesOf(route))
-        if (entry.probing) Object.assign(entry, { probing: false, until: now() });
+      for (const { mark } of silentDependenciesOf(route)) if (mark.probing) Object.assign(mark, { probing: false, until: now() });
     },
   };
+}
+
+function trippedError({ label, kind, outage, hint }: SilentDependency, mark: Silence, now: number): ApiError {
+  const ago = variable('number', Math.max(1, Math.round((now - mark.since) / 1000)));
+  const wait = variable('number', Math.ceil((mark.until - now) / 1000));
+  const next = mark.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
+  return new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, broken: outage, isUnsent: true });
 }

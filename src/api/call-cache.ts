@@ -39,25 +39,26 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'memoised'>, T, A ex
 interface SharedCache {
   readonly small: LRUCache<string, ApiResponse>;
   readonly large: LRUCache<string, ApiResponse>;
-  /** The server's error responses, with their times in epoch milliseconds. */
-  readonly errors: Map<string, { readonly error: unknown; readonly at: number }>;
+  /** The errors with which the server responded, and when (in epoch milliseconds). Timeouts aren't among them. */
+  readonly serverErrors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
 /** Returns the same cache whenever it is given the same owner object and session. */
 const sharedCacheFor = derivedBy<object, Session, SharedCache>(() => ({
   small: new LRUCache({ maxSize: MAX_CACHE_CHARS.small }),
   large: new LRUCache({ maxSize: MAX_CACHE_CHARS.large }),
-  errors: new Map(),
+  serverErrors: new Map(),
 }));
 
 type CacheUser = Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>;
 
 const cachesFor = oncePerCall(({ backlog, session }: CacheUser) => {
-  // The calls of a report's attempt have the same `backlog` object, so it identifies them. A new object gets a new cache.
+  // Only a report's calls have a `backlog` (its list of unread data), and those of one attempt have the same object. Making that
+  // the owner gives them one cache. Any other call gets a new owner, and so a cache of its own.
   const owner = backlog ?? {};
-  /** Every request that has failed in this call, including timeouts. Never shared. */
-  const failures = new Map<string, unknown>();
-  return { ...sharedCacheFor(owner, session), failures };
+  /** What each failed request threw, including timeouts. Unlike `serverErrors`, this is never shared with other calls. */
+  const thrownInThisCall = new Map<string, unknown>();
+  return { ...sharedCacheFor(owner, session), thrownInThisCall };
 });
 
 /**
@@ -71,11 +72,11 @@ export function sharingResponses<E extends Endpoints>(
   isLive: (path: string, query: Query) => boolean,
 ): Call<E>['get'] {
   return async (path, params, query = {}, options = {}) => {
-    const { small, large, errors, failures } = cachesFor(call);
+    const { small, large, serverErrors, thrownInThisCall } = cachesFor(call);
     const key = requestKey(path, params, query);
-    if (failures.has(key)) throw failures.get(key);
+    if (thrownInThisCall.has(key)) throw thrownInThisCall.get(key);
     const askedAt = call.now();
-    const serverError = errors.get(key);
+    const serverError = serverErrors.get(key);
     if (serverError !== undefined && askedAt - serverError.at <= LIMIT_MS.call) throw serverError.error;
 
     function find(): ApiResponse | undefined {
@@ -93,17 +94,21 @@ export function sharingResponses<E extends Endpoints>(
     }
 
     function recordAndRethrow(thrown: unknown): never {
-      failures.set(key, thrown);
+      thrownInThisCall.set(key, thrown);
       // Timeouts and cancellations aren't shared, because another call of the report may have more time.
       const error = toApiError(thrown);
-      if (!lacksResponse(error) && error.kind !== 'cancelled') errors.set(key, { error, at: call.now() });
+      if (!lacksResponse(error) && error.kind !== 'cancelled') serverErrors.set(key, { error, at: call.now() });
       throw thrown;
     }
 
     const cached = find();
     if (cached !== undefined) return cached;
-    const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch(recordAndRethrow);
-    // With a `cachePolicy`, the session may return an old response. Don't pass that on to readers that expect fresh data.
+    // The session may hold the request back while another reader fetches the same data. With `store`, it looks here again just
+    // before sending, and saves a new response the moment that it arrives.
+    const store = { find, keep };
+    const response = await call.get(path, params, query, { store, ...options }).catch(recordAndRethrow);
+    // The session doesn't call `keep` if it answers from its own cache or joins another request, so do that here. The exception
+    // is an old response that only this reader's `cachePolicy` allowed.
     const suitsAllReaders = options.cachePolicy === undefined || response.at >= askedAt;
     if (suitsAllReaders) keep(response);
     return response;
@@ -112,12 +117,13 @@ export function sharingResponses<E extends Endpoints>(
 
 /** Empties the call's caches, so that it can start again after the cluster has changed. */
 export function forgetReads(call: CacheUser): void {
-  const { small, large, errors } = cachesFor(call);
-  for (const store of [small, large, errors, call.memoised]) store.clear();
+  const { small, large, serverErrors } = cachesFor(call);
+  for (const cache of [small, large, serverErrors, call.memoised]) cache.clear();
 }
 
 /** Returns a cache key that doesn't depend on the order of the parameters. */
 function requestKey(path: string, params: Params, query: Query): string {
-  const names = [...Object.keys(params), ...Object.keys(query)];
-  return JSON.stringify([path, params, query], names.sort());
+  const sortedNames = [...Object.keys(params), ...Object.keys(query)].sort();
+  // Given a list of names, `JSON.stringify` writes each object's properties in that order.
+  return JSON.stringify([path, params, query], sortedNames);
 }

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import pLimit, { type LimitFunction } from 'p-limit';
+import type { Route } from './product.ts';
 
 /**
  * Maximum concurrent requests to one node. Its API has only a few single-threaded workers, so more would just queue up and
@@ -28,17 +29,22 @@ export interface Limits {
   /** Raises a node's concurrency limit to the maximum once the node has responded. */
   warm(node: string | undefined): void;
   /** Limits an unresponsive node to one request at a time until it responds, so that it blocks only one slot. */
-  cold(node: string | undefined): void;
+  allowOneAtATime(node: string | undefined): void;
   /** Counts a request against its node's limit although it has left the queue and runs in the background. */
-  linger(node: string | undefined, request: Promise<unknown>): void;
+  countBackgroundRequest(node: string | undefined, request: Promise<unknown>): void;
 }
 
 interface NodeQueue {
   readonly limit: LimitFunction;
   /** How many requests can run at once. */
   allowed: number;
-  /** How many requests still run in the background: see `Limits.linger`. */
-  lingering: number;
+  /** How many requests have left the queue, but still run. */
+  inBackground: number;
+}
+
+/** Returns the `node` to pass to `Limits`. A route with a `lane` has a queue of its own, as if it were a node. */
+export function queueKeyOf({ node, lane }: Route): string | undefined {
+  return node ?? lane;
 }
 
 export function createLimits(): Limits {
@@ -49,17 +55,17 @@ export function createLimits(): Limits {
 
   function queueOf(node: string | undefined): NodeQueue {
     const allowed = node === undefined ? MAX_PER_NODE : MAX_PER_UNTRIED_NODE;
-    const queue = nodeQueues.get(node) ?? { limit: pLimit(allowed), allowed, lingering: 0 };
+    const queue = nodeQueues.get(node) ?? { limit: pLimit(allowed), allowed, inBackground: 0 };
     nodeQueues.set(node, queue);
     return queue;
   }
 
-  /** Updates a node's concurrency. `allowed` replaces the old value, and `lingering` is added to it. */
-  function adjust(node: string | undefined, change: { readonly allowed?: number; readonly lingering?: number }): void {
+  /** Updates a node's counts, and the concurrency that follows from them. */
+  function adjust(node: string | undefined, change: { readonly allowed?: number; readonly addToBackground?: number }): void {
     const queue = queueOf(node);
     queue.allowed = change.allowed ?? queue.allowed;
-    queue.lingering += change.lingering ?? 0;
-    const concurrency = Math.max(1, Math.min(queue.allowed, MAX_PER_NODE - queue.lingering));
+    queue.inBackground += change.addToBackground ?? 0;
+    const concurrency = Math.max(1, Math.min(queue.allowed, MAX_PER_NODE - queue.inBackground));
     if (queue.limit.concurrency !== concurrency) queue.limit.concurrency = concurrency;
   }
 
@@ -71,12 +77,12 @@ export function createLimits(): Limits {
       return callerQueue(() => unverifiedQueue(work));
     },
     warm: (node) => adjust(node, { allowed: MAX_PER_NODE }),
-    cold(node) {
+    allowOneAtATime(node) {
       if (node !== undefined) adjust(node, { allowed: 1 });
     },
-    linger(node, request) {
-      adjust(node, { lingering: 1 });
-      const ended = (): void => adjust(node, { lingering: -1 });
+    countBackgroundRequest(node, request) {
+      adjust(node, { addToBackground: 1 });
+      const ended = (): void => adjust(node, { addToBackground: -1 });
       request.then(ended, ended);
     },
   };

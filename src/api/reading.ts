@@ -144,14 +144,7 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   for (const gap of gaps) {
     if (INCOMPLETENESS[gap.coverage] > INCOMPLETENESS[coverage]) coverage = gap.coverage;
     for (const clause of gap.why ?? []) clauses.add(clause);
-    for (const problem of gap.problems) {
-      const key = JSON.stringify([problem.where, problem.kind, String(problem.message), problem.needs]);
-      const earlierAbout = problems.get(key)?.about;
-      problems.set(
-        key,
-        earlierAbout === undefined ? problem : { ...problem, about: unique([...earlierAbout, ...(problem.about ?? [])]) },
-      );
-    }
+    for (const problem of gap.problems) addProblem(problems, problem);
     for (const item of gap.hidden)
       hidden.set(JSON.stringify([item.what, item.privilege, item.or, item.and, item.path, item.cluster]), item);
   }
@@ -166,6 +159,14 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
     ...(expectedGaps.size > 0 && { expectedGaps: [...expectedGaps.values()] }),
     ...(gaps.some(({ isLate }) => isLate) && { isLate: true }),
   };
+}
+
+/** Adds a problem. If the same error in the same place is there already, they become one, whose `about` names the data of both. */
+function addProblem(problems: Map<string, ReadProblem>, problem: ReadProblem): void {
+  const key = JSON.stringify([problem.where, problem.kind, String(problem.message), problem.needs]);
+  const earlierAbout = problems.get(key)?.about;
+  if (earlierAbout === undefined) problems.set(key, problem);
+  else problems.set(key, { ...problem, about: unique([...earlierAbout, ...(problem.about ?? [])]) });
 }
 
 /** Merges the `whyAt` fields. Returns none if any of the gaps has a `why` without a `whyAt`. */
@@ -272,17 +273,23 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
 }
 
 /**
- * Marks a list as incomplete if a limit of this program has truncated it.
+ * Returns an expected gap if a limit of this program has truncated a list. The answer's last line only names the missing part:
+ * "Not checked: older tasks".
  *
- * @param what names the part that is missing: `older tasks`
+ * @param why the reason, such as `only 500 were read`
+ * @param what the missing part, such as `older tasks`
  */
 export function truncationGaps(isTruncated: boolean, why: string, what: string): Gaps {
-  return isTruncated ? { ...unreadGaps(true, why), expectedGaps: [{ what, why }] } : NO_GAPS;
+  return isTruncated ? { ...NO_GAPS, coverage: 'partial', why: [why], expectedGaps: [{ what, why }] } : NO_GAPS;
 }
 
-/** Like {@link truncationGaps}, but the "Not checked:" line also shows `why`. Use it if the reason holds figures or advice. */
+/**
+ * Like {@link truncationGaps}, but for a reason with figures or advice, which the line shows too: "Not checked: older tasks (only
+ * 500 were read)". Here `what` comes before `why`, as in that line.
+ */
 export function capGaps(isTruncated: boolean, what: string, why: string): Gaps {
-  return truncationGaps(isTruncated, why, `${what} (${why})`);
+  const whatWithReason = `${what} (${why})`;
+  return truncationGaps(isTruncated, why, whatWithReason);
 }
 
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */

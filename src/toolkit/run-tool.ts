@@ -9,8 +9,8 @@ import { renderTables, type Tables } from '../answer/render-tables.ts';
 import { renderViewData } from '../answer/render-view-data.ts';
 import type { OutputSpec } from '../answer/spec.ts';
 import { withEarlierNames } from '../answer/with-earlier-names.ts';
-import { type CallOptions, type CallStats, createCallContext } from '../api/call.ts';
-import { toApiError } from '../api/errors.ts';
+import { type CallContext, type CallOptions, type CallStats, createCallContext } from '../api/call.ts';
+import { type ApiError, toApiError } from '../api/errors.ts';
 import type { Session } from '../api/session.ts';
 import type { OutputForm } from '../config/settings.ts';
 import { combineScrubbers, type Scrubber } from '../redact/text/scrub-text.ts';
@@ -77,33 +77,38 @@ export async function runTool(
 ): Promise<ToolOutcome> {
   const sessions = [sessionOrSessions].flat();
   const context = createCallContext(sessions, options);
-  const productCalls = context.callsOn(tool.product);
   const scrub = combineScrubbers(sessions.map(({ scrubber }) => scrubber));
-  // Failed reads are normally reported as missing data, but if every read of the tool's own product failed, the call fails.
-  const totalFailure = () => {
-    const failures = productCalls.map((call) => call.failure());
-    return failures.includes(undefined) ? undefined : failures[0];
-  };
-  const outcome = await respond({ ...options, stats: context.stats, scrub, now: context.now }, () => {
-    const scope = { tool: tool.name, identity: productCalls.map(({ session }) => session.key).join(' ') };
-    const prepared = tool.prepare(withCursorArgs(rawArguments, scope));
-    return {
-      output: tool.output,
-      prepared,
-      scope: { ...scope, args: prepared.args },
-      read: async (position) => {
-        const answer = await prepared.run(context, position);
-        const failure = totalFailure();
-        if (failure !== undefined && answer.reportsUnreachable !== true) throw failure;
-        return answer;
-      },
-    };
-  });
-  // Wait for requests to nodes where another request already hangs. A client can kill this process once it has its answer,
-  // and an abandoned request would use up the node's last slot (see src/api/workers/limiter.ts). The loop also picks up
-  // requests that are added while it waits.
+  const answerContext = { ...options, stats: context.stats, scrub, now: context.now };
+  const outcome = await respond(answerContext, () => validateCall(tool, rawArguments, context));
+  // Wait for requests to nodes that already have a lost request. A client can kill this process once it has its answer, and
+  // they would then be lost too (see src/api/workers/limiter.ts). The loop also picks up requests that are added while it waits.
   for (const request of context.inSecondSlot) await Promise.allSettled([request]);
-  return { ...outcome, errorKind: outcome.errorKind ?? totalFailure()?.kind };
+  return { ...outcome, errorKind: outcome.errorKind ?? findTotalFailure(tool, context)?.kind };
+}
+
+/** Checks the arguments, including those that a cursor carries over from the first page. Throws if they are invalid. */
+function validateCall(tool: Tool, rawArguments: unknown, context: CallContext): ValidatedCall {
+  const sessionKeys = context.callsOn(tool.product).map(({ session }) => session.key);
+  const scope = { tool: tool.name, identity: sessionKeys.join(' ') };
+  const prepared = tool.prepare(withCursorArgs(rawArguments, scope));
+  return {
+    output: tool.output,
+    prepared,
+    scope: { ...scope, args: prepared.args },
+    read: async (position) => {
+      const answer = await prepared.run(context, position);
+      // Failed reads are normally gaps. If nothing responded at all, the call fails, unless the answer itself says so.
+      const failure = findTotalFailure(tool, context);
+      if (failure !== undefined && answer.reportsUnreachable !== true) throw failure;
+      return answer;
+    },
+  };
+}
+
+/** Returns the first error if every server of the tool's product was asked, and none responded. */
+function findTotalFailure(tool: Tool, context: CallContext): ApiError | undefined {
+  const failures = context.callsOn(tool.product).map((call) => call.failure());
+  return failures.every((failure) => failure !== undefined) ? failures[0] : undefined;
 }
 
 /** Handles a tool call: validates, reads, renders and scrubs. Never throws; failures are returned as error results. */
