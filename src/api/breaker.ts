@@ -10,7 +10,7 @@ import type { Product, Route } from './product.ts';
  */
 export const SILENCE_MS = 8_000;
 
-/** Something that must be working for a request to succeed. */
+/** Something that must be working for a request to succeed: the whole cluster or server, a node, or a part such as a storage. */
 export interface Dependency {
   /** As in a sentence, such as `node pve1`. Also identifies the dependency. */
   readonly label: Words;
@@ -41,7 +41,7 @@ export interface Breaker {
   trip(route: Route, silent: Exclude<Blame, 'nobody'>, failure?: NodeFailure): void;
   /** Records that the request got a response, which clears the marks on its dependencies (but see {@link needsProbe}). */
   reset(route: Route): void;
-  /** Call this if a trial request was inconclusive, so that the breaker lets another one through. */
+  /** Ends a probe that showed no recovery, so that the breaker can let another one through. */
   releaseProbe(route: Route): void;
 }
 

@@ -88,6 +88,7 @@ export function sharingResponses<E extends Endpoints>(
 
     function keep(response: ApiResponse): void {
       if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isNeverReused) return;
+      /** `find` looks in `small` first, where an older response would hide a new, large one. */
       small.delete(key);
       const cache = response.chars < LARGE_RESPONSE_CHARS ? small : large;
       cache.set(key, response, { size: response.chars });

@@ -31,7 +31,7 @@ import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
 interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly params: Params;
   readonly query: Query;
-  /** The gate's permission to send a request that can block: see session.ts. */
+  /** The session's permission to send a request that can block. Its `despite` lists the node's lost requests. */
   readonly clearance: Clearance | undefined;
   /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
@@ -50,6 +50,7 @@ export interface Connection {
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
+  /** Where the settings came from, so that an error can say what to correct. */
   readonly origin: ConnectionSettings['origin'];
   /** Records the requests that may be blocking a node's API workers. */
   readonly ledger: NodeLedger;
@@ -84,6 +85,7 @@ export function createConnection(
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
   let workBeforeClose: Promise<unknown> = Promise.resolve();
 
+  /** Sends a request. An unverified token first waits in a separate queue, so that bad tokens can't hold up the others. */
   function send(request: SessionRequest): Promise<HostResponse> {
     return request.unverifiedCaller === undefined
       ? sendInSlot(request)

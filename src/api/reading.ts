@@ -76,7 +76,12 @@ export interface ExpectedGap {
   readonly isOfToken?: boolean | undefined;
 }
 
-/** Describes the data that is missing from a result. Included in every answer. */
+/**
+ * Describes the data that is missing from a result. Included in every answer. Missing data is recorded in one of three ways:
+ * - `problems`: a read failed
+ * - `hidden`: the token lacks a privilege
+ * - `why`: any other reason, in words, such as a limit that was reached
+ */
 export interface Gaps {
   readonly problems: readonly ReadProblem[];
   readonly coverage: Completeness;

@@ -48,6 +48,7 @@ const MAX_ERROR_CHARS = 1_000;
 /** A validated tool call that is ready to run. */
 export interface ValidatedCall {
   readonly output: OutputSpec;
+  /** The tool with its checked arguments. */
   readonly prepared: PreparedCall;
   /** The tool, token and arguments that a pagination cursor is valid for. */
   readonly scope: CursorScope;
@@ -135,7 +136,13 @@ export async function respond(context: AnswerContext, validate: () => ValidatedC
   }
 }
 
-/** Where a page begins: after which row, with how many rows before it, and when the first page was requested. */
+/**
+ * Where a page begins:
+ * - `after`: the sort key of the last row shown so far
+ * - `before`: the number of rows shown so far
+ * - `beside`: the same number for a second table that continues from page to page
+ * - `asked`: when the first page was requested, in epoch seconds
+ */
 type PageStart = PagePosition & Omit<Position, 'after'>;
 
 /** What every renderer needs. */
@@ -151,10 +158,12 @@ function startOfPage({ prepared, scope }: ValidatedCall, context: AnswerContext)
 }
 
 function preparePage({ output, prepared, scope }: ValidatedCall, answer: Answer, start: PageStart, now: number): AnswerPage {
+  // If the answer asks for it, the cursor carries the chosen columns to the next page.
   const cursorFields = answer.keepsFields === true ? prepared.fields : undefined;
   const cursorFor: RenderOptions['cursorFor'] = (after, before, beside) =>
     encodeCursor({ ...scope, after, before, beside, asked: start.asked }, cursorFields);
   return {
+    /** Programs may still use the names that sections and columns had in earlier releases. */
     output: withEarlierNames(scope.tool, answer.output ?? output),
     answer,
     options: { now, ...pagingOptions(prepared), after: start.after, before: start.before, cursorFor },
