@@ -20,15 +20,15 @@ export function checkJsonLimits(text: string): void {
   let depth = 0;
   let containers = 0;
   let commas = 0;
-  let stringAt = 0;
+  let lastStringStart = 0;
   const names = new Set<string>();
   for (let at = 0; at < text.length; at += 1) {
     const code = text.charCodeAt(at);
     if (code === QUOTE) {
-      stringAt = at;
+      lastStringStart = at;
       at = endOfString(text, at);
     } else if (code === COLON && text.length > NAMES_FROM_CHARS) {
-      if (names.add(text.slice(stringAt, at)).size > JSON_LIMITS.names)
+      if (names.add(text.slice(lastStringStart, at)).size > JSON_LIMITS.names)
         throw tooLarge(`has more than ${JSON_LIMITS.names} different field names`);
     } else if (code === COMMA) commas += 1;
     else if (code === CLOSE_LIST || code === CLOSE_OBJECT) depth -= 1;

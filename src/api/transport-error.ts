@@ -59,14 +59,14 @@ const LOST_CONNECTION_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
 /** Converts a failed request's error into one that explains the cause. */
 export function transportError(thrown: unknown, help: ConnectionHelp): ApiError | TransportError {
   if (thrown instanceof ApiError || thrown instanceof TransportError) return thrown;
-  const cause = firstError(thrown);
-  const code = errorCode(cause);
+  const error = firstError(thrown);
+  const code = errorCode(error);
   const connectMessage = CONNECT_MESSAGES[code];
   if (connectMessage !== undefined)
-    return new TransportError('connect', connectMessage, { hint: localNetworkHint(cause), cause: thrown });
+    return new TransportError('connect', connectMessage, { hint: localNetworkHint(error), cause: thrown });
   if (LOST_CONNECTION_CODES.has(code)) return new TransportError('lost', 'the connection was lost', { cause: thrown });
-  if (isTlsCode(code)) return tlsError(code, cause, thrown, help);
-  return new TransportError('lost', cause instanceof Error ? cause.message : String(cause), { cause: thrown });
+  if (isTlsCode(code)) return tlsError(code, error, thrown, help);
+  return new TransportError('lost', error instanceof Error ? error.message : String(error), { cause: thrown });
 }
 
 /**
@@ -108,13 +108,14 @@ export function clientCertificateHint({ prefix }: ConnectionHelp): string {
 }
 
 /** Explains a failed TLS handshake. `cause` is what was thrown, and `error` is the same after {@link firstError}. */
-function tlsError(code: string, error: unknown, cause: unknown, help: ConnectionHelp): TransportError {
+function tlsError(code: string, error: unknown, thrown: unknown, help: ConnectionHelp): TransportError {
   const { prefix, port, howToRenew } = help;
   const howToTrust = withSettingsAdvice(help.howToTrust, help.origin);
-  const tlsFailure = (message: string, hint: string): TransportError => new TransportError('tls', message, { hint, cause });
+  const tlsFailure = (message: string, hint: string): TransportError =>
+    new TransportError('tls', message, { hint, cause: thrown });
   if (CLIENT_CERTIFICATE_ALERT.test(`${code} ${String(error)}`)) {
     const message = 'it ended the TLS handshake, as servers do that want a valid client certificate';
-    return new TransportError('proxy', message, { hint: clientCertificateHint(help), cause });
+    return new TransportError('proxy', message, { hint: clientCertificateHint(help), cause: thrown });
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return tlsFailure(

@@ -45,17 +45,19 @@ export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): bo
 export function createClusterMatcher(
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
-  marks: ClusterMarks,
+  features: ClusterMarks,
 ): (entry: Acceptance) => ClusterMatch {
-  const strays = groupBy(
+  const entriesByUnknownHost = groupBy(
     entries.filter((entry) => isStray(entry, configured)),
     ({ cluster = '' }) => cluster,
   );
-  const byHost = new Map([...strays].map(([host, hostEntries]) => [host, matchByHost(host, hostEntries, configured, marks)]));
+  const byHost = new Map(
+    [...entriesByUnknownHost].map(([host, hostEntries]) => [host, matchByHost(host, hostEntries, configured, features)]),
+  );
   return (entry) => {
     if (entry.cluster === undefined) return 'own';
-    const identityMatch = matchByIdentity(entry.clusterIdentity, marks.identity);
-    if (entry.cluster === configured.name) return identityMatch === 'other' ? matchAfterIdentityChange(entry, marks) : 'own';
+    const identityMatch = matchByIdentity(entry.clusterIdentity, features.identity);
+    if (entry.cluster === configured.name) return identityMatch === 'other' ? matchAfterIdentityChange(entry, features) : 'own';
     if (!isStray(entry, configured)) return 'other';
     return identityMatch ?? byHost.get(entry.cluster) ?? 'unsure';
   };
@@ -87,12 +89,12 @@ function matchByHost(
   host: string,
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
-  marks: ClusterMarks,
+  features: ClusterMarks,
 ): ClusterMatch {
-  const identityMatches = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, marks.identity) ?? []);
+  const identityMatches = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, features.identity) ?? []);
   if (identityMatches.includes('other')) return 'other';
   if (identityMatches.includes('own')) return 'own';
-  const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ recorded, present: marks.guests.get(vmid) }));
+  const guests = [...guestsNamedIn(entries)].map(([vmid, recorded]) => ({ recorded, present: features.guests.get(vmid) }));
   const differingGuests = guests.filter(({ recorded, present }) => isOtherGuest(recorded, present));
   const matchingGuests = guests.filter(
     ({ recorded, present }) => present?.name !== undefined && !isOtherGuest(recorded, present),
@@ -101,7 +103,7 @@ function matchByHost(
   if (isAliasOfThisMachine(host, configured)) return 'own';
   // A matching host name isn't enough if all the guests are missing, because many nodes are called `pve`.
   const lacksAllGuests = guests.length > 0 && guests.every(({ present }) => present === undefined);
-  if (isAddressOfNode(host, marks) && !lacksAllGuests) return 'own';
+  if (isAddressOfNode(host, features) && !lacksAllGuests) return 'own';
   // Most guests must match, because one that was moved or restored to another cluster keeps its name and creation time.
   if (matchingGuests.length <= guests.length / 2) return 'unsure';
   const hasSameCreationTime = matchingGuests.some(

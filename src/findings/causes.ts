@@ -130,12 +130,12 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
  * ignored, so its effects are problems of their own.
  */
 export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
-  const shown = new Map(findings.map((result) => [result.finding, result]));
+  const rankedByFinding = new Map(findings.map((result) => [result.finding, result]));
   const rootOf = (start: RankedFinding): RankedFinding => {
     const visited = new Set([start]);
     let root = start;
     for (;;) {
-      const cause = root.causes.flatMap(({ finding }) => shown.get(finding) ?? [])[0];
+      const cause = root.causes.flatMap(({ finding }) => rankedByFinding.get(finding) ?? [])[0];
       if (cause === undefined) return root;
       // Findings that blame each other have no first cause.
       if (visited.has(cause)) return start;

@@ -150,9 +150,9 @@ function decideAdmission(
   const { blocking, clearance } = claim;
   if (claim.signal.aborted) return cancelledError();
   const lost = held.filter(isLost);
-  const hasSlot = lost.length < SLOTS;
+  const hasUnlostSlot = lost.length < SLOTS;
   const isCleared = lost.every(({ name }) => clearance.despite.includes(name));
-  const isAllowed = blocking.isBounded ? hasSlot || isCleared : hasSlot && isCleared;
+  const isAllowed = blocking.isBounded ? hasUnlostSlot || isCleared : hasUnlostSlot && isCleared;
   if (!isAllowed) return new ClearanceExpired();
   const pending = held.filter((request) => !isLost(request));
   const otherUnbounded = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));

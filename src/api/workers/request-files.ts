@@ -176,13 +176,13 @@ export function readRequestFile(folder: string, name: string, clock: Clock): Rec
   const file = join(folder, name);
   const stats = lstatSync(file, { throwIfNoEntry: false });
   if (stats === undefined || !stats.isFile()) return undefined;
-  const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
+  const hasHeartbeat = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
   const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
   const identity = { name, urls: commaList(raw['urls']), certificates: commaList(raw['certificates']) };
   const sentAt = numberOf(raw['sentAt']);
   // The file is being written, or is damaged.
-  if (sentAt === undefined) return { ...identity, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
-  const isAwaited = raw['state'] === 'awaited' && isRenewed;
+  if (sentAt === undefined) return { ...identity, detail: {}, state: hasHeartbeat ? 'awaited' : 'failed', sentAt: 0 };
+  const isAwaited = raw['state'] === 'awaited' && hasHeartbeat;
   const endState = raw['state'] === 'failed' ? 'failed' : 'left';
   return { ...identity, detail: raw, state: isAwaited ? 'awaited' : endState, sentAt };
 }

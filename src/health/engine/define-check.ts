@@ -141,21 +141,21 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
   measure,
   ...definition
 }: LimitDefinition<N, U>): Check {
-  const [warning, critical] = limits;
+  const [warningLimit, criticalLimit] = limits;
   return defineCheck({
     ...definition,
-    thresholds: critical === undefined ? [warning] : [warning, critical],
+    thresholds: criticalLimit === undefined ? [warningLimit] : [warningLimit, criticalLimit],
     requiredValues: [],
     unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
     judge: (facts, context) =>
       measure(facts).flatMap(({ share, of, outlooks = [], severity, ...finding }) => {
         const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= context.threshold(limit);
-        const isCritical = critical !== undefined && isOver(critical);
-        if (share === undefined || !(isCritical || isOver(warning))) return [];
+        const isCritical = criticalLimit !== undefined && isOver(criticalLimit);
+        if (share === undefined || !(isCritical || isOver(warningLimit))) return [];
         const severityByLimit: Severity = isCritical ? 'critical' : 'warning';
         const usage = `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}`;
         const evidence = [usage, ...whenFull(soonestFull(outlooks), context)].join(', ');
-        return [{ ...finding, severity: critical === undefined ? severity : severityByLimit, evidence }];
+        return [{ ...finding, severity: criticalLimit === undefined ? severity : severityByLimit, evidence }];
       }),
   });
 }

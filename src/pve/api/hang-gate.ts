@@ -98,12 +98,12 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   async function findDueRetry(request: GateRequest, review: Review): Promise<HeldRequest | undefined> {
     // A full review asks Ceph itself, so a request to Ceph can't wait for one.
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
-    const due = await reviewLost(await excusingStoppedStatd(request, review));
-    if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= MAX_SIGN_AGE_MS) return undefined;
+    const dueRetry = await reviewLost(await excusingStoppedStatd(request, review));
+    if (dueRetry === undefined || now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS) return undefined;
     // The retry of a timed-out request is put off until it matters: when a request with the same cause comes, or a large
     // listing. A listing that times out every day would otherwise always take the slot that the retry needs.
-    if (due.status !== 'timed out' || isLargeListing(request, review)) return due;
-    return (await hasSameCause(request, review, due)) ? due : undefined;
+    if (dueRetry.status !== 'timed out' || isLargeListing(request, review)) return dueRetry;
+    return (await hasSameCause(request, review, dueRetry)) ? dueRetry : undefined;
   }
 
   /**
@@ -126,16 +126,16 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
     const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
-    const due = await findDueRetry(request, review);
+    const dueRetry = await findDueRetry(request, review);
     const postpone = afterOthers && (() => afterOthers().then(() => check(request, read)));
     // If the retry fails, nothing more can be read, so the other reads go first.
-    if (due?.status === 'timed out' && postpone !== undefined) return postpone();
-    if (due?.request !== undefined) {
+    if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
+    if (dueRetry?.request !== undefined) {
       await throwIfDaemonSilent(review, 0);
-      const clearance = clearanceFor(due.request, review, [due]);
-      if (isSameRequest(due, request)) return clearance;
-      await ifReadable(read(due.request, 0, clearance));
-      retriedAt.set(due.name, now());
+      const clearance = clearanceFor(dueRetry.request, review, [dueRetry]);
+      if (isSameRequest(dueRetry, request)) return clearance;
+      await ifReadable(read(dueRetry.request, 0, clearance));
+      retriedAt.set(dueRetry.name, now());
     }
     return checkAfterRetry(request, blocking, review, postpone);
   }

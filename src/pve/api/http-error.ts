@@ -131,11 +131,16 @@ export function isAgentSilent(thrown: unknown): boolean {
  *
  * @param node the node that the proxy contacted; undefined for its local daemon
  */
-function relayError(node: string | undefined, { host, withoutDaemon }: HostResponse, params: Params, detail: Detail): ApiError {
+function relayError(
+  node: string | undefined,
+  { host, withoutDaemon: nodeWithoutDaemon }: HostResponse,
+  params: Params,
+  detail: Detail,
+): ApiError {
   const apiMessage = detail.reason;
   const why = apiMessage === '' ? '' : phrase` (${markVariables(apiMessage, params)})`;
-  if (node === undefined || withoutDaemon !== undefined) {
-    const down = withoutDaemon ?? host;
+  if (node === undefined || nodeWithoutDaemon !== undefined) {
+    const down = nodeWithoutDaemon ?? host;
     return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, broken: daemonDown(down) });
   }
   const name = variable('node', node);
@@ -189,8 +194,8 @@ function errorBody(body: string): { message: string | undefined; errors: Record<
 
 /** Reduces an API error message to one clean line, because it can contain server paths, whole command lines and secrets. */
 function tidy(text: string): string {
-  const withoutPlace = cleanText(repairMojibake(text)).replace(/ at \/\S+ line \d+\.?.*$/s, '');
-  return shortenError(scrubFreeText(withoutPlace).text, 300).replace(/\s*\.?\s*$/, '');
+  const withoutPerlLocation = cleanText(repairMojibake(text)).replace(/ at \/\S+ line \d+\.?.*$/s, '');
+  return shortenError(scrubFreeText(withoutPerlLocation).text, 300).replace(/\s*\.?\s*$/, '');
 }
 
 /**

@@ -23,25 +23,25 @@ export function isOverdue(age: number): boolean {
  * @returns the age in seconds, and the sample to pass as `before` next time
  */
 export function metricsAge(
-  before: UptimeSample | undefined,
+  previous: UptimeSample | undefined,
   uptime: number,
   at: number,
 ): { readonly age: number | undefined; readonly seen: UptimeSample } {
-  const started = at - uptime;
-  const fresh = { age: undefined, seen: { started, uptime, at } };
-  if (before === undefined) return fresh;
-  const elapsed = at - before.at;
+  const impliedBoot = at - uptime;
+  const fresh = { age: undefined, seen: { started: impliedBoot, uptime, at } };
+  if (previous === undefined) return fresh;
+  const elapsed = at - previous.at;
   // If the uptime has dropped, either the node rebooted or we got an older copy of its metrics from another node. It was a reboot
   // only if the new uptime is shorter than the time since the last sample.
-  if (uptime < before.uptime && uptime <= elapsed + NORMAL_AGE_S) return fresh;
+  if (uptime < previous.uptime && uptime <= elapsed + NORMAL_AGE_S) return fresh;
   // While the reported uptime stands still, the boot time that it implies moves forward by the age of the metrics.
-  const age = started - before.started;
-  if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
+  const age = impliedBoot - previous.started;
+  if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(impliedBoot, previous.started), uptime, at } };
   // The API never returns metrics this old, so the node must have restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
-  if (elapsed <= NORMAL_AGE_S) return { age, seen: before };
+  if (elapsed <= NORMAL_AGE_S) return { age, seen: previous };
   // The uptime is still increasing, so the metrics are current. The boot time only appears to have moved, for example because a
   // clock was adjusted.
-  if (uptime - before.uptime >= elapsed - NORMAL_AGE_S) return fresh;
-  return { age, seen: { started: before.started, uptime, at } };
+  if (uptime - previous.uptime >= elapsed - NORMAL_AGE_S) return fresh;
+  return { age, seen: { started: previous.started, uptime, at } };
 }

@@ -67,8 +67,8 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
 }
 
 function throwIfNodeSilent(thrown: unknown): undefined {
-  const { kind, broken } = toApiError(thrown);
-  if (kind === 'unreachable' || broken !== undefined) throw thrown;
+  const { kind, broken: outage } = toApiError(thrown);
+  if (kind === 'unreachable' || outage !== undefined) throw thrown;
 }
 
 function nodesAndStorages({ data }: ApiResponse): readonly Raw[] {

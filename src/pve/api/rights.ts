@@ -121,7 +121,7 @@ export function createRights(get: Get, identity: string): Rights {
    */
   async function checkRevocations(
     { privilege, under, what }: CoverageQuery,
-    inherited: boolean,
+    propagatesFromParent: boolean,
     lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
   ): Promise<Gaps> {
     const unknown = (why: string): Gaps => ({ problems: [], coverage: 'unknown', hidden: [], why: [why] });
@@ -132,7 +132,7 @@ export function createRights(get: Get, identity: string): Rights {
     const [roleList, acl] = await lists;
     const roles = derive(roleList, rolesIn);
     const revokingRows = derive(acl, aclIn).filter(
-      (row) => roles.get(row.role)?.has(privilege) !== true && canRevoke(row, under, inherited),
+      (row) => roles.get(row.role)?.has(privilege) !== true && canRevoke(row, under, propagatesFromParent),
     );
     if (revokingRows.length === 0) return NO_GAPS;
     const groups = revokingRows.some((row) => row.type === 'group') ? await ownerGroups() : [];
@@ -226,12 +226,12 @@ export function isBelow(path: string, above: string): boolean {
 /**
  * Whether an ACL entry whose role lacks the privilege can revoke that privilege for objects below `under`.
  *
- * @param inherited the privilege comes from `under` itself, so entries above it don't matter
+ * @param propagatesFromParent the privilege comes from `under` itself, so entries above it don't matter
  */
-function canRevoke({ path, role, propagate }: AclRow, under: string, inherited: boolean): boolean {
+function canRevoke({ path, role, propagate }: AclRow, under: string, propagatesFromParent: boolean): boolean {
   if (isBelow(path, under)) return true;
   // A role on a pool normally only adds privileges on its members. The exception is NoAccess on the pool (or on all pools), which
   // hides them.
   if ((under === '/vms' || under === '/storage') && (path === '/pool' || isBelow(path, '/pool'))) return role === 'NoAccess';
-  return !inherited && propagate && path !== '/' && (path === under || isBelow(under, path));
+  return !propagatesFromParent && propagate && path !== '/' && (path === under || isBelow(under, path));
 }
