@@ -28,7 +28,7 @@ export async function fanOut<K, T>(
   let done = 0;
   const outcomes = await Promise.all(
     items.map(async (item) => {
-      if (call.remaining() <= 0) return { item, state: 'left' as const };
+      if (call.remaining() <= 0) return { item, state: 'late' as const };
       try {
         const outcome = read(item).then((data) => ({ item, state: 'read' as const, data }));
         return (await call.wait(outcome)) ?? { item, state: 'late' as const };

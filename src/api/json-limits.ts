@@ -48,7 +48,9 @@ export function checkJsonLimits(text: string): void {
  */
 function isShortAndFlat(text: string): boolean {
   if (text.length > 2 * JSON_LIMITS.containers) return false;
-  return text.split(/\[|:\s*\{/, JSON_LIMITS.depth / 2).length < JSON_LIMITS.depth / 2;
+  const maxPieces = JSON_LIMITS.depth / 2;
+  // `split` stops at `maxPieces`, so this counts the openings only as far as necessary.
+  return text.split(/\[|:\s*\{/, maxPieces).length < maxPieces;
 }
 
 function endOfString(text: string, start: number): number {

@@ -27,7 +27,9 @@ export function createSharedRequests<T>(clock: Clock): ShareRequest<T> {
   function startRequest(key: string, start: (signal: AbortSignal) => Promise<T>): InFlight<T> {
     const abort = new AbortController();
     const result = start(abort.signal).finally(() => {
-      if (inFlight.get(key)?.abort === abort) inFlight.delete(key);
+      // If this request was cancelled, a new one may have taken its key.
+      const isStillCurrent = inFlight.get(key)?.abort === abort;
+      if (isStillCurrent) inFlight.delete(key);
     });
     const request = { result, abort, waiting: 0 };
     inFlight.set(key, request);

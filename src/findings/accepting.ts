@@ -105,8 +105,11 @@ export function applyEntries(
     const matches = findingsFor(entry);
     const accepted = matches.filter((result) => lapseFor(entry, result) === undefined);
     covered.set(entry, accepted);
-    for (const result of accepted) acceptedBy.set(result, acceptedBy.get(result) ?? entry);
-    if (accepted.length === 0) lapsed.push({ entry, lapse: (matches[0] && lapseFor(entry, matches[0])) ?? 'unmatched' });
+    for (const result of accepted) if (!acceptedBy.has(result)) acceptedBy.set(result, entry);
+    if (accepted.length > 0) continue;
+    const [firstMatch] = matches;
+    const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
+    lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
   }
   return {
     open: findings.filter((result) => !acceptedBy.has(result)),
@@ -127,6 +130,16 @@ function createMatcher(
   objects: ClusterObjects,
 ): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
+  const findExactly = createExactLookup(findings);
+  return (entry) => {
+    const exactMatches = entry.exact === true ? findExactly(entry) : undefined;
+    const matches = exactMatches ?? matchLoosely(entry, byCheck.get(entry.id) ?? [], objects);
+    return matches.filter(({ finding }) => matchesServerAndTag(entry, finding.on, objects));
+  };
+}
+
+/** Returns a lookup for `exact` entries, which give their object's full name. It yields undefined for one that gives none. */
+function createExactLookup(findings: readonly CheckFinding[]): (entry: EntryTarget) => readonly CheckFinding[] | undefined {
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
   // Index each finding under all its names, both with each of its faults and without a fault.
   const keyed = findings.flatMap((result) =>
@@ -139,18 +152,25 @@ function createMatcher(
   // A fault that moves between objects is matched by its first word alone, such as `OSD_NEARFULL`.
   const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
-  const findByName = ({ id, on, exact, fault }: EntryTarget): readonly CheckFinding[] => {
-    const ofCode = byCode.get(`${id} ${codeOf({ fault })}`);
-    if (exact === true && ofCode !== undefined) return ofCode;
-    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ result }) => result) ?? [];
-    const hasFault = (result: CheckFinding): boolean =>
-      fault === undefined || [...currentAndFormerFaults(result), faultOfAnyGuest(result)].includes(fault);
-    const checkFindings = byCheck.get(id) ?? [];
-    const asWritten = namedBy({ on }, checkFindings, objects);
-    if (asWritten.length > 0) return asWritten.filter(hasFault);
-    return namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects).filter(hasFault);
+  return ({ id, on, fault }) => {
+    const movingMatches = byCode.get(`${id} ${codeOf({ fault })}`);
+    if (movingMatches !== undefined) return movingMatches;
+    if (on === undefined) return undefined;
+    return byKey.get(keyOf(id, on, fault))?.map(({ result }) => result) ?? [];
   };
-  return (entry) => findByName(entry).filter(({ finding }) => matchesServerAndTag(entry, finding.on, objects));
+}
+
+/** Matches an entry that can also name the object by its node, storage or guest, and in the wrong case. */
+function matchLoosely(
+  { on, fault }: EntryTarget,
+  checkFindings: readonly CheckFinding[],
+  objects: ClusterObjects,
+): readonly CheckFinding[] {
+  const hasFault = (result: CheckFinding): boolean =>
+    fault === undefined || [...currentAndFormerFaults(result), faultOfAnyGuest(result)].includes(fault);
+  const asWritten = namedBy({ on }, checkFindings, objects);
+  if (asWritten.length > 0) return asWritten.filter(hasFault);
+  return namedBy({ on: on && correctCase(on, objects) }, checkFindings, objects).filter(hasFault);
 }
 
 /**

@@ -18,8 +18,12 @@ export function runOn(node: string, { command, change }: Advice): Advice {
   };
 }
 
-/** A quoted string, the start of a command (up to the host if it uses ssh), or a placeholder. */
-const TOKEN = /(?<!\w)(?:'[^']*'|\\')+|(^|; )(ssh )?|<(\w+)>/g;
+const QUOTED_STRING = /(?<!\w)(?:'[^']*'|\\')+/;
+/** Captures the start of a command, and `ssh ` if it begins with that. */
+const COMMAND_START = /(^|; )(ssh )?/;
+/** Captures `node` in `<node>`. */
+const PLACEHOLDER = /<(\w+)>/;
+const TOKEN = new RegExp(`${QUOTED_STRING.source}|${COMMAND_START.source}|${PLACEHOLDER.source}`, 'g');
 
 /** Returns the advice for a finding, with the placeholders of its shell lines filled in. */
 export function adviceFor(check: Advice, finding: Advice & { readonly on: FindingTarget }): Advice {
@@ -72,9 +76,11 @@ function fillShellLine(template: string, on: FindingTarget): string {
   let hostOffset: number | undefined;
   // Quoted strings are skipped, because they contain names from the cluster that could look like placeholders.
   return template.replace(TOKEN, (match, start: string | undefined, ssh: string | undefined, key = '', at: number) => {
-    if (start !== undefined) hostOffset = ssh === undefined ? undefined : at + match.length;
+    const isCommandStart = start !== undefined;
+    if (isCommandStart) hostOffset = ssh === undefined ? undefined : at + match.length;
     if (values[key] === undefined) return match;
     const word = shellWord(String(values[key]));
-    return hostOffset === undefined || at === hostOffset ? word : shellWord(word);
+    const passesThroughSsh = hostOffset !== undefined && at !== hostOffset;
+    return passesThroughSsh ? shellWord(word) : word;
   });
 }

@@ -1,6 +1,14 @@
 /**
  * Links findings to the findings that explain them, so that a cause and its effects form one problem, and take one row. A
- * finding's `causedBy` holds pointers (`Cause`), which this file resolves to other findings.
+ * finding's `causedBy` holds pointers (`Cause`), which this file resolves to other findings. There are three kinds of link:
+ *
+ * | the other finding is | the pointer's flags | `explains` | `followsFrom` |
+ * | --- | --- | --- | --- |
+ * | the cause | none | yes | yes |
+ * | the same fault, seen by another check | `isOnlyRelated`, `isSameFault` | yes | no |
+ * | merely related | `isOnlyRelated` | no | no |
+ *
+ * A ranked finding's `causes` holds its links of all three kinds.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -29,8 +37,10 @@ export function linksAmong(all: readonly CheckFinding[]): Lookup {
     vmidsOf(result.finding.on).map((vmid) => ({ key: `${result.check.id} ${vmid}`, result })),
   );
   const byGuest = groupBy(guestEntries, ({ key }) => key);
-  const candidates = ({ check, vmid }: Cause): readonly CheckFinding[] =>
-    (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ result }) => result)) ?? [];
+  function candidates({ check, vmid }: Cause): readonly CheckFinding[] {
+    if (vmid === undefined) return byCheck.get(check) ?? [];
+    return byGuest.get(`${check} ${vmid}`)?.map(({ result }) => result) ?? [];
+  }
   return ({ finding: effect }) =>
     (effect.causedBy ?? []).flatMap((cause) =>
       candidates(cause).filter(({ finding }) => finding !== effect && matchesPointer(finding, cause)),
@@ -55,11 +65,10 @@ function followsFrom(result: CheckFinding, other: CheckFinding): boolean {
 
 /** The ids of the checks whose findings explain these, and of those whose findings are merely related. */
 export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Record<'causes' | 'related', readonly string[]>> {
-  const idsOf = (isCause: boolean): readonly string[] => {
-    const others = findings.flatMap((result) => result.causes.filter((other) => followsFrom(result, other) === isCause));
-    return unique(others.map(({ check }) => check.id));
-  };
-  return { causes: idsOf(true), related: idsOf(false) };
+  const causes = findings.flatMap((result) => result.causes.filter((other) => followsFrom(result, other)));
+  const related = findings.flatMap((result) => result.causes.filter((other) => !followsFrom(result, other)));
+  const idsOf = (linked: readonly CheckFinding[]): readonly string[] => unique(linked.map(({ check }) => check.id));
+  return { causes: idsOf(causes), related: idsOf(related) };
 }
 
 /** Returns the pointers in the `causedBy` of `from` that match the first finding. */
@@ -97,7 +106,9 @@ export function relationsOf(problem: Problem): Relations {
   const all = findingsOf(problem);
   const fromCause = cause === undefined ? [] : effectsOf(cause, all);
   if (cause !== undefined && fromCause.includes(problem)) return toRelations([cause], consequences, fromCause);
-  return toRelations([], all.slice(1), effectsOf(problem, all));
+  // The head doesn't follow from the root cause, so that counts as just another finding.
+  const allButHead = all.slice(1);
+  return toRelations([], allButHead, effectsOf(problem, all));
 }
 
 function toRelations(

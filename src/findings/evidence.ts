@@ -30,11 +30,14 @@ function mergeEvidence(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
   if (texts.length === 1) return { evidence: texts.join(), unnamed: 0 };
   const ending = sharedEnding(texts);
   const withoutEnding = texts.map((text) => text.slice(0, text.length - ending.length));
-  const byBeginning = [...groupBy(withoutEnding, beginningOf)];
-  const parts = byBeginning.flatMap(([beginning, same]) => same.map((text) => text.slice(beginning.length)));
-  const beginnings = byBeginning.flatMap(([beginning, same]) => same.map((_, index) => (index === 0 ? beginning : '')));
+  // Each text is now a beginning (`DEGRADED: `) and a part (`sda`). Only the first text with each beginning keeps it.
+  const items = [...groupBy(withoutEnding, beginningOf)].flatMap(([beginning, group]) =>
+    group.map((text, index) => ({ prefix: index === 0 ? beginning : '', part: text.slice(beginning.length) })),
+  );
+  const parts = items.map(({ part }) => part);
   const separator = parts.some((part) => part.includes(', ')) ? '; ' : ', ';
-  const named = firstThatFit(parts, MAX_FAULT_LIST_CHARS, MIN_NAMED_FAULTS).map((part, index) => beginnings[index] + part);
+  const fittingCount = firstThatFit(parts, MAX_FAULT_LIST_CHARS, MIN_NAMED_FAULTS).length;
+  const named = items.slice(0, fittingCount).map(({ prefix, part }) => prefix + part);
   const unnamed = parts.length - named.length;
   const more = unnamed === 0 ? '' : ` and ${unnamed} more`;
   return { evidence: named.join(separator) + more + ending, unnamed };
@@ -44,7 +47,7 @@ function mergeEvidence(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
 export function firstThatFit(items: readonly string[], maxChars: number, minItems: number): readonly string[] {
   let length = 0;
   const end = items.findIndex((item, index) => {
-    length += item.length + 2;
+    length += item.length + ', '.length;
     return index >= minItems && length > maxChars;
   });
   return end < 0 ? items : items.slice(0, end);

@@ -84,7 +84,7 @@ export function onDisk(node: string, disk: { readonly path: string; readonly ser
 
 /** Extracts the node from a name such as `pve1`, `pve1/local` or `pve1 /dev/sdb`. A saved report has only these names. */
 export function nodeInName(name: string, nodes: readonly string[]): string | undefined {
-  return nodes.find((node) => name === node || [onStorage('', node), onPart(node, '')].some((on) => name.startsWith(on.name)));
+  return nodes.find((node) => name === node || name.startsWith(`${node}/`) || name.startsWith(`${node} `));
 }
 
 /** Points to the findings of another check: those whose target has all the given fields. It has no effect if there are none. */

@@ -66,24 +66,34 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const open = applied.open.filter(isReported);
   const causesOf = linksAmong(allFindings);
   const priorityOf = prioritiesAmong(open, stoppedGuests);
-  // An unsure entry is worth reporting only if it would have accepted an open finding.
-  const { covered } = applyEntries(open, unsureEntries, clusterObjects, context.now);
-  const wouldAccept = unsureEntries.filter((entry) => covered.get(entry)?.length !== 0);
+  function rank(result: CheckFinding): RankedFinding {
+    const causes = causesOf(result);
+    // Adding 1 puts an effect after an equally urgent cause.
+    return { ...result, causes, priority: priorityOf(result) + (causes.length > 0 ? 1 : 0) };
+  }
   return {
-    findings: open.map((result) => {
-      const causes = causesOf(result);
-      // A cause comes before its equally urgent consequences.
-      return { ...result, causes, priority: priorityOf(result) + (causes.length > 0 ? 1 : 0) };
-    }),
+    findings: open.map(rank),
     accepted: applied.accepted.filter(isReported),
     lapsed: [
       ...applied.lapsed.filter(({ entry }) => idsRun.has(entry.id)),
-      ...wouldAccept.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
+      ...reviewUnsureEntries(unsureEntries, open, clusterObjects, context.now),
     ],
     entries: { ...reviewEntries(acceptances, applied, allChecks, context.now), skipped },
     run: checksRun,
     failed: outcomes.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };
+}
+
+/** Reports an entry that may be for this cluster as lapsed, but only if it would have accepted an open finding. */
+function reviewUnsureEntries(
+  entries: readonly Acceptance[],
+  open: readonly CheckFinding[],
+  objects: ClusterObjects,
+  now: number,
+): readonly LapsedEntry[] {
+  const { covered: acceptedByEntry } = applyEntries(open, entries, objects, now);
+  const wouldAccept = entries.filter((entry) => acceptedByEntry.get(entry)?.length !== 0);
+  return wouldAccept.map((entry) => ({ entry, lapse: 'other-address' }));
 }
 
 function toCheckFindings({

@@ -1,4 +1,7 @@
-/** Orders findings of equal severity by what would be lost. */
+/**
+ * Orders findings of equal severity: first by their stake, which is what would be lost (data, a copy of it, a service, ...), and
+ * then by their reach, which is how much they affect.
+ */
 
 import type { Area, CheckFinding, CheckInfo } from './check.ts';
 import { vmidsOf } from './finding.ts';

@@ -44,9 +44,13 @@ export function sentenceOf(findings: readonly Titled[], labelOf = titleOf): stri
 
 /** A finding as a report keeps it. */
 interface Worded {
+  /** The general title, such as `Node offline`. */
   readonly what: string;
+  /** A more specific title, which replaces `what`. */
   readonly title?: string | undefined;
+  /** A whole sentence about the finding. */
   readonly headline?: string | undefined;
+  /** The object's display name. */
   readonly label: string;
 }
 
@@ -56,9 +60,11 @@ const specificTitle = ({ what, title = what }: Worded): string => title;
 export function sentenceFrom(findings: readonly Worded[]): string {
   const [title] = findings.map(specificTitle);
   const sameTitle = findings.filter((finding) => specificTitle(finding) === title);
-  const [sentence, secondSentence] = unique(sameTitle.map(({ headline }) => headline));
-  if (sentence === undefined || sameTitle.some(({ headline }) => headline === undefined)) return titleWithObjects(sameTitle);
-  if (secondSentence === undefined) return sentence;
+  const headlines = unique(sameTitle.map(({ headline }) => headline));
+  const [sentence] = headlines;
+  if (sentence === undefined || headlines.includes(undefined)) return titleWithObjects(sameTitle);
+  if (headlines.length === 1) return sentence;
+  // The headlines differ. The first can stand for other objects, but not for other findings on the same object.
   const [, ...otherLabels] = unique(sameTitle.map(({ label }) => label));
   return otherLabels.length === 0
     ? titleWithObjects(sameTitle)

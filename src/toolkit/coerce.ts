@@ -58,7 +58,8 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
     result[parameter] = coerce(parameter, isKnown(parameter) ? shape[parameter] : undefined, value);
   }
   for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
-  return resolveGuestArgument(result, isKnown('name') && isUnset('name'), prefersVmid);
+  const takesName = isKnown('name') && isUnset('name');
+  return resolveGuestArgument(result, takesName, prefersVmid);
 }
 
 /**
@@ -76,9 +77,11 @@ function resolveGuestArgument(
   if (vmid === undefined) return rest;
   const toVmid = (value: unknown): unknown => (typeof value === 'string' ? (guestInLabel(value)?.vmid ?? value) : value);
   const [first, second] = [vmid].flat();
-  const isAmbiguous = typeof first === 'string' && !prefersVmid && /^[\w.-]+$/.test(first);
-  const canBeName = typeof first === 'string' && (toVmid(first) === first || isAmbiguous);
-  if (takesName && canBeName && second === undefined) return { ...rest, name: first };
+  if (takesName && typeof first === 'string' && second === undefined) {
+    const holdsVmid = toVmid(first) !== first;
+    const isOneWord = /^[\w.-]+$/.test(first);
+    if (!holdsVmid || (isOneWord && !prefersVmid)) return { ...rest, name: first };
+  }
   return { vmid: Array.isArray(vmid) ? vmid.map(toVmid) : toVmid(vmid), ...rest };
 }
 

@@ -123,14 +123,20 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       fields,
       async run(context, position) {
         const answer = await definition.run(typedArgs, context, { ...position, limit, fields });
-        const isLate = context.remaining() < LIMIT_MS.batch;
-        const { next, ...rest } = addGapsToHeadline({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
-        // Suggest only the tools that this caller has.
-        const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
-        return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
+        return finishAnswer(answer, product, context);
       },
     };
   }
 
   return { name, title, toolset, description, searchHint, product, paged, filtersByVmid, output, schema, prepare };
+}
+
+/** Mentions unexpected gaps in the headline, and drops the suggestions of tools that this caller doesn't have. */
+function finishAnswer(answer: Answer, product: Product, context: CallContext): Answer {
+  const ranOutOfTime = context.remaining() < LIMIT_MS.batch;
+  const gaps = deniedAsHidden(answer.gaps);
+  const { next, ...rest } = addGapsToHeadline({ ...answer, gaps }, product, ranOutOfTime);
+  const missingTools = context.missing;
+  const usableSteps = next?.map((step) => stepFor(missingTools, step)).filter((step) => step !== '');
+  return { ...rest, next: usableSteps && [...new Set(usableSteps)], switchedOff: switchedOffNote(missingTools, next ?? []) };
 }

@@ -1,4 +1,7 @@
-/** The period that since= and until= ask for. */
+/**
+ * Parses the period that since= and until= ask for. Each becomes a `Moment`. Its `form` says how it was written, such as `age`
+ * (24h) or `clock` (03:00). If the text names no time zone, `assumed` says which was taken: `local` or `UTC`.
+ */
 
 import { ApiError } from '../api/errors.ts';
 import { DAY } from '../util/time/durations.ts';
@@ -66,13 +69,19 @@ function endOfPeriod(until: Moment, since: Moment | undefined): number {
   const isSameDayTwice = until.form === 'day' && since?.form === 'day' && until.day === since.day;
   if (isSameDayTwice || until.form === 'part of a day') return until.end ?? until.at;
   if (until.form !== 'clock' || since === undefined || since.form === 'age') return until.at;
-  // `until` is a bare time of day, as in "from monday 23:00 until 01:00". Take its first occurrence from the start on, in
-  // the start's zone unless it names its own.
+  return nextOccurrence(until, since);
+}
+
+/** Returns when a bare time of day first occurs from `since` on: in "from monday 23:00 until 01:00", on Tuesday. */
+function nextOccurrence(until: Moment, since: Moment): number {
   const { zone: untilZone = UTC, timeOfDay = 0 } = until;
-  const zone = until.assumed === undefined ? untilZone : (since.zone ?? untilZone);
-  const earliest = toLocal(since.at, zone) + (since.form === 'clock' ? 0 : 1);
-  const midnight = Math.ceil((earliest - timeOfDay) / DAY) * DAY;
-  return fromLocal(midnight + timeOfDay, zone);
+  const namesItsZone = until.assumed === undefined;
+  const zone = namesItsZone ? untilZone : (since.zone ?? untilZone);
+  // "From monday until 00:00" is a whole day. But two equal times of day give an empty period, which is rejected.
+  const minSeconds = since.form === 'clock' ? 0 : 1;
+  const earliest = toLocal(since.at, zone) + minSeconds;
+  const midnightOfEndDay = Math.ceil((earliest - timeOfDay) / DAY) * DAY;
+  return fromLocal(midnightOfEndDay + timeOfDay, zone);
 }
 
 /** Returns a note that gives the period in local time, or says that the zone is unknown. There is none if local time is UTC. */

@@ -2,7 +2,8 @@
  * Sends the requests that can block one of a node's API workers (see limiter.ts). The node keeps working on such a request
  * when our caller stops waiting, so we keep listening in the background, to learn when its slot is free again.
  *
- * Ending a slot as `answered` frees it. After `left` or `failed`, the request counts as lost and keeps the slot.
+ * Ending a slot as `answered` frees it. After `left` (we stopped listening) or `failed` (a proxy gave up), the request counts as
+ * lost and keeps the slot. That can't happen to a bounded request, which the node itself times out.
  */
 
 import { type Clock, waitAtMost } from '../../util/time/clock.ts';
@@ -91,7 +92,8 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     const { received } = result;
     const outcome = outcomeOf(received, clock.elapsed() - started);
     const provesRecovery = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
-    if (provesRecovery && outcome === 'answered' && clearance.despite.length > 0) freeLostAttempts(clearance.node, key);
+    const hasLostRequests = clearance.despite.length > 0;
+    if (provesRecovery && outcome === 'answered' && hasLostRequests) freeLostAttempts(clearance.node, key);
     slot.end(outcome);
     const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
     if (outcome === 'answered' || isNodeSilent) return result;

@@ -5,9 +5,11 @@
  *
  * - Only one unbounded request is pending at a time, so that one accident can't cost both slots.
  * - An unbounded request that gets no answer is lost. It keeps its slot until there is evidence that it has ended.
- * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that
- *   loss.
- * - With both slots lost, only bounded requests go, one at a time, and only if the gate has cleared them.
+ * - The other slot then goes only to bounded requests, and to cleared ones. A request is cleared if the gate (the product's check
+ *   for likely hangs) knew of the loss and still allowed it.
+ * - With both slots lost, only bounded requests go, one at a time, and only if they are cleared.
+ *
+ * The `ledger` records which requests hold slots. All our processes share it.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../util/time/clock.ts';
@@ -156,7 +158,8 @@ function decideAdmission(
   if (!isAllowed) return new ClearanceExpired();
   const pending = held.filter((request) => !isLost(request));
   const otherUnbounded = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
-  const ahead = otherUnbounded ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
+  const lastSlotHolder = held.length >= SLOTS ? pending.at(-1) : undefined;
+  const ahead = otherUnbounded ?? lastSlotHolder;
   if (ahead === undefined) return 'go';
   const givesUp = ageOf(ahead) >= claim.overdueMs || claim.leavesQueue?.() === true;
   return givesUp ? stillWaitingError(clearance.node, ahead) : 'wait';

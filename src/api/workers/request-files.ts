@@ -104,8 +104,9 @@ export function openRequestFiles(
   function read(name: string): RecordedRequest | undefined {
     if (folder === undefined || unwritten.has(name)) return undefined;
     const request = awaited.get(name) ?? readRequestFile(folder, name, clock);
-    // A damaged file may be about any server.
-    return request?.sentAt === 0 ? { ...request, ...server } : request;
+    // A damaged file may be about any server, so assume that it is about this one.
+    const isDamaged = request?.sentAt === 0;
+    return isDamaged ? { ...request, ...server } : request;
   }
 
   function add(detail: Raw, sentAt: number): OwnRequest {
@@ -200,7 +201,8 @@ function ensurePrivateFolder(folder: string): boolean {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   accessSync(folder, constants.R_OK | constants.W_OK);
   const { uid, mode } = statSync(folder);
-  return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
+  const isWritableByOthers = (mode & 0o022) !== 0;
+  return process.getuid === undefined || (uid === process.getuid() && !isWritableByOthers);
 }
 
 /**

@@ -41,11 +41,12 @@ export function blockingOf(request: GateRequest): Blocking | undefined {
   const { blocks } = endpointSpec(request.path);
   if (blocks === 'nothing') return undefined;
   const resources = resourcesOf(request);
+  const lastPosition = Math.max(...resources.map((resource) => RESOURCE_ORDER.indexOf(resource)));
   return {
     what: resources.map((resource) => RESOURCE_NAMES[resource]).join(' or '),
     isBounded: blocks.isBounded,
-    // If a request with a single resource hangs, the culprit is known, so it goes before one with several.
-    rank: Math.max(...resources.map((resource) => RESOURCE_ORDER.indexOf(resource))) + (resources.length > 1 ? 0.5 : 0),
+    // A request with several resources goes half a step later, because its hang wouldn't show which is the culprit.
+    rank: resources.length > 1 ? lastPosition + 0.5 : lastPosition,
     isProof,
   };
 }

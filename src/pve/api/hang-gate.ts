@@ -3,7 +3,13 @@
  *
  * A node has two slots for requests that can block. A request that is never answered is lost, and keeps its slot (see
  * src/api/workers/limiter.ts). The gate decides from the node's lost requests, whose statuses lost-requests.ts explains, and
- * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting.
+ * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting. Its steps are:
+ *
+ * 1. A bounded request, which the node itself times out, passes unless hung requests fill both slots (`isShutOut`).
+ * 2. If a lost request is due for a retry, that goes first, because its answer would free the slot.
+ * 3. The request is refused if the remaining lost requests or the warning signs speak against it.
+ *
+ * The `ledger` records the pending and lost requests.
  */
 
 import { isoTime } from '../../answer/units.ts';
@@ -32,6 +38,8 @@ import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } fr
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
 /** The maximum age of the warning signs, once a node has a lost request. */
 const FRESH_SIGN_MS = 2_000;
+/** The maximum age that forces a new request. */
+const UNCACHED = 0;
 
 /** The error for a request that wasn't sent, because it would probably hang. */
 export class WouldHang extends ApiError {
@@ -62,7 +70,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
 
   /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
   async function noteWhatHangs(node: string): Promise<void> {
-    await reviewLost(await startReview(readAlone, node, 0));
+    await reviewLost(await startReview(readAlone, node, UNCACHED));
     const [firstLost, secondLost] = lostRequestsOn(ledger, node);
     if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
     // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
@@ -131,10 +139,11 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     // If the retry fails, nothing more can be read, so the other reads go first.
     if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
     if (dueRetry?.request !== undefined) {
-      await throwIfDaemonSilent(review, 0);
+      await throwIfDaemonSilent(review, UNCACHED);
       const clearance = clearanceFor(dueRetry.request, review, [dueRetry]);
+      // A request that repeats the lost one serves as its retry. Otherwise the gate sends the retry, only to free the slot.
       if (isSameRequest(dueRetry, request)) return clearance;
-      await ifReadable(read(dueRetry.request, 0, clearance));
+      await ifReadable(read(dueRetry.request, UNCACHED, clearance));
       retriedAt.set(dueRetry.name, now());
     }
     return checkAfterRetry(request, blocking, review, postpone);
@@ -240,7 +249,9 @@ async function partsNeededBy(request: GateRequest, { read, signs }: Review): Pro
   if (storage === undefined) return resources;
   const { type, server, portal, base } = (await readStorageDefinition(read, storage)) ?? {};
   const host = textOf(server ?? portal);
-  const parts = [storage, textOf(base)?.split(':')[0]].map((name) => name && `storage ${name}`);
+  // A storage can be built on another's volume, which `base` gives as `storage:volume`.
+  const baseStorage = textOf(base)?.split(':')[0];
+  const parts = [storage, baseStorage].map((name) => name && `storage ${name}`);
   return [...parts, host && `server ${host}`, storageBackendOf({ type: textOf(type) })].filter((part) => part !== undefined);
 }
 

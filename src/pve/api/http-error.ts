@@ -214,7 +214,9 @@ function missingPrivilege(
     if (where !== '') return requirementOf({ on: where, any: privileges.split('|') });
   }
   const { needs, needsBefore } = endpointSpec(path);
-  const need = needsBefore !== undefined && release !== undefined && !atLeast(release, needsBefore.release) ? needsBefore : needs;
+  // `needsBefore` holds what the endpoint required before a certain release.
+  const isOlderRelease = needsBefore !== undefined && release !== undefined && !atLeast(release, needsBefore.release);
+  const need = isOlderRelease ? needsBefore : needs;
   if (need === 'any-user') return undefined;
   const where = need.on.replace(/\{([^}]+)\}/g, (_, name: string) => String(params[name] ?? `{${name}}`));
   return requirementOf({ ...need, on: where });

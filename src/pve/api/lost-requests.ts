@@ -52,9 +52,12 @@ function heldRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[
 
 /** @param attempts a lost request, and its retry if that is lost too */
 function statusOf(attempts: readonly RecordedRequest[], resources: readonly Resource[]): RequestStatus {
-  const outages = attempts.map(({ detail }) => boolOf(detail[HAD_OUTAGE]));
-  if (outages.includes(true) && !outages.includes(false)) return 'hangs';
-  if (attempts.at(-1)?.state === 'left') return 'interrupted';
+  const outageByAttempt = attempts.map(({ detail }) => boolOf(detail[HAD_OUTAGE]));
+  const wasOutageSeen = outageByAttempt.includes(true);
+  const wasOutageRuledOut = outageByAttempt.includes(false);
+  if (wasOutageSeen && !wasOutageRuledOut) return 'hangs';
+  const haveWeStoppedListening = attempts.at(-1)?.state === 'left';
+  if (haveWeStoppedListening) return 'interrupted';
   if (attempts.length > 1) return 'retry failed';
   return isListing({ resources }) ? 'too slow' : 'timed out';
 }

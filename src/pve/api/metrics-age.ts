@@ -20,7 +20,7 @@ export function isOverdue(age: number): boolean {
  * Works out the age of a node's metrics if they are stale. When a node stops reporting, the API keeps returning the same uptime,
  * which can only be detected by comparing it with an earlier sample.
  *
- * @returns the age in seconds, and the sample to pass as `before` next time
+ * @returns `age` in seconds, or undefined if the metrics are fresh; and `seen`, the sample to pass as `previous` next time
  */
 export function metricsAge(
   previous: UptimeSample | undefined,

@@ -47,12 +47,7 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
   const rows = resources === undefined ? [] : derive(resources, nodesAndStorages).filter((row) => row['node'] === node);
   const nodeRow = rows.find(({ type }) => type === 'node') ?? {};
   const isOnline = nodeRow['status'] === 'online';
-  const storages = rows.flatMap((row) => {
-    const storage = textOf(row['storage']);
-    if (storage === undefined) return [];
-    const isShared = boolOf(row['shared']) === true;
-    return [{ storage, type: textOf(row['plugintype']), isShared, isInactive: isOnline && row['status'] !== 'available' }];
-  });
+  const storages = rows.flatMap((row) => parseListedStorage(row, isOnline) ?? []);
   const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(nodeRow['uptime'])];
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
   // A node is `unknown` after five minutes without a report.
@@ -63,7 +58,15 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
   const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
   const expectedDelayS = UNREACHABLE_S * unreachableShares.length;
-  return { ...signs, reportedAt, isStalled: isOverdue((resources.at - reportedAt) / 1000 - expectedDelayS) };
+  const reportAgeS = (resources.at - reportedAt) / 1000;
+  return { ...signs, reportedAt, isStalled: isOverdue(reportAgeS - expectedDelayS) };
+}
+
+function parseListedStorage(row: Raw, isNodeOnline: boolean): ListedStorage | undefined {
+  const storage = textOf(row['storage']);
+  if (storage === undefined) return undefined;
+  const isShared = boolOf(row['shared']) === true;
+  return { storage, type: textOf(row['plugintype']), isShared, isInactive: isNodeOnline && row['status'] !== 'available' };
 }
 
 function throwIfNodeSilent(thrown: unknown): undefined {
@@ -92,7 +95,8 @@ export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): 
 
 /** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */
 export async function readDaemonRestart(read: GateReader, node: string): Promise<number> {
-  const tasks = await ifReadable(read({ path: '/cluster/tasks' }, 2_000));
+  const maxAgeMs = 2_000;
+  const tasks = await ifReadable(read({ path: '/cluster/tasks' }, maxAgeMs));
   const daemonTasks = rowsOf(tasks?.data).filter(
     (task) => task['node'] === node && task['id'] === 'pvedaemon' && task['status'] === 'OK',
   );

@@ -2,8 +2,10 @@
  * Decides when a lost request, one that a node never answered, frees its slot, and when it is retried. That takes evidence,
  * such as a reboot. If time alone freed the slot, a daily report would block one more API worker every day.
  *
- * Slots are explained in src/api/workers/limiter.ts, and a request's statuses in lost-requests.ts. pvestatd is the daemon
- * that polls a node's storages, so it tends to hang together with the request.
+ * A node has two slots for requests that can hang. pvestatd is the daemon that polls a node's storages, so it tends to hang
+ * together with the request. A lost request has two similar fields:
+ * - `state` says how our wait ended: we stopped listening (`left`), or a proxy gave up (`failed`)
+ * - `status` is the diagnosis: it `hangs` because of an outage, has `timed out` without one, or was `interrupted` by us
  */
 import { commaList, numberOf, textOf } from '../../api/lenient.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
@@ -56,7 +58,9 @@ export async function isPbsListing(read: GateReader, request: GateRequest | unde
 
 function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
   if (uptime === undefined || at <= sentAt) return false;
-  return 1000 * uptime < at - sentAt || uptime < (numberOf(detail['uptime']) ?? 0);
+  const bootedAfterRequest = 1000 * uptime < at - sentAt;
+  const uptimeWhenSent = numberOf(detail['uptime']) ?? 0;
+  return bootedAfterRequest || uptime < uptimeWhenSent;
 }
 
 /** Applies the evidence to a node's lost requests, and returns the one that is due for its retry, if any. */
@@ -79,7 +83,8 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
 function isRetryDue(review: Review, lost: HeldRequest): boolean {
   const hasWaited = review.now - lost.sentAt >= RETRY_AFTER_MS;
   if (lost.status === 'timed out') return hasWaited;
-  if (lost.status !== 'hangs') return lost.status === 'interrupted';
+  if (lost.status === 'interrupted') return true;
+  if (lost.status !== 'hangs') return false;
   // pvestatd gives up on ZFS and goes on reporting, which looks like a recovery until the pool is listed as inactive.
   const waitsForZfs =
     !lost.resources.includes('storages') && storagesOf(review, lost).some((storage) => storageBackendOf(storage) === 'zfs');

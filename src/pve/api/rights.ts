@@ -124,33 +124,39 @@ export function createRights(get: Get, identity: string): Rights {
     propagatesFromParent: boolean,
     lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
   ): Promise<Gaps> {
-    const unknown = (why: string): Gaps => ({ problems: [], coverage: 'unknown', hidden: [], why: [why] });
     if (!(await at('/access')).has('Sys.Audit'))
-      return unknown(
+      return unknownCoverage(
         `the token can't read the access control list (Sys.Audit on /access), so some ${what} may be hidden from it`,
       );
     const [roleList, acl] = await lists;
     const roles = derive(roleList, rolesIn);
-    const revokingRows = derive(acl, aclIn).filter(
-      (row) => roles.get(row.role)?.has(privilege) !== true && canRevoke(row, under, propagatesFromParent),
-    );
+    const lacksPrivilege = (row: AclRow): boolean => !roles.get(row.role)?.has(privilege);
+    const revokingRows = derive(acl, aclIn).filter((row) => lacksPrivilege(row) && canRevoke(row, under, propagatesFromParent));
     if (revokingRows.length === 0) return NO_GAPS;
     const groups = revokingRows.some((row) => row.type === 'group') ? await ownerGroups() : [];
-    const applicableRows = revokingRows.filter((row) =>
-      row.type === 'group' ? groups === undefined || groups.includes(row.ugid) : row.ugid === identity || row.ugid === owner,
-    );
-    const suspectPaths = [...new Set(applicableRows.map((row) => row.path))].sort();
-    if (suspectPaths.length === 0) return NO_GAPS;
+    const rowsForToken = revokingRows.filter((row) => mayApplyToToken(row, groups));
+    return checkSuspectRows({ privilege, under, what }, rowsForToken);
+  }
+
+  function mayApplyToToken({ type, ugid }: AclRow, groups: readonly string[] | undefined): boolean {
+    if (type === 'group') return groups === undefined || groups.includes(ugid);
+    return ugid === identity || ugid === owner;
+  }
+
+  /** Asks the API whether the token still has the privilege at the paths of the entries that may revoke it. */
+  async function checkSuspectRows({ privilege, under, what }: CoverageQuery, rows: readonly AclRow[]): Promise<Gaps> {
+    const suspectPaths = [...new Set(rows.map((row) => row.path))].sort();
     if (suspectPaths.length > MAX_EXACT_PATHS)
-      return unknown(`${suspectPaths.length} other access control entries may hide some ${what}`);
+      return unknownCoverage(`${suspectPaths.length} other access control entries may hide some ${what}`);
     const outside = suspectPaths.find((path) => !isBelow(path, under));
-    if (outside !== undefined) return unknown(`an access control entry on ${outside} may hide some ${what}`);
+    if (outside !== undefined) return unknownCoverage(`an access control entry on ${outside} may hide some ${what}`);
     const denied: Hidden[] = [];
     for (const path of suspectPaths) {
-      const held = (await at(path)).get(privilege);
-      if (held === undefined) denied.push({ what: `${what} at ${path}`, privilege, path });
-      else if (!held && applicableRows.some((row) => row.path === path && row.propagate))
-        return unknown(`an access control entry on ${path} may hide some ${what} below it`);
+      const privileges = await at(path);
+      const propagates = privileges.get(privilege) === true;
+      if (!privileges.has(privilege)) denied.push({ what: `${what} at ${path}`, privilege, path });
+      else if (!propagates && rows.some((row) => row.path === path && row.propagate))
+        return unknownCoverage(`an access control entry on ${path} may hide some ${what} below it`);
     }
     return denied.length === 0 ? NO_GAPS : hiddenGaps(denied);
   }
@@ -174,6 +180,10 @@ export function createRights(get: Get, identity: string): Rights {
     has: async (privilege, path) => (await at(path)).has(privilege),
     canSeeAll,
   };
+}
+
+function unknownCoverage(why: string): Gaps {
+  return { problems: [], coverage: 'unknown', hidden: [], why: [why] };
 }
 
 function permissionsIn({ data }: ApiResponse): ReadonlyMap<string, HeldPrivileges> {
@@ -226,12 +236,13 @@ export function isBelow(path: string, above: string): boolean {
 /**
  * Whether an ACL entry whose role lacks the privilege can revoke that privilege for objects below `under`.
  *
- * @param propagatesFromParent the privilege comes from `under` itself, so entries above it don't matter
+ * @param propagatesFromParent true if the objects inherit the privilege from `under` itself; otherwise it comes from the root
  */
 function canRevoke({ path, role, propagate }: AclRow, under: string, propagatesFromParent: boolean): boolean {
   if (isBelow(path, under)) return true;
   // A role on a pool normally only adds privileges on its members. The exception is NoAccess on the pool (or on all pools), which
   // hides them.
   if ((under === '/vms' || under === '/storage') && (path === '/pool' || isBelow(path, '/pool'))) return role === 'NoAccess';
-  return !propagatesFromParent && propagate && path !== '/' && (path === under || isBelow(under, path));
+  const isBetweenRootAndObjects = path !== '/' && (path === under || isBelow(under, path));
+  return !propagatesFromParent && propagate && isBetweenRootAndObjects;
 }
