@@ -27,6 +27,10 @@ export function backlogFirst<T>(
   return items.toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
+/**
+ * Records objects that this report didn't reach, those that the previous one missed too first. Does nothing outside a
+ * report.
+ */
 export function addToBacklog(backlog: Backlog | undefined, kind: BacklogKind, names: readonly string[]): void {
   if (backlog === undefined || names.length === 0) return;
   backlog.today[kind] = backlogFirst(backlog, kind, [...(backlog.today[kind] ?? []), ...names], String);

@@ -70,6 +70,7 @@ const PLACE_NOUNS = [
 
 /** Says what wasn't read in time, e.g. `time ran out while reading 3 of 40 guests`. */
 function lateText(late: readonly Where[], all: readonly Where[]): string {
+  // Count by the most specific kind of place that all items have.
   const [key, noun] = PLACE_NOUNS.find(([key]) => all.every((place) => place[key] !== undefined)) ?? [];
   if (key === undefined) return `time ran out for ${late.length} of ${all.length} requests`;
   const names = unique(late.map((place) => place[key]));

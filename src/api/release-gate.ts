@@ -29,6 +29,7 @@ export function createReleaseGate({ name, versionPath }: Product): ReleaseGate {
 
   async function current(read: Read): Promise<Release | undefined> {
     try {
+      // The session passes the response to `observe`, which updates `last`.
       await read(versionPath);
     } catch (thrown) {
       if (last === undefined || toApiError(thrown).kind === 'cancelled') throw thrown;

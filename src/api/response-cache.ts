@@ -20,9 +20,11 @@ interface Failure {
 export interface ResponseCache {
   /** Returns a response that is at most `maxAgeMs` old. Throws instead if that was a failure, or if the request has just been denied. */
   find(key: string, maxAgeMs: number): ApiResponse | undefined;
+  /** Returns the cached response whatever its age, and never throws. */
   last(key: string): ApiResponse | undefined;
   /** Keeps a response for `ms` milliseconds, or for as long as the one that it replaces would have been kept. */
   keep(key: string, response: ApiResponse | Failure, chars: number, ms: number): void;
+  /** Remembers briefly that the token lacks the privilege for this request (403), and drops its cached response. */
   keepDenial(key: string, error: ApiError): void;
   /** Total size of the cached responses, in characters. */
   size(): number;
@@ -30,6 +32,7 @@ export interface ResponseCache {
 }
 
 export function createResponseCache(clock: Clock): ResponseCache {
+  // Makes the caches read our clock, afresh at each look-up.
   const timing = { ttlResolution: 0, perf: clock };
   // Evict entries as soon as they expire. Otherwise hundreds of idle sessions could each keep a cluster inventory in memory.
   // That takes the real clock: with one that stands still, each entry's timer would be set again for ever.

@@ -107,7 +107,7 @@ export function clientCertificateHint({ prefix }: ConnectionHelp): string {
   return `${prefix}_CLIENT_CERT_FILE and ${prefix}_CLIENT_KEY_FILE set the client certificate for a proxy.`;
 }
 
-/** Explains a failed TLS handshake. `cause` is what was thrown, and `error` is the same after {@link firstError}. */
+/** Explains a failed TLS handshake. `error` is `thrown`, unwrapped by {@link firstError}. */
 function tlsError(code: string, error: unknown, thrown: unknown, help: ConnectionHelp): TransportError {
   const { prefix, port, howToRenew } = help;
   const howToTrust = withSettingsAdvice(help.howToTrust, help.origin);

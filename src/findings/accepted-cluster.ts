@@ -23,6 +23,7 @@ export const NO_MARKS: ClusterMarks = { identity: {}, addresses: new Set(), gues
  */
 export type ClusterMatch = 'own' | 'other' | 'unsure';
 
+/** The cluster being checked. `hosts` maps the name of each configured cluster to its hosts. */
 export interface ConfiguredCluster extends Pick<HealthSettings, 'hosts'> {
   readonly name: string;
 }
@@ -32,7 +33,7 @@ export function isStray({ cluster }: Pick<Acceptance, 'cluster'>, { name, hosts 
   return cluster !== undefined && cluster !== name && hosts?.has(cluster) === false;
 }
 
-/** Whether the cluster's `ClusterMarks` must be read to decide about the entry. */
+/** Whether the cluster's features must be read to decide about the entry. */
 export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): boolean {
   return isStray(entry, configured) || (entry.cluster === configured.name && entry.clusterIdentity !== undefined);
 }

@@ -47,11 +47,13 @@ export function reviewEntries(
 export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: readonly CheckInfo[]): boolean {
   if (entry.fault !== undefined) return false;
   if (checks.find(({ id }) => id === entry.id)?.hasSeveralFaults === true) return true;
-  // An empty `formerFault` marks a milder form of the check's only fault, which doesn't show that there can be several.
+  // A finding that names its fault shows that there can be others. The exception, marked by an empty `formerFault`, is a
+  // milder form of the check's only fault.
   if (covers.some(({ finding }) => finding.fault !== undefined && finding.formerFault !== '')) return true;
   // A tag is meant to cover many guests.
   if (entry.tag !== undefined) return false;
   const { on: entryTarget } = entry;
+  // An entry without an object accepts every object. That is harmless only if its findings are about the cluster as a whole.
   if (entryTarget === undefined) return covers.length === 0 || covers.some(({ finding }) => finding.on.name !== CLUSTER.name);
   return covers.some(({ finding }) => isContainedIn(finding.on, entryTarget));
 }

@@ -32,7 +32,10 @@ export interface Accepted extends CheckFinding {
   readonly reason: string;
 }
 
-/** Why an entry accepts nothing. `LAPSE_TEXT` in accept-text.ts explains each. */
+/**
+ * Why an entry accepts nothing. For example, `worse` means that the finding has become more severe, and `other-guest` that
+ * the VMID now belongs to another guest. `LAPSE_TEXT` in accept-text.ts words each.
+ */
 export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'other-address' | 'unmatched';
 
 export interface LapsedEntry {
@@ -100,6 +103,7 @@ export function applyEntries(
     );
   const lapseFor = (entry: Acceptance, result: CheckFinding): Lapse | undefined =>
     entry.cause === undefined || isCauseAccepted(entry.cause) ? lapseOf(entry, result, objects, now) : 'cause-gone';
+  // Entries with a `cause` go last, because `isCauseAccepted` looks at what the others have accepted.
   const causesFirst = entries.toSorted((a, b) => Number(a.cause !== undefined) - Number(b.cause !== undefined));
   for (const entry of causesFirst) {
     const matches = findingsFor(entry);
@@ -182,6 +186,7 @@ function correctCase(name: string, { places, guests }: ClusterObjects): string {
   return name.replace(/[\w.-]+/g, (word) => speltAs(word, knownNames));
 }
 
+/** Returns the finding's fault, and the one that earlier releases recorded for it. */
 function currentAndFormerFaults(result: CheckFinding): readonly string[] {
   const { formerFault } = result.finding;
   return formerFault === undefined ? [faultOf(result)] : [faultOf(result), formerFault];

@@ -111,6 +111,7 @@ export function relationsOf(problem: Problem): Relations {
   return toRelations([], allButHead, effectsOf(problem, all));
 }
 
+/** Splits `others` into effects, which are those among `following`, and related findings. */
 function toRelations(
   causes: readonly RankedFinding[],
   others: readonly RankedFinding[],
@@ -142,6 +143,7 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
  */
 export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
   const rankedByFinding = new Map(findings.map((result) => [result.finding, result]));
+  // Follows each finding's likeliest cause until there is none.
   const rootOf = (start: RankedFinding): RankedFinding => {
     const visited = new Set([start]);
     let root = start;

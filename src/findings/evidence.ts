@@ -60,6 +60,7 @@ function beginningOf(text: string): string {
 
 /** The clauses that all texts end with, such as `; holds storage tank`. A semicolon in brackets begins no clause. */
 function sharedEnding([first = '', ...others]: readonly string[]): string {
+  // Brackets are matched only to skip their contents.
   const starts = [...first.matchAll(/\([^()]*\)|; /g)].filter(([match]) => match === '; ');
   const endings = starts.map(({ index }) => first.slice(index));
   return endings.find((ending) => others.every((other) => other.endsWith(ending))) ?? '';
@@ -70,6 +71,7 @@ function sharedEnding([first = '', ...others]: readonly string[]): string {
  * because the evidence of earlier releases named a task's guest, but not its job.
  */
 export function mentions(evidence: string, fault: string): boolean {
+  // Puts one space around each word, so that `includes` matches only whole words.
   const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
   const key = fault.split(' ').filter((word, index) => index === 0 || /^\d+$/.test(word));
   return wordsOf(evidence).includes(wordsOf(key.join(' ')));

@@ -212,7 +212,7 @@ export interface Finding extends Advice {
   readonly hindersIo?: boolean | undefined;
   /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;
-  /** Overrides the check's default stake. */
+  /** Overrides the check's default for what is at risk, such as data or a service. */
   readonly stake?: Stake | undefined;
   /** The findings that explain this one, the likeliest first, e.g. `[{ check: 'PVE-G01', vmid }]`. */
   readonly causedBy?: readonly Cause[] | undefined;

@@ -15,6 +15,7 @@ export interface Judgement<C> {
   readonly accepted: readonly Accepted[];
   /** The acceptances that accept nothing, although their check was run. */
   readonly lapsed: readonly LapsedEntry[];
+  /** Which acceptances are in force, too broad or unusable. */
   readonly entries: EntryStates;
   /** The checks that were run, at least in part. */
   readonly run: readonly C[];
@@ -25,6 +26,7 @@ export interface Judgement<C> {
 export interface JudgeOptions {
   /** The time and the thresholds, which every check gets. */
   readonly context: CheckContext;
+  /** The entries with which the administrator silences findings. */
   readonly acceptances: readonly Acceptance[];
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
   readonly unsure?: readonly Acceptance[];
@@ -40,7 +42,10 @@ export interface JudgeOptions {
   readonly idle?: ReadonlySet<number>;
 }
 
-/** @param causeChecks run only to see whether accepted causes still stand; their findings aren't reported */
+/**
+ * @param causeChecks further checks, whose findings aren't reported. An entry can accept a finding for as long as its cause
+ * lasts, and these show whether it does.
+ */
 export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,

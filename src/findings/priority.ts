@@ -58,7 +58,8 @@ export function prioritiesAmong(
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     const reach = reachOf(result);
-    // The hundreds rank the stake, and the tens the reach. `runChecks` uses the units to put a cause before its effects.
+    // The hundreds rank the stake, and the tens the reach: data at stake on one guest gives 140. `runChecks` uses the units
+    // to put a cause before its effects.
     return 100 * (STAKES.indexOf(effectiveStake(stake, reach)) + 1) + 10 * reach;
   };
 }

@@ -50,6 +50,7 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
   const given = Object.entries(raw);
   const result: Record<string, unknown> = {};
   const isKnown = (key: string): boolean => Object.hasOwn(shape, key);
+  // Take the correctly named arguments first, so that an alias can only fill a parameter that is still unset.
   for (const [key, value] of given) if (isKnown(key)) result[key] = coerce(key, shape[key], value);
   const isUnset = (key: string): boolean => !Object.hasOwn(result, key);
   for (const [key, value] of given) {
@@ -113,6 +114,7 @@ function definitionOf(schema: unknown): Definition {
   return typeof schema.def === 'object' && schema.def !== null ? schema.def : {};
 }
 
+/** Converts one value to the type that its schema expects. A value that can't be converted is left for validation to reject. */
 function coerce(key: string, schema: unknown, value: unknown): unknown {
   const { type, element, entries } = innermost(schema);
   if (type === 'array') {

@@ -94,6 +94,7 @@ export function zoneNotes(
     return assumed.includes('local') ? [`The time zone of ${of} couldn't be read, so the period was taken as UTC.`] : [];
   const offset = zone.offsetAt(now);
   if (offset === 0 && zone.offsetAt(from ?? to ?? now) === 0) return [];
+  // Gives "from ... to ...", or "up to ...".
   const start = from === undefined ? 'up' : `from ${localMinute(Math.max(0, from), zone)}`;
   const names = [...new Set([zone.name, offsetText(zone.offsetAt(to ?? now))])].join(', ');
   const warning = assumed.includes('UTC') ? 'A full date without a zone is taken as UTC. ' : '';

@@ -39,7 +39,9 @@ export interface BlockingRequests {
 export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, clock: Clock): BlockingRequests {
   const acquire = createLimiter(ledger, clock);
   const awaitedOnClose = new Set<Promise<unknown>>();
+  // The slots that were granted, but whose requests haven't been sent yet.
   const unsentSlots = new Set<OwnRequest>();
+  // The slots of the bounded requests that are under way.
   const boundedSlots = new Set<OwnRequest>();
   let isClosed = false;
 
@@ -59,6 +61,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       unsentSlots.delete(slot);
       const listening = listen(request, claim, slot);
       claim.inSecondSlot?.add(listening);
+      // If the request is recorded in a file, later processes would count it as lost, so `close` waits for it.
       const wouldOutliveProcess = !claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined;
       if (wouldOutliveProcess) awaitedOnClose.add(listening);
       void Promise.allSettled([listening]).then(() => awaitedOnClose.delete(listening));
@@ -98,7 +101,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
     if (outcome === 'answered' || isNodeSilent) return result;
     await clearance.afterLoss?.();
-    // The gate decides between a retry and an error that says what hangs.
+    // The request is lost. This error makes the session judge it afresh, and either retry it or say what hangs.
     throw new ClearanceExpired();
   }
 
@@ -129,6 +132,7 @@ function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
   if (isDropped(received)) return 'left';
   if (received instanceof TransportError) return received.phase === 'proxy' ? outcomeOfProxyError(waitedMs) : 'left';
   if (isGivenUp(received) || (received.status >= 500 && waitedMs >= PROXY_LIMIT_MS)) return 'failed';
+  // With a status above 595, the node's proxy says that it connected, but got no usable response.
   return received.status > 595 ? outcomeOfProxyError(waitedMs) : 'answered';
 }
 

@@ -156,6 +156,7 @@ function decideAdmission(
   const isCleared = lost.every(({ name }) => clearance.despite.includes(name));
   const isAllowed = blocking.isBounded ? hasUnlostSlot || isCleared : hasUnlostSlot && isCleared;
   if (!isAllowed) return new ClearanceExpired();
+  // The request waits if it would be the second unbounded one, or if no slot is free.
   const pending = held.filter((request) => !isLost(request));
   const otherUnbounded = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
   const lastSlotHolder = held.length >= SLOTS ? pending.at(-1) : undefined;

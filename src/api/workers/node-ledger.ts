@@ -47,7 +47,7 @@ export function createNodeLedger(
   const server = { stateFolder, prefix: 'node', urls, fingerprints: tls.fingerprints };
   const memory = createRequestMemory();
   const bootTimes = new Map<string, number>();
-  /** Requests that are known to have ended. The file stays if the request was sent to another URL. */
+  /** The names of the removed requests. `list` filters these out, because the file of a request to another URL isn't deleted. */
   const ended = new Set<string>();
   let opened: { readonly files: RequestFiles; readonly at: number } | undefined;
 
@@ -57,6 +57,10 @@ export function createNodeLedger(
     return opened.files;
   }
 
+  /**
+   * Whether the request went to this node, and not to a namesake in another cluster. Either the server's address or the
+   * node's boot time must match.
+   */
   function wasSentTo(node: string, request: RecordedRequest): boolean {
     if (request.detail['node'] !== node) return false;
     if (files().isOfServer(request)) return true;

@@ -46,6 +46,7 @@ export interface Undecided {
   readonly why: string;
 }
 
+/** `N`, `A` and `U` are the names of the facts in `needs`, `also` and `uses`. */
 interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName>
   extends Omit<CheckInfo, 'stake' | 'about' | 'thresholds'> {
   /** Defaults to the usual stake of the area. */
@@ -145,6 +146,7 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
   return defineCheck({
     ...definition,
     thresholds: criticalLimit === undefined ? [warningLimit] : [warningLimit, criticalLimit],
+    /** Before a finding counts as fixed, only its usage must be known, which `unknown` sees to. */
     requiredValues: [],
     unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
     judge: (facts, context) =>

@@ -61,7 +61,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   /** When a large listing last got each node's second slot. */
   const listedAt = new Map<string, number>();
 
-  /** Reads the node's warning signs, and returns them with all else that the decisions need. */
+  /** Reads the node's warning signs, records its boot time, and returns all that the decisions need. */
   async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
     if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
@@ -127,7 +127,8 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     const blocking = blockingOf(request);
     if (blocking === undefined) return undefined;
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
-    // Requests that went through another URL are recognised by the node's boot time.
+    // Requests that went through another URL are recognised by the node's boot time, which `startReview` records in the
+    // ledger.
     if (ledger.needsBoot(node)) await startReview(read, node, MAX_SIGN_AGE_MS);
     if (!blocking.isBounded) await lossReviews.get(node);
     const lostBefore = lostRequestsOn(ledger, node);

@@ -40,6 +40,7 @@ export interface HeldRequest extends RecordedRequest {
   readonly status: RequestStatus;
 }
 
+/** Returns the node's unbounded requests from the ledger, the record of requests that all our processes share. */
 function heldRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
   const unbounded = ledger.list(node).filter((held) => !isBounded(held));
   return unbounded.map((held) => {

@@ -36,12 +36,15 @@ export function metricsAge(
   if (uptime < previous.uptime && uptime <= elapsed + NORMAL_AGE_S) return fresh;
   // While the reported uptime stands still, the boot time that it implies moves forward by the age of the metrics.
   const age = impliedBoot - previous.started;
+  // The metrics are fresh. Keep the earlier boot time, which came from the less delayed sample.
   if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(impliedBoot, previous.started), uptime, at } };
   // The API never returns metrics this old, so the node must have restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
+  // Too little time has passed to see whether the uptime still grows, so keep comparing with the same sample.
   if (elapsed <= NORMAL_AGE_S) return { age, seen: previous };
   // The uptime is still increasing, so the metrics are current. The boot time only appears to have moved, for example because a
   // clock was adjusted.
   if (uptime - previous.uptime >= elapsed - NORMAL_AGE_S) return fresh;
+  // The uptime has fallen behind the clock: the node has stopped reporting.
   return { age, seen: { started: previous.started, uptime, at } };
 }

@@ -38,7 +38,7 @@ export interface NodeSigns {
   readonly storages: readonly ListedStorage[];
 }
 
-/** Throws if the node doesn't respond at all. */
+/** Compares the node's live status with what the cluster lists for it. Throws if the node doesn't respond at all. */
 export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = MAX_SIGN_AGE_MS): Promise<NodeSigns> {
   const [resources, status] = await Promise.all([
     ifReadable(read({ path: '/cluster/resources' }, maxAgeMs)),

@@ -23,11 +23,13 @@ export const pve: Product<typeof endpoints> = {
   toError: ({ path, params }, response, release) => errorFromResponse(path, params, response, release),
   dataNames,
   routeOf,
+  /** A gate holds requests back. This one joins two: the first for a cluster without quorum, the second for likely hangs. */
   createGate(context) {
     const quorum = createQuorumGate(context.now);
     const checkForHangs = createHangGate(context);
     return { ...quorum, check: (...args) => quorum.check(...args).then(() => checkForHangs(...args)) };
   },
+  /** The cheap requests that show whether a node is alive, which node we are talking to, and how many nodes that one sees. */
   relay: {
     livenessPath: '/nodes/{node}/subscription',
     entryName: {

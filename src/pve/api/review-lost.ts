@@ -36,9 +36,11 @@ const PBS_LISTING_MS = 10 * 60_000;
 
 /** What the decisions about one node's lost requests are based on. */
 export interface Review {
+  /** The record of the pending and lost requests. Removing one frees its slot. */
   readonly ledger: NodeLedger;
   readonly read: GateReader;
   readonly node: string;
+  /** The node's uptime, its storages, and whether pvestatd still reports. */
   readonly signs: NodeSigns;
   readonly now: number;
 }
@@ -109,6 +111,8 @@ async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
     return;
   }
   if (lost.state === 'left' || !canSeeSigns(review, lost)) return;
+  // Nothing is down now, so look for a past outage in the storages' usage histories. Finding none is final only once the
+  // request is old.
   const histories = await Promise.all(
     storagesOf(review, lost).map(({ storage }) => readFiguresSince(read, { node, storage }, lost.sentAt, now)),
   );

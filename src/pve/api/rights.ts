@@ -12,6 +12,7 @@ import type { Privilege } from './privileges.ts';
 /** Maps each privilege held on a path to whether it propagates. */
 export type HeldPrivileges = ReadonlyMap<string, boolean>;
 
+/** An entry of the access control list (ACL). `ugid` is the user, group or token that it is for. */
 export type AclRow = Readonly<ReturnType<typeof parseAcl>[number]>;
 
 /** Identifies an object type, for checking whether the token can see all objects of that type. */
