@@ -18,7 +18,7 @@ const guest = (vmid: number) => routeOf('/nodes/{node}/qemu/{vmid}/config', { no
 /** Returns the breaker's error message, or undefined if the request is allowed. */
 function refusal(on: Route): string | undefined {
   try {
-    breaker.check(on);
+    admit(on);
     return undefined;
   } catch (thrown) {
     return thrown instanceof ApiError ? `${thrown.message} ${thrown.hint ?? ''}` : String(thrown);
@@ -26,12 +26,12 @@ function refusal(on: Route): string | undefined {
 }
 
 test('an unresponsive node is skipped for a while, then exactly one probe is let through', () => {
-  expect(breaker.check(NODE)).toBeUndefined();
+  expect(admit(NODE)).toBeUndefined();
   breaker.trip(NODE, 'node');
   clock += 4_000;
   expect(refusal(NODE)).toContain('node pve1 did not respond 4 s ago; next retry in 4 s.');
   clock += SILENCE_MS;
-  expect(String(breaker.check(NODE)?.label)).toBe('node pve1');
+  expect(String(admit(NODE)?.label)).toBe('node pve1');
   expect(refusal(NODE)).toContain('retrying now');
   breaker.reset(NODE);
   expect(refusal(NODE)).toBeUndefined();
@@ -42,9 +42,9 @@ test('if a probe ends without a result, the next request becomes the probe', () 
   breaker.releaseProbe(NODE);
   expect(refusal(NODE), 'only a probe has something to give back').toBeDefined();
   clock += SILENCE_MS;
-  breaker.check(NODE);
+  admit(NODE);
   breaker.releaseProbe(NODE);
-  expect(String(breaker.check(NODE)?.label)).toBe('node pve1');
+  expect(String(admit(NODE)?.label)).toBe('node pve1');
 });
 
 test('only its probe clears a component, but any response clears a node or /cluster/resources', () => {
@@ -59,7 +59,7 @@ test('only its probe clears a component, but any response clears a node or /clus
   expect(refusal(guest(100))).toBeDefined();
 
   clock += SILENCE_MS;
-  breaker.check(guest(100));
+  admit(guest(100));
   breaker.reset(guest(100));
   expect(refusal(guest(100))).toBeUndefined();
 });
@@ -89,3 +89,8 @@ test('the error says that other answers are not affected, except for /cluster/re
   expect(refusal(routeOf('/cluster/backup', {}))).toContain(reassurance);
   expect(refusal(routeOf('/cluster/resources', {}))).not.toContain(reassurance);
 });
+
+function admit(route: Route) {
+  breaker.throwIfTripped(route);
+  return breaker.claimProbe(route);
+}

@@ -118,7 +118,7 @@ export type GateReader = (request: GateRequest, maxAgeMs?: number, clearance?: C
 export interface GateContext {
   readonly ledger: NodeLedger;
   /** Reads in the background, independently of any tool call. */
-  readonly readAlone: GateReader;
+  readonly readInBackground: GateReader;
   now(): number;
 }
 

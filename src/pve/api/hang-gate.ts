@@ -53,7 +53,7 @@ export class WouldHang extends ApiError {
   }
 }
 
-export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['check'] {
+export function createHangGate({ ledger, now, readInBackground }: GateContext): Gate['check'] {
   /** When this token last retried a lost request. The response may have proved nothing, such as a refusal. */
   const retriedAt = new Map<string, number>();
   /** The latest run of `noteWhatHangs` for each node. Requests that can hang for ever wait until it has ended. */
@@ -70,12 +70,12 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
 
   /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
   async function noteWhatHangs(node: string): Promise<void> {
-    await reviewLost(await startReview(readAlone, node, UNCACHED));
+    await reviewLost(await startReview(readInBackground, node, UNCACHED));
     const [firstLost, secondLost] = lostRequestsOn(ledger, node);
     if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
     // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
     // one. Recording that as an outage allows a retry, though never with the last worker.
-    if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
+    if ((await pingDaemon(readInBackground, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
   /** Builds the permission to send the request, with the node's present state to compare with if the request is lost. */

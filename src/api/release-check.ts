@@ -8,7 +8,7 @@ import type { ApiResponse } from './response.ts';
 type Read = (path: string) => Promise<ApiResponse>;
 
 /** Tracks the server's release, and holds back requests that it would not understand. */
-export interface ReleaseGate {
+export interface ReleaseCheck {
   /** The release that was read last, without a request. */
   last(): Release | undefined;
   /** Reads the release again once its response has expired, to pick up upgrades. Falls back to the last one on failure. */
@@ -24,7 +24,7 @@ interface ReleaseRequirement {
   readonly since: string;
 }
 
-export function createReleaseGate({ name, versionPath }: Product): ReleaseGate {
+export function createReleaseCheck({ name, versionPath }: Product): ReleaseCheck {
   let last: Release | undefined;
 
   async function current(read: Read): Promise<Release | undefined> {
