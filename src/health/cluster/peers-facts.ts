@@ -5,8 +5,9 @@ import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-sca
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Fact, type Facts, offlineNodeGaps, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
+import { readFullScan } from '../engine/full-scan.ts';
 import { COMPLETE } from '../engine/pass-evidence.ts';
-import { guestsToScan, readFullScan } from '../engine/read-guests.ts';
+import { guestsToScan } from '../engine/read-guests.ts';
 import { IF_UNEXPLAINED, onlyIf } from '../engine/when.ts';
 import { details } from '../guests/facts.ts';
 import { neighbours } from '../guests/neighbours-facts.ts';

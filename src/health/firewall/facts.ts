@@ -16,9 +16,10 @@ import {
 } from '../../pve/firewall/read-rules.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { clusterFact, type Facts, nodeFact, type PerNode, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
+import { readEveryFirewall } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
+import { guestFact } from '../engine/guest-fact.ts';
 import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/pass-evidence.ts';
-import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */

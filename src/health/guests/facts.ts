@@ -19,8 +19,10 @@ import {
   type ReadContext,
   toFactGaps,
 } from '../engine/define-fact.ts';
+import { readFullScan } from '../engine/full-scan.ts';
+import { guestFact } from '../engine/guest-fact.ts';
+import { guestsWithKnownState } from '../engine/known-states.ts';
 import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/pass-evidence.ts';
-import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
 import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';

@@ -9,8 +9,8 @@ import { AGENT_SPARED, AgentSpared } from '../../pve/guests/spare-agent.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import { type Fact, type Facts, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
+import { guestFact } from '../engine/guest-fact.ts';
 import { EXTRA, perGuest } from '../engine/pass-evidence.ts';
-import { guestFact } from '../engine/read-guests.ts';
 import { agents, configsOf, details } from './facts.ts';
 
 export const fileSystemFacts = {

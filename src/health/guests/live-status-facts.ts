@@ -8,8 +8,8 @@ import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
+import { guestFact } from '../engine/guest-fact.ts';
 import { EXTRA, perGuest } from '../engine/pass-evidence.ts';
-import { guestFact } from '../engine/read-guests.ts';
 import { nodeFacts, readAgedInventory } from '../nodes/facts.ts';
 import { LONG_SILENCE } from './signs-of-life.ts';
 

@@ -1,0 +1,35 @@
+/** Keeps checks from judging guests by outdated figures, when their node's status daemon (pvestatd) has stopped reporting. */
+
+import { readableGuests } from '../../pve/guests/config-scan.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Fact, type HealthScope, staleNodeGaps, toFactGaps } from './define-fact.ts';
+import { offlineGuestFactGaps } from './guest-fact.ts';
+import { isInScope } from './read-guests.ts';
+
+/** Returns the readable guests in scope. If a node has stopped reporting, its guests lose their outdated status and usage. */
+export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
+  const { inventory, guests: guestListGaps } = scope.base;
+  // `reportedAgo` is set only on a node whose report is overdue.
+  const staleNodes = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
+  const isKnown = (guest: Guest): boolean => hasLiveStatus(guest) || guest.template || !staleNodes.has(guest.node);
+  const inScope = readableGuests(inventory).filter((g) => isInScope(g, scope));
+  const nodesWithUnknownGuests = inventory.nodes.filter(({ node }) => inScope.some((g) => g.node === node && !isKnown(g)));
+  return {
+    data: inScope.map((guest) => (staleNodes.has(guest.node) ? withoutStaleFigures(guest) : guest)),
+    factGaps: [...offlineGuestFactGaps(scope), ...staleNodeGaps(nodesWithUnknownGuests), ...toFactGaps(guestListGaps)],
+  };
+}
+
+/**
+ * Clears the values that go stale when pvestatd stops reporting. A live status has refreshed all but the CPU
+ * usage. The lock stays because it doesn't come from pvestatd, and the disk usage because it changes slowly.
+ */
+function withoutStaleFigures(guest: Guest): Guest {
+  if (hasLiveStatus(guest)) return { ...guest, cpu: undefined };
+  return { ...guest, status: 'unknown', cpu: undefined, mem: undefined };
+}
+
+/** Whether the guest's status was read directly, and not taken from pvestatd's report. */
+function hasLiveStatus({ vitals }: Guest): boolean {
+  return vitals !== undefined;
+}
