@@ -120,7 +120,7 @@ function isTokenRefused({ blame, response }: Result): boolean {
   return blame === 'entry' && !(response instanceof Error) && response.status === 401;
 }
 
-/** Says why the node is unreachable, if it is. The breaker serves all tokens and paths, so it gets no other detail of the error. */
+/** Says why the node is unreachable, if it is. The breaker serves all tokens and paths, so it gets no other detail. */
 function diagnoseNode(product: Product, { request, forCaller }: EndedRequest): NodeFailure | undefined {
   const { kind, broken } = forCaller instanceof ApiError ? forCaller : product.toError(request, forCaller);
   return kind === 'node-unreachable' ? { kind, broken } : undefined;

@@ -166,7 +166,7 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   };
 }
 
-/** Adds a problem. If the same error in the same place is there already, they become one, whose `about` names the data of both. */
+/** Adds a problem. Two with the same error in the same place become one, whose `about` names the data of both. */
 function addProblem(problems: Map<string, ReadProblem>, problem: ReadProblem): void {
   const key = JSON.stringify([problem.where, problem.kind, String(problem.message), problem.needs]);
   const earlierAbout = problems.get(key)?.about;

@@ -46,7 +46,7 @@ export async function readEveryFirewall(
   const shortfall = await whyNotAllRead(context, rules, advice.everyFirewall);
   if (shortfall !== undefined) return missingFact(shortfall);
   const { problems } = (await context.once(scanGuests)).resultOf(rules);
-  // Copy only the reason and the privilege, to avoid reporting the error twice. It was already reported when the guests' firewall rules were read.
+  // Copy only the reason and the privilege. The error itself is reported with the guests' firewall rules.
   const unread = problemFactGaps(problems).map(({ why, needs }) => ({
     why: `needs every guest's firewall rules; ${why}`,
     needs,
