@@ -1,7 +1,7 @@
 import { type Scrubber, scrubFreeText } from '../redact/text/scrub-text.ts';
 
 /** Caps the number of reports, so that a bug affecting every row or node can't flood the log. */
-const MAX_REPORTS = 100;
+const MAX_LOGGED_ERRORS = 100;
 const reported = new Set<string>();
 let configuredSecrets: Scrubber | undefined;
 
@@ -13,7 +13,7 @@ export function hideInReports(secrets: Scrubber): void {
 /** Logs a bug in this program to stderr, with its stack trace and with secrets redacted. Duplicates are skipped. */
 export function reportInternalError(thrown: unknown): void {
   const trace = thrown instanceof Error ? (thrown.stack ?? `${thrown.name}: ${thrown.message}`) : `thrown: ${String(thrown)}`;
-  if (reported.has(trace) || reported.size >= MAX_REPORTS) return;
+  if (reported.has(trace) || reported.size >= MAX_LOGGED_ERRORS) return;
   reported.add(trace);
   const { text } = scrubFreeText(configuredSecrets?.text(trace).text ?? trace);
   process.stderr.write(`mcp-proxmox: internal error, please report it: ${text}\n`);
