@@ -9,5 +9,7 @@ export function holds(permissions: Permissions, privilege: string, path: string)
   // The API lists `/` whenever the token has any privilege there, so a missing entry means it has none.
   if (path === '/') return false;
   const parentPrivileges = permissions.get(parentPath);
-  return parentPrivileges === undefined ? holds(permissions, privilege, parentPath) : parentPrivileges.get(privilege) === true;
+  if (parentPrivileges === undefined) return holds(permissions, privilege, parentPath);
+  const propagates = parentPrivileges.get(privilege);
+  return propagates === true;
 }
