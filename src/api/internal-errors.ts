@@ -1,6 +1,6 @@
 import { type Scrubber, scrubFreeText } from '../redact/text/scrub-text.ts';
 
-/** Caps the number of reports, so that a bug affecting every row or node can't flood the log. */
+/** Keeps a bug that affects every row or node from flooding the log. */
 const MAX_LOGGED_ERRORS = 100;
 const reported = new Set<string>();
 let configuredSecrets: Scrubber | undefined;
