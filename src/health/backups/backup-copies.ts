@@ -158,6 +158,6 @@ function findSyncFaults(coverage: readonly GuestCoverage[], pick: (safety: Safet
 
 /** Names the namespace behind a storage, if a backup server has listed it. */
 export function placeOfStorage(listing: ServerListing | undefined, storage: string): string | undefined {
-  const joined = listing?.joined.find((entry) => entry.storage === storage);
-  return joined && placeName(joined.listed);
+  const serverStorage = listing?.joined.find((entry) => entry.storage === storage);
+  return serverStorage && placeName(serverStorage.listed);
 }

@@ -51,20 +51,20 @@ function exclusionFindings(
   pending: readonly PendingChange[],
 ): readonly Finding[] {
   const { guest, config, definitions } = excluding;
-  const { volumes, data: dataVolumes } = leftOutByConfig(guest, config, definitions, fileSystems);
-  const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
+  const { volumes: excludedVolumes, data: dataVolumes } = leftOutByConfig(guest, config, definitions, fileSystems);
+  const knownDataPathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
   // A volume that holds a database counts as forgotten whatever its flag says, because tools write `backup=0` by default.
   const isForgotten = (disk: GuestDisk): boolean =>
-    pathOn(disk) !== undefined || (dataVolumes.includes(disk) && whyExcluded(disk, excluding) === undefined);
-  const forgotten = volumes.filter(isForgotten);
-  if (forgotten.length === 0) return deliberateExclusionFindings(volumes, dataVolumes, excluding);
+    knownDataPathOn(disk) !== undefined || (dataVolumes.includes(disk) && whyExcluded(disk, excluding) === undefined);
+  const forgotten = excludedVolumes.filter(isForgotten);
+  if (forgotten.length === 0) return deliberateExclusionFindings(excludedVolumes, dataVolumes, excluding);
 
   const isOff = usageOf(guest, config) === 'off';
   const severity = lossOf(config, forgotten) === 'some' ? 'warning' : 'critical';
   const deliberate = dataVolumes.filter((disk) => !forgotten.includes(disk));
   const extraEvidence = [deliberate.length > 0 && `also left out: ${volumesText(deliberate)}`, isOff && 'switched off'];
   return forgotten.map((disk) => {
-    const volume = [volumesText([disk]), pathOn(disk)].filter(Boolean).join(' at ');
+    const volume = [volumesText([disk]), knownDataPathOn(disk)].filter(Boolean).join(' at ');
     const isPending = pending.some(({ key }) => key === disk.key);
     const canBeSaved = disk.storage !== undefined;
     return {

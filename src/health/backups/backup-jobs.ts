@@ -38,12 +38,12 @@ export const backupJobChecks: readonly Check[] = [
         .map((job) => onJob(job));
     },
     judge: (facts, context) => {
-      const lostCopies = lostCopiesInUse(coverageByVmid(facts, context).values());
+      const stoppedSecondCopies = lostCopiesInUse(coverageByVmid(facts, context).values());
       return facts.jobs
         .filter((job) => !job.enabled)
         .map((job) => {
           const evidence = `it would back up ${selectionText(job)}${job.schedule === undefined ? '' : ` (${job.schedule})`}`;
-          const vmids = lostCopies.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
+          const vmids = stoppedSecondCopies.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
           // PVE-B01 and PVE-B02 report the guests that have no other job.
           if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
           return {

@@ -73,12 +73,12 @@ export const withoutJobChecks: readonly Check[] = [
       if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, context);
       const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
-      const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
+      const unsavedInUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
       const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
       const hasOnlyOldBackups = ages.length > 0 && unsaved.length === guests.length;
       const newest = hasOnlyOldBackups ? `; the newest backup is ${formatDuration(Math.min(...ages))} old` : '';
-      return findingsWithoutAnyJob(jobsText + newest, guests.length, unsaved, inUse).map((finding) => ({
+      return findingsWithoutAnyJob(jobsText + newest, guests.length, unsaved, unsavedInUse).map((finding) => ({
         on: CLUSTER,
         ...finding,
       }));
@@ -155,12 +155,25 @@ function findingsWithoutAnyJob(
 }
 
 function lastBackupText(backups: GuestCoverage, now: number): string {
-  const { dump, good, age, allowed, isRecent, others, isAllRead, isByLogs, runs } = backups;
-  if (dump !== undefined) return `saved outside the storages ${formatDuration(now - dump.time)} ago`;
-  const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
-  if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
-  if (isByLogs && runs.some(({ ok }) => ok)) return 'none of its logged backups is known to be left on an available storage';
-  if (isByLogs) return "its backups can't be listed, and the logs read show none";
+  const {
+    dump: backupOutsideStorages,
+    good: usableBackups,
+    age,
+    allowed: allowedAge,
+    isRecent,
+    others: earlierGuestsBackups,
+    isAllRead,
+    isByLogs: isKnownOnlyFromLogs,
+    runs,
+  } = backups;
+  if (backupOutsideStorages !== undefined)
+    return `saved outside the storages ${formatDuration(now - backupOutsideStorages.time)} ago`;
+  const overdue =
+    isRecent || allowedAge === undefined ? '' : `, should be under ${formatDuration(allowedAge)} by its earlier schedule`;
+  if (usableBackups.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
+  if (isKnownOnlyFromLogs && runs.some(({ ok }) => ok))
+    return 'none of its logged backups is known to be left on an available storage';
+  if (isKnownOnlyFromLogs) return "its backups can't be listed, and the logs read show none";
   const noBackupText = isAllRead ? 'has no backup' : 'no backup found in what could be read';
-  return others.length === 0 ? noBackupText : `${noBackupText}, only an earlier guest's`;
+  return earlierGuestsBackups.length === 0 ? noBackupText : `${noBackupText}, only an earlier guest's`;
 }

@@ -242,7 +242,7 @@ function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
 }
 
 function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
-  const { guest, targets = [], best, newFor, isNodeOnline, vanished } = coverage;
+  const { guest, targets = [], best: bestCopyElsewhere, newFor: ageOfNewGuest, isNodeOnline, vanished } = coverage;
   const finding = {
     on: onGuest(guest),
     // The runs are left out, because this evidence is mailed and must quote no log.
@@ -257,19 +257,19 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
     command: isNodeOnline ? undefined : 'pvecm status',
     change: manualBackupAdvice(coverage),
   };
-  if (best !== undefined) {
-    const evidence = `none on the cluster's storages; ${bestCopyText(best, now)}`;
-    return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
+  if (bestCopyElsewhere !== undefined) {
+    const evidence = `none on the cluster's storages; ${bestCopyText(bestCopyElsewhere, now)}`;
+    return { ...finding, evidence, severity: isSound(bestCopyElsewhere) ? 'warning' : 'critical' };
   }
-  if (newFor === undefined && targets.some(isTargetJudgedByLogs))
+  if (ageOfNewGuest === undefined && targets.some(isTargetJudgedByLogs))
     return {
       ...finding,
       evidence: vanished ? vanishedText(vanished, coverage.runs) : unloggedText(coverage),
       severity: 'warning',
     };
-  if (newFor === undefined) return finding;
-  const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
-  return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST_BACKUP_S ? 'warning' : 'info' };
+  if (ageOfNewGuest === undefined) return finding;
+  const evidence = `created ${formatDuration(ageOfNewGuest)} ago, and its job hasn't backed it up yet`;
+  return { ...finding, evidence, severity: usage !== 'off' && ageOfNewGuest > MAX_WAIT_FOR_FIRST_BACKUP_S ? 'warning' : 'info' };
 }
 
 /**

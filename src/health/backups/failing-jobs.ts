@@ -87,41 +87,44 @@ function guestCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
 }
 
 function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Finding {
-  const { job, last, count, since, guests, isWhole: isWholeLog } = runs;
+  const { job, last: lastRun, count, since, guests: failedGuests, isWhole: wasWholeLogRead } = runs;
   const { coverage, clusterGuests } = jobFacts;
   const on = onJob(job, clusterGuests);
   // A run also fails on a guest that was deleted, and on pruning after the backup is made.
   const isGone = (vmid: number): boolean => clusterGuests.length > 0 && clusterGuests.every((guest) => guest.vmid !== vmid);
-  const losesNothing = isWholeLog && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
+  const losesNothing =
+    wasWholeLogRead && failedGuests.length > 0 && failedGuests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
   // A run that failed before its first guest, or was interrupted, puts all of the job's guests at risk.
-  const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
-  const hasOtherBackups = isWholeLog && haveRecentBackups(vmids, coverage);
+  const vmids = failedGuests.length === 0 ? on.vmids : failedGuests.map(({ vmid }) => vmid);
+  const hasOtherBackups = wasWholeLogRead && haveRecentBackups(vmids, coverage);
   const atLeast = runs.mayBeMore ? 'at least ' : '';
-  const failures = count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
+  const streakText =
+    count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
   const describe = (what: string | undefined): string =>
-    [`${failures} on ${last.node}`, what].filter(Boolean).join(': ') +
+    [`${streakText} on ${lastRun.node}`, what].filter(Boolean).join(': ') +
     (losesNothing ? '; no existing guest missed its backup' : '');
   return {
-    on: { ...on, node: last.node, vmids },
+    on: { ...on, node: lastRun.node, vmids },
     fault,
-    faultTitle: fault === last.node ? `on ${fault}` : `guest ${fault}`,
+    faultTitle: fault === lastRun.node ? `on ${fault}` : `guest ${fault}`,
     severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
-    at: last.start,
-    isBeingFixed: isBackingUp(jobFacts, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
+    at: lastRun.start,
+    isBeingFixed: isBackingUp(jobFacts, { node: lastRun.node, vmid: failedGuests[0]?.vmid }, ({ id }) => id === job.id),
     causedBy: [
-      ...guests.flatMap(guestCauses),
+      ...failedGuests.flatMap(guestCauses),
       // The job's storage is unavailable (B04), or the job lists guests that don't exist (B05).
-      ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
-      ...(guests.length > 0 && guests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
+      ...(failedGuests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
+      ...(failedGuests.length > 0 && failedGuests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
       ...fullStorageCauses(runs, jobFacts),
     ],
     evidence: describe(
-      describeFailedGuests(guests, isWholeLog, clusterGuests) ?? (hasVagueStatus(last) ? undefined : last.status),
+      describeFailedGuests(failedGuests, wasWholeLogRead, clusterGuests) ??
+        (hasVagueStatus(lastRun) ? undefined : lastRun.status),
     ),
-    figures: describe(shortList(guests.map(({ vmid }) => labelled(vmid, clusterGuests)))),
-    command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
-    next: isListedByServer(jobFacts.listing, targetStorageOn(job, last.node))
-      ? serverSideStep(last, guests, jobFacts.listing?.seesTasks === true)
+    figures: describe(shortList(failedGuests.map(({ vmid }) => labelled(vmid, clusterGuests)))),
+    command: overSsh(lastRun.node, 'pvenode', 'task', 'log', lastRun.upid),
+    next: isListedByServer(jobFacts.listing, targetStorageOn(job, lastRun.node))
+      ? serverSideStep(lastRun, failedGuests, jobFacts.listing?.seesTasks === true)
       : undefined,
   };
 }

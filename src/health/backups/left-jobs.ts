@@ -37,12 +37,13 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
  * job's storage holds a backup of the guest, and the job still neither saves the guest nor excludes it.
  */
 export function unresolvedLeftJobs(
-  { guest: { vmid }, good, targets = [] }: GuestCoverage,
+  { guest: { vmid }, good: usableBackups, targets: currentTargets = [] }: GuestCoverage,
   jobs: readonly BackupJob[],
 ): FindingTarget[] {
   return jobs
     .filter(
-      ({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((target) => target.storage !== storage),
+      ({ storage }) =>
+        usableBackups.some((copy) => copy.storage === storage) && currentTargets.every((target) => target.storage !== storage),
     )
     .filter(({ selection }) => selection.kind !== 'all' || !selection.exclude.includes(vmid))
     .map((job) => onObject(`${onJob(job).name} ${vmid}`));

@@ -35,7 +35,7 @@ const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
 const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
 
 /** The checks of a server's report, adapted to take facts and to use what the cluster knows. */
-const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
+const adaptedChecks: readonly Check[] = serverChecks.map((serverCheck) => {
   const [mainPart, ...otherParts] = serverCheck.parts;
   const check = onEveryServer(serverCheck);
   return defineCheck({
@@ -81,7 +81,7 @@ const unreadCheck = defineCheck({
   },
 });
 
-export const backupServerChecks: readonly Check[] = [...reportChecks, unreadCheck];
+export const backupServerChecks: readonly Check[] = [...adaptedChecks, unreadCheck];
 
 /** Whether a check examines backup groups, and so also runs on the later pages that continue with them. */
 export function isPerGroupCheck({ needs }: Check): boolean {
@@ -110,11 +110,13 @@ function retirementLookup(listing: ServerListing | undefined, guests: readonly G
 function matchingClusterFindings(id: string, { on, group }: ServerFinding, listing: ServerListing | undefined): readonly Cause[] {
   const checks = SAME_PROBLEM[id] ?? [];
   if (group === undefined) return checks.map((check) => ({ check, name: on }));
-  const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));
-  if (joined === undefined || group.type === 'host') return [];
+  const clusterStorage = listing?.joined.find(
+    ({ listed }) => listed.server === group.server && placeText(listed) === placeText(group),
+  );
+  if (clusterStorage === undefined || group.type === 'host') return [];
   // PBS-J03 is about one guest in one sync job, and PVE-B12 about a storage. The others are about a guest.
   const name = id === 'PBS-S04' ? on : undefined;
   return checks.map((check) =>
-    check === 'PVE-B12' ? { check, storage: joined.storage } : { check, name, vmid: Number(group.id) },
+    check === 'PVE-B12' ? { check, storage: clusterStorage.storage } : { check, name, vmid: Number(group.id) },
   );
 }

@@ -57,8 +57,8 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
   const urgentFirst = await readUrgentFirst(survey, originals.map(groupKey));
   const guestGroups =
     listing === undefined || guests.length > FULLY_CHECKED ? [] : guests.flatMap((guest) => groupsOf(listing, guest));
-  const chosenKeys = new Set([...sampleOf(urgentFirst), ...guestGroups].map(groupKey));
-  return urgentFirst.filter((group) => chosenKeys.has(groupKey(group)));
+  const sampleKeys = new Set([...sampleOf(urgentFirst), ...guestGroups].map(groupKey));
+  return urgentFirst.filter((group) => sampleKeys.has(groupKey(group)));
 }
 
 /** Returns a function that tells whether this health check reads a group's snapshots. The overview reads only a sample. */

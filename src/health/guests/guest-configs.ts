@@ -52,8 +52,8 @@ export const guestConfigChecks: readonly Check[] = [
       judgeEachGuest(guests, ({ snapshots }) => {
         const limit = context.threshold('snapshot-days') * DAY;
         const old = (snapshots?.snapshots ?? [])
-          .flatMap(({ name, time, state }) =>
-            time === undefined || state !== undefined ? [] : [{ name, age: context.now - time }],
+          .flatMap(({ name, time, state: unfinishedState }) =>
+            time === undefined || unfinishedState !== undefined ? [] : [{ name, age: context.now - time }],
           )
           .filter(({ age }) => age > limit)
           .sort((a, b) => b.age - a.age);
@@ -195,8 +195,8 @@ export const guestConfigChecks: readonly Check[] = [
             ?.interfaces.some((iface) => iface.name === bridge && iface.vlanAware === false);
           if (isUnaware !== true || (vlan === undefined && trunks === undefined)) return [];
           const evidence = `${key} on ${bridge} ${vlan === undefined ? `trunks ${trunks}` : `tag ${vlan}`}`;
-          const fails = trunks !== undefined && usageOf(guest, config) !== 'off';
-          return [{ fault: key, evidence, severity: fails ? 'warning' : 'info' }];
+          const breaksTrunkInUse = trunks !== undefined && usageOf(guest, config) !== 'off';
+          return [{ fault: key, evidence, severity: breaksTrunkInUse ? 'warning' : 'info' }];
         }),
       ),
   }),

@@ -52,9 +52,12 @@ export const guestConflictChecks: readonly Check[] = [
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>
       findDuplicates(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
-        const [ip] = findDuplicates(users, (user) => addressOf(user, 'ip'))[0] ?? [];
-        const [name] = findDuplicates(users, ({ guest }) => guest.name)[0] ?? [];
-        const otherDuplicates = [...(ip === undefined ? [] : [`IP ${ip}`]), ...(name === undefined ? [] : [`name ${name}`])];
+        const [sharedIp] = findDuplicates(users, (user) => addressOf(user, 'ip'))[0] ?? [];
+        const [sharedName] = findDuplicates(users, ({ guest }) => guest.name)[0] ?? [];
+        const otherDuplicates = [
+          ...(sharedIp === undefined ? [] : [`IP ${sharedIp}`]),
+          ...(sharedName === undefined ? [] : [`name ${sharedName}`]),
+        ];
         const evidence = `${usersText(users)}${otherDuplicates.length === 0 ? '' : `; also the same ${otherDuplicates.join(' and ')}`}`;
         return conflictFindings(mac, users, { severity: gradeConflict(users, wiring), evidence });
       }),
@@ -168,10 +171,10 @@ function isWritable(disk: GuestDisk): boolean {
 
 function gradeSharing(users: readonly DiskUser[]): Severity {
   if (users.every(({ disk }) => disk.options.includes('shared=1')) || isOneMount(users)) return 'info';
-  if (areTwoActive(users)) return 'critical';
+  if (areTwoRunning(users)) return 'critical';
   const isDeletedWithOwner = users.some(({ guest, disk }) => ownerOf(disk.volume) === guest.vmid);
   // Otherwise the guests take turns, with a disk of the node or a volume that belongs to neither.
-  return isDeletedWithOwner || areTwoInUse(users) ? 'warning' : 'info';
+  return isDeletedWithOwner || areTwoMeantToRun(users) ? 'warning' : 'info';
 }
 
 /**
@@ -223,15 +226,15 @@ function networkOf({ guest: { node }, nic }: NicUser, { networks, sdn }: Wiring)
  */
 function gradeConflict(users: readonly NicUser[], wiring: Wiring): Severity {
   const onSameNetwork = findDuplicates(users, (user) => networkOf(user, wiring)).map(([, sharers]) => sharers);
-  if (onSameNetwork.some(areTwoActive)) return 'critical';
-  return onSameNetwork.some(areTwoInUse) ? 'warning' : 'info';
+  if (onSameNetwork.some(areTwoRunning)) return 'critical';
+  return onSameNetwork.some(areTwoMeantToRun) ? 'warning' : 'info';
 }
 
-function areTwoInUse(users: readonly User[]): boolean {
+function areTwoMeantToRun(users: readonly User[]): boolean {
   return guestsOf(users.filter(({ config, guest }) => usageOf(guest, config) !== 'off')).length > 1;
 }
 
-function areTwoActive(users: readonly User[]): boolean {
+function areTwoRunning(users: readonly User[]): boolean {
   return guestsOf(users).filter(isActive).length > 1;
 }
 

@@ -246,14 +246,18 @@ export const guestStartChecks: readonly Check[] = [
 ];
 
 /** Reports a guest whose last start failed, or that has stopped since without a stop task. */
-function unfulfilledStartFinding({ guest, task, why }: LastStart, config: GuestConfig | undefined, now: number): Finding {
+function unfulfilledStartFinding(
+  { guest, task, why: startError }: LastStart,
+  config: GuestConfig | undefined,
+  now: number,
+): Finding {
   const { type, start = now } = task;
   const ago = `${formatDuration(Math.max(0, now - start))} ago`;
   const on = onGuest(guest);
-  if (why !== undefined) {
+  if (startError !== undefined) {
     const causedBy = START_OBSTACLES.map((check) => ({ check, vmid: guest.vmid }));
-    const figures = `its start failed ${ago}`;
-    return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
+    const evidenceWithoutError = `its start failed ${ago}`;
+    return { on, fault: 'start', evidence: `${evidenceWithoutError}: ${startError}`, figures: evidenceWithoutError, causedBy };
   }
   const evidence = isTaskType({ type }, 'reboot')
     ? `it went down during or after a reboot ${ago}`

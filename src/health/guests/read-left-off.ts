@@ -34,7 +34,7 @@ export async function readLeftOff(
   const reads = inventory.nodes.flatMap(({ node, uptime }) => {
     const guests = byNode.get(node);
     if (guests === undefined || uptime === undefined || uptime >= RECENT_BOOT_S) return [];
-    return attemptReading(() => readOnNode(call, inventory, guests, inventory.readAt - uptime), { node });
+    return attemptReading(() => readLeftOffOnNode(call, inventory, guests, inventory.readAt - uptime), { node });
   });
   const readings = await Promise.all(reads);
   return withGaps(
@@ -43,7 +43,7 @@ export async function readLeftOff(
   );
 }
 
-async function readOnNode(
+async function readLeftOffOnNode(
   call: Call,
   inventory: Inventory,
   guests: readonly [Guest, ...Guest[]],
@@ -61,7 +61,7 @@ async function readOnNode(
     ({ by: cause, task }) => cause?.kind === 'shutdown' && now - (nodeReturnTime(task, nodeTasks) ?? boot) < RECENT_BOOT_S,
   );
   // No task stopped these guests, and their node has booted since they started.
-  const withoutTask = stops.filter(({ beside }) => beside === 'boot').map(({ guest }) => guest);
+  const withoutTask = stops.filter(({ beside: eventSinceStart }) => eventSinceStart === 'boot').map(({ guest }) => guest);
   const stoppedByCrash = await readRunningAtCrash(call, withoutTask, boot);
   const leftOff = [...stoppedByShutdown.map(({ guest }) => guest), ...stoppedByCrash.data];
   return withGaps(

@@ -52,19 +52,19 @@ function faultFinding(node: string, fault: Fault, storageMap: StorageMap | undef
   const { kind, device, vmid, last } = fault;
   const { name, grade, part, course } = FAULTS[kind];
   // Each death of a process is a finding of its own, told apart by its hour, e.g. `2025-01-31T14`.
-  const isEvent = course === 'fatal';
+  const isProcessDeath = course === 'fatal';
   const hour = new Date(last * 1000).toISOString().slice(0, 13);
   const what = device === undefined ? name : `${name} (${device})`;
   return {
     on: vmid === undefined ? onNode(node) : onObject(String(vmid), { node, vmid }),
-    fault: isEvent ? `${kind} ${hour}` : faultKey(fault),
+    fault: isProcessDeath ? `${kind} ${hour}` : faultKey(fault),
     faultTitle: what,
     ...adviceOnFault(kind),
     headline: part === 'memory' && vmid !== undefined ? 'Guest <label> was killed for lack of memory' : undefined,
     evidence: `${vmid === undefined ? '' : `${node} logged `}${what}, ${whenText(fault, now)}`,
     reason: kind,
     severity: grade === 'serious' ? 'warning' : 'info',
-    at: isEvent ? last : undefined,
+    at: isProcessDeath ? last : undefined,
     causedBy: part === 'thin pool' ? fullThinPools(node, storageMap) : undefined,
   };
 }

@@ -18,11 +18,11 @@ const FULL_HOUR_MINUTES = 55;
 /** Starting its guests keeps a node busy for this many minutes after a boot. */
 const BOOT_LOAD_MINUTES = 15;
 
-function recordedText({ minutes }: { readonly minutes: number }): string {
+function averagedPeriodText({ minutes }: { readonly minutes: number }): string {
   return minutes >= FULL_HOUR_MINUTES ? 'the last hour' : `the ${minutes} min recorded in the last hour`;
 }
 
-function infoIfBrief({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
+function infoIfJustBooted({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
   return minutes < BOOT_LOAD_MINUTES ? { severity: 'info' } : {};
 }
 
@@ -77,7 +77,12 @@ export const nodeChecks: readonly Check[] = [
         // A single sample says little: any backup or compilation fills the CPUs for a moment.
         return mean === undefined
           ? { on: onNode(node), share: cpu, of: `${maxCpu} CPUs at the moment`, severity: 'info' }
-          : { on: onNode(node), share: mean.share, of: `${maxCpu} CPUs over ${recordedText(mean)}`, ...infoIfBrief(mean) };
+          : {
+              on: onNode(node),
+              share: mean.share,
+              of: `${maxCpu} CPUs over ${averagedPeriodText(mean)}`,
+              ...infoIfJustBooted(mean),
+            };
       }),
   }),
   defineCheck({
@@ -122,7 +127,9 @@ export const nodeChecks: readonly Check[] = [
     limits: ['io-wait-warning'],
     measure: ({ ioWait }) =>
       [...ioWait].flatMap(([node, mean]) =>
-        mean === undefined ? [] : [{ on: onNode(node), share: mean.share, of: recordedText(mean), ...infoIfBrief(mean) }],
+        mean === undefined
+          ? []
+          : [{ on: onNode(node), share: mean.share, of: averagedPeriodText(mean), ...infoIfJustBooted(mean) }],
       ),
   }),
   defineCheck({

@@ -65,7 +65,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   ]);
   const { inventory } = currentBase;
 
-  const fullVerdict = judgeHealth(checks, facts, {
+  const unfilteredVerdict = judgeHealth(checks, facts, {
     context: checkContext(call.now(), health.thresholds),
     focus: { node, vmid, includes: request.includes },
     guests: inventory.guests,
@@ -73,7 +73,10 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     unsure: accepted.unsure,
     skipped: accepted.skipped,
   });
-  const { verdict, acceptedFileError } = hideForeignEntries(call, { verdict: fullVerdict, acceptedFileError: accepted.fault });
+  const { verdict, acceptedFileError } = hideForeignEntries(call, {
+    verdict: unfilteredVerdict,
+    acceptedFileError: accepted.fault,
+  });
 
   const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
   const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];

@@ -31,9 +31,9 @@ export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight
   };
 }
 
-function listedNamespaces({ survey }: ServerReport): readonly ServerPlace[] {
-  const places = placesOf(survey.stores.filter(({ namespaces }) => namespaces !== undefined));
-  return places.map((place) => ({ ...place, server: survey.server }));
+function listedNamespaces({ survey: serverInventory }: ServerReport): readonly ServerPlace[] {
+  const places = placesOf(serverInventory.stores.filter(({ namespaces }) => namespaces !== undefined));
+  return places.map((place) => ({ ...place, server: serverInventory.server }));
 }
 
 /**
@@ -41,11 +41,11 @@ function listedNamespaces({ survey }: ServerReport): readonly ServerPlace[] {
  * can't see out of its list, just like one that was removed.
  */
 function uncountedNamespaces(report: ServerReport): readonly string[] {
-  const { survey } = report;
+  const { survey: serverInventory } = report;
   return listedNamespaces(report).flatMap((place) => {
-    if (!isKnownAt(survey, place)) return [placeName(place)];
-    const { hidden } = survey.rights.canSeeAll('backups', 'Datastore.Audit', aclPathOf(place));
-    return hidden.map(({ path }) => findingName(survey.server, path.replace('/datastore/', '')));
+    if (!isKnownAt(serverInventory, place)) return [placeName(place)];
+    const { hidden } = serverInventory.rights.canSeeAll('backups', 'Datastore.Audit', aclPathOf(place));
+    return hidden.map(({ path }) => findingName(serverInventory.server, path.replace('/datastore/', '')));
   });
 }
 
@@ -66,10 +66,10 @@ function countServerBackups({ groups }: ServerReport, guests: readonly Guest[]):
  */
 function countedStorages({ backups: { data } }: HealthFacts): readonly string[] {
   if (data === undefined) return [];
-  const serverStorages = new Set(data.listing?.joined.map(({ storage }) => storage));
+  const onConfiguredServers = new Set(data.listing?.joined.map(({ storage }) => storage));
   const storages = [...groupBy(data.places, ({ storage }) => storage)];
   const fullyRead = storages.filter(
-    ([storage, parts]) => !serverStorages.has(storage) && parts.every(({ state }) => state === 'read'),
+    ([storage, parts]) => !onConfiguredServers.has(storage) && parts.every(({ state }) => state === 'read'),
   );
   const answeredVmids = [...data.server.asked].filter((vmid) => !data.server.failed.has(vmid));
   return [

@@ -41,16 +41,16 @@ export async function readClusterMatch(
 }
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
-  const { entries, skipped = [], fault } = await allEntries(call.session.health);
+  const { entries, skipped: unusableEntries = [], fault: fileError } = await allEntries(call.session.health);
   const matchCluster = await readClusterMatch(call, inventory, entries);
   const thisCluster = configuredAs(call);
   return {
     entries: entries.filter((entry) => matchCluster(entry) === 'own'),
     unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
-    skipped: skipped.filter(
+    skipped: unusableEntries.filter(
       (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || isStray(entry, thisCluster),
     ),
-    fault,
+    fault: fileError,
   };
 }
 

@@ -102,16 +102,16 @@ export function howToCompare(checks: readonly Check[]): string {
  * the caller has already tried that, it suggests a workaround.
  */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): HealthScope['advice'] {
-  const adviseRunningAlone = (group: readonly Check[]): string | undefined =>
+  const adviseUnlessAlreadyAlone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;
   return {
     fullScan:
-      adviseRunningAlone(NEED_ALL_CONFIGS) ??
+      adviseUnlessAlreadyAlone(NEED_ALL_CONFIGS) ??
       (node === undefined
         ? 'the cluster is too large for one call; node= compares the guests of one node'
         : 'the node has too many guests for one call'),
     everyFirewall:
-      adviseRunningAlone(NEED_ALL_FIREWALLS) ??
+      adviseUnlessAlreadyAlone(NEED_ALL_FIREWALLS) ??
       "the cluster is too large for one call; to see where a security group is used, run on a node: grep -rl 'GROUP NAME' /etc/pve --include='*.fw'",
   };
 }

@@ -37,10 +37,10 @@ function findUnreported(checkGaps: readonly CheckGap[], { hidden, problems }: Ga
 }
 
 /** Whether both are outages, both are timeouts on one node, or both concern one storage. */
-function repeatsProblem({ places = [], broken, kind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
-  if (broken !== undefined && problem.broken !== undefined) return true;
+function repeatsProblem({ places = [], broken: outage, kind: errorKind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
+  if (outage !== undefined && problem.broken !== undefined) return true;
   const isSameNode = nodes.length === 1 && nodes[0] === problem.where.node;
-  if (isSameNode && kind === 'timeout' && problem.kind === 'timeout') return true;
+  if (isSameNode && errorKind === 'timeout' && problem.kind === 'timeout') return true;
   return places.some(({ storage }) => storage !== undefined && storage === problem.where.storage);
 }
 

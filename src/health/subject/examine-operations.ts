@@ -40,25 +40,25 @@ export async function examineOperations(
   call: Call,
   inventory: Inventory,
   operations: readonly Operation[],
-  { home = '', withoutNode = false }: Options = {},
+  { home: answerNode = '', withoutNode = false }: Options = {},
 ): Promise<Reading<Examined>> {
-  const needs = await readNeedsByNode(call, inventory, operations);
+  const needsByNode = await readNeedsByNode(call, inventory, operations);
   const readings = await Promise.all(
-    needs.data.map((nodeNeeds) =>
+    needsByNode.data.map((nodeNeeds) =>
       examineSubject(call, inventory, { needs: { ...nodeNeeds, withoutNode }, symptoms: ['unexplained'] }),
     ),
   );
   const examinations = readings.map(({ data }) => data);
-  const gaps = mergeGaps(needs, ...readings);
+  const gaps = mergeGaps(needsByNode, ...readings);
   const checkGaps = examinations.flatMap((examination) => examination.checkGaps);
-  return withGaps(mergeExaminations(examinations, home), gaps, toAnswerGaps(checkGaps, gaps));
+  return withGaps(mergeExaminations(examinations, answerNode), gaps, toAnswerGaps(checkGaps, gaps));
 }
 
-function mergeExaminations(examinations: readonly SubjectExamination[], home: string): Examined {
+function mergeExaminations(examinations: readonly SubjectExamination[], answerNode: string): Examined {
   const dependencies = examinations.flatMap((examination) => examination.dependencies);
   const distinct = groupBy(dependencies, ({ kind, name, node }) => `${kind} ${name} ${node}`);
   return {
-    subject: { needs: { node: home, storages: [] } },
+    subject: { needs: { node: answerNode, storages: [] } },
     dependencies: [...distinct.values()].map(([first]) => first),
     findings: distinctFindings(examinations.flatMap((examination) => examination.findings)),
     isWrong: examinations.length > 0,
@@ -84,7 +84,7 @@ async function readNeedsByNode(
   const guests = [...involvedGuests].filter(({ node }) => isOnline(inventory.nodes, node));
   const { data: configs, ...gaps } = await readCurrentConfigs(call, guests.slice(0, MAX_GUESTS));
   const isZfs = (id: string): boolean => inventory.storages.some((row) => row.storage === id && row.plugin === 'zfspool');
-  const needsOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
+  const storagesAndBridgesOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
     const guestNeeds = needsOfGuest({ node }, configs.find((entry) => entry.guest === guest)?.config);
     const guestStorages = isZfsOnly === true ? guestNeeds.storages.filter(isZfs) : guestNeeds.storages;
     return {
@@ -94,7 +94,7 @@ async function readNeedsByNode(
       bridges: usesNetwork === true ? guestNeeds.bridges : [],
     };
   };
-  const byNode = [...groupBy(operations.map(needsOf), ({ node }) => node)].map(([node, operationNeeds]) => ({
+  const byNode = [...groupBy(operations.map(storagesAndBridgesOf), ({ node }) => node)].map(([node, operationNeeds]) => ({
     node,
     storages: [...new Set(operationNeeds.flatMap(({ storages }) => storages))],
     withRouteTo: operationNeeds.flatMap(({ withRouteTo }) => withRouteTo),

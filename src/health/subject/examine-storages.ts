@@ -102,8 +102,8 @@ export async function examineStorages(
     ...withJournalFaults.data,
     ...storagesWithFindings(storageFindings, inventory, { ...list, storages: candidates }),
   ];
-  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : list.node;
-  const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
+  const answerNode = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : list.node;
+  const examined = await examineOperations(call, inventory, suspects, { home: answerNode, withoutNode: true });
 
   const conclusive = storageFindings.filter(({ check }) => CONCLUSIVE_CHECK_IDS.has(check.id));
   const findings = distinctFindings([...examined.data.findings, ...conclusive]);
@@ -184,7 +184,7 @@ async function readPools(
 async function screen(
   call: Call,
   inventory: Inventory,
-  { silent = [], free }: StorageList,
+  { silent: silentStorages = [], free: freeBytesByStorage }: StorageList,
   pools: ReadonlyMap<string, Dependencies>,
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
@@ -193,8 +193,8 @@ async function screen(
   const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
   const needed = new Set([...SCREENING_FACTS].filter((name) => hasCeph || !CEPH_FACTS.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
-  const outlooks = [...(free ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
-  const liveFacts = { silentStorages: { data: silent, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
+  const outlooks = [...(freeBytesByStorage ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
+  const liveFacts = { silentStorages: { data: silentStorages, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
     readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...liveFacts }),
     readAcceptedEntries(call, inventory),

@@ -26,7 +26,7 @@ export async function readStoragesWithJournalFaults(
     candidates.map(({ node }) => node),
   );
   const faultyNodes = digests
-    .filter(({ histories }) => histories.some(({ state }) => state !== undefined))
+    .filter(({ histories: devices }) => devices.some(({ state: faultyState }) => faultyState !== undefined))
     .map(({ node }) => node);
   // Only failed reads are gaps: a token may lack Sys.Syslog on purpose.
   return withGaps(
@@ -39,11 +39,15 @@ export async function readStoragesWithJournalFaults(
  * Returns the local storages that justify reading the node's journal: those on md RAID, btrfs or a mount of their own. Root
  * directories and plain LVM count only if one node is listed, or every node's journal would be read.
  */
-function storagesNeedingJournal(node: string, { list, parts }: Dependencies, isOnlyNode: boolean): readonly string[] {
-  const listed = list.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
-  const local = neededStorages({ node, storages: listed }, parts).filter(({ shared }) => !shared);
+function storagesNeedingJournal(
+  node: string,
+  { list: dependencies, parts: nodeLayout }: Dependencies,
+  isOnlyNode: boolean,
+): readonly string[] {
+  const listed = dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
+  const local = neededStorages({ node, storages: listed }, nodeLayout).filter(({ shared }) => !shared);
   const atRisk = local.filter(({ storage, plugin }) => {
-    const beneath = dependenciesOf({ node, storages: [storage], withoutNode: true }, parts);
+    const beneath = dependenciesOf({ node, storages: [storage], withoutNode: true }, nodeLayout);
     const pool = beneath.find(({ kind }) => kind === 'volume group' || kind === 'ZFS pool');
     if (pool === undefined && plugin === 'dir') return isOnlyNode || beneath.every(({ isOnRoot }) => isOnRoot !== true);
     if (pool === undefined) return plugin === 'btrfs';
