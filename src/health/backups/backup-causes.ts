@@ -50,8 +50,10 @@ export function isBackingUp(
   const backupTasks = running.filter((task) => isTaskType(task, 'backup') && task.node === node);
   const nodeJobs = jobs.filter((job) => job.enabled && (job.node === undefined || job.node === node));
   return backupTasks.some((task) => {
-    if (task.id !== undefined && taskVmid(task) !== vmid) return false;
+    const isForOtherGuest = task.id !== undefined && taskVmid(task) !== vmid;
+    if (isForOtherGuest) return false;
     const dueJobs = nodeJobs.filter((job) => isOnSchedule(task, job));
-    return dueJobs.length === 0 || dueJobs.some(wouldSave);
+    const isUnscheduled = dueJobs.length === 0;
+    return isUnscheduled || dueJobs.some(wouldSave);
   });
 }

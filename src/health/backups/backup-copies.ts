@@ -121,8 +121,9 @@ export const backupCopyChecks: readonly Check[] = [
 
 /** A backup that failed verification is critical if it is the newest on its storage, and no sound one is as recent. */
 export function gradeDamage({ storage, time = 0 }: BackupCopy, { good }: GuestCoverage): 'critical' | 'warning' {
-  const hasLater = good.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
-  return hasLater || good.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
+  const hasLaterOnSameStorage = good.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
+  if (hasLaterOnSameStorage) return 'warning';
+  return good.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
 }
 
 /** Returns why it needs no action that a sync job leaves a guest out, or undefined if it may be an oversight. */

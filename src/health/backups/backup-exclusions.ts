@@ -60,7 +60,8 @@ function exclusionFindings(
   if (forgotten.length === 0) return deliberateExclusionFindings(excludedVolumes, dataVolumes, excluding);
 
   const isOff = usageOf(guest, config) === 'off';
-  const severity = lossOf(config, forgotten) === 'some' ? 'warning' : 'critical';
+  const losesMinorPart = lossOf(config, forgotten) === 'some';
+  const severity = losesMinorPart ? 'warning' : 'critical';
   const deliberate = dataVolumes.filter((disk) => !forgotten.includes(disk));
   const extraEvidence = [deliberate.length > 0 && `also left out: ${volumesText(deliberate)}`, isOff && 'switched off'];
   return forgotten.map((disk) => {

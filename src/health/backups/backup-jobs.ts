@@ -1,6 +1,7 @@
 import { shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Finding, onStorage, related } from '../../findings/finding.ts';
 import { jobSelects, knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
@@ -116,13 +117,7 @@ export const backupJobChecks: readonly Check[] = [
         const status = nodes.find((n) => n.node === node)?.status;
         if (!enabled || node === undefined || status === 'online') return [];
         const nodeExists = status !== undefined;
-        // A node that was renamed or removed has left its guests to other nodes.
-        const intendedJob = nodeExists ? job : { ...job, node: undefined };
-        const isMissed = (guest: Guest): boolean => {
-          if (guest.template || knownSettingsSelect(intendedJob, guest) === false) return false;
-          return nodeExists || !jobs.some((other) => other.enabled && jobSelects(other, guest));
-        };
-        const missesNoGuest = guests !== undefined && !guests.some(isMissed);
+        const missesNoGuest = guests !== undefined && !guests.some((guest) => isMissedBy(job, guest, { nodeExists, jobs }));
         return [
           {
             on: onJob(job, guests),
@@ -156,6 +151,20 @@ export const backupJobChecks: readonly Check[] = [
   }),
   failingJobCheck,
 ];
+
+/** Whether a guest misses a backup because the job's node is offline or doesn't exist. */
+function isMissedBy(
+  job: BackupJob,
+  guest: Guest,
+  { nodeExists, jobs }: { nodeExists: boolean; jobs: readonly BackupJob[] },
+): boolean {
+  if (guest.template) return false;
+  const maySelectGuest = (candidate: BackupJob): boolean => knownSettingsSelect(candidate, guest) !== false;
+  if (nodeExists) return maySelectGuest(job);
+  // The guests of a node that was renamed or removed are now on other nodes, where other jobs may save them.
+  const jobOnAnyNode = { ...job, node: undefined };
+  return maySelectGuest(jobOnAnyNode) && !jobs.some((other) => other.enabled && jobSelects(other, guest));
+}
 
 /** Returns the fullest instance of a storage. A local storage has one on each node. */
 function fullestOf(instances: readonly Storage[]): Storage | undefined {

@@ -197,7 +197,8 @@ function lateJobFindings(coverage: readonly GuestCoverage[]): readonly Finding[]
     const isSavedByJob = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
       targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
       lateJobs.every((other) => other.job !== job);
-    if (!coverage.some(isSavedByJob)) return [lateJobFinding(missed, name)];
+    const hasStoppedAltogether = !coverage.some(isSavedByJob);
+    if (hasStoppedAltogether) return [lateJobFinding(missed, name)];
     return missed.map((guest) => lateJobFinding([guest], `${name} ${guest.vmid}`));
   });
 }
@@ -226,8 +227,10 @@ function lateJobFinding(missed: readonly [MissedGuest, ...MissedGuest[]], fault:
  */
 function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
   const { targets, age, newFor, isNodeOnline, vanished, flaws } = coverage;
-  const hasOtherFault = !isNodeOnline || vanished !== undefined || flaws.length > 0;
-  if (!awaitsAllJobs(targets) || newFor !== undefined || hasOtherFault) return {};
+  const isNewGuest = newFor !== undefined;
+  const hasBackupVanished = vanished !== undefined;
+  const hasOtherFault = !isNodeOnline || hasBackupVanished || flaws.length > 0;
+  if (!awaitsAllJobs(targets) || isNewGuest || hasOtherFault) return {};
   const last = age === undefined ? 'no backup was found' : `its last backup is ${formatDuration(age)} old`;
   return {
     severity: 'warning',
@@ -261,13 +264,14 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
     const evidence = `none on the cluster's storages; ${bestCopyText(bestCopyElsewhere, now)}`;
     return { ...finding, evidence, severity: isSound(bestCopyElsewhere) ? 'warning' : 'critical' };
   }
-  if (ageOfNewGuest === undefined && targets.some(isTargetJudgedByLogs))
+  const isNewGuest = ageOfNewGuest !== undefined;
+  if (!isNewGuest && targets.some(isTargetJudgedByLogs))
     return {
       ...finding,
       evidence: vanished ? vanishedText(vanished, coverage.runs) : unloggedText(coverage),
       severity: 'warning',
     };
-  if (ageOfNewGuest === undefined) return finding;
+  if (!isNewGuest) return finding;
   const evidence = `created ${formatDuration(ageOfNewGuest)} ago, and its job hasn't backed it up yet`;
   return { ...finding, evidence, severity: usage !== 'off' && ageOfNewGuest > MAX_WAIT_FOR_FIRST_BACKUP_S ? 'warning' : 'info' };
 }
@@ -284,9 +288,8 @@ function stillMatters({ kind, copy }: Flaw, copies: readonly BackupCopy[], now: 
 
 /** What may keep a guest's jobs from backing it up, the likeliest first. Only an overdue job explains a missing backup. */
 function causesOf({ guest: { vmid, node }, targets = [], age = Number.POSITIVE_INFINITY }: GuestCoverage): readonly Cause[] {
-  const overdueJobNames = withoutAwaited(targets)
-    .filter(({ job }) => age > allowedAge(job))
-    .map(({ job }) => onJob(job).name);
+  const targetsPastFirstRun = withoutAwaited(targets);
+  const overdueJobNames = targetsPastFirstRun.filter(({ job }) => age > allowedAge(job)).map(({ job }) => onJob(job).name);
   return [
     // A stale lock, a failed verification, or backups with another owner.
     ...(['PVE-G01', 'PBS-J01', 'PBS-J04'] as const).map((check) => ({ check, vmid })),

@@ -67,19 +67,27 @@ export const failingJobCheck = defineCheck({
     const coverage = coverageByVmid(facts, context);
     const jobFacts = { coverage, clusterGuests, storages, nodes, running, jobs, listing: backups?.listing };
     return failedRuns.flatMap((runs) =>
-      splitIntoFaults(runs).map(([fault, guests]) => failureFinding({ ...runs, guests }, fault, jobFacts)),
+      splitIntoFaults(runs).map(({ fault, guests }) => failureFinding({ ...runs, guests }, fault, jobFacts)),
     );
   },
 });
 
-/** Each fault's key, with the guests that it hit. A job runs on several nodes, so the node names the fault of a whole run. */
-function splitIntoFaults({ last, guests, isOneFault }: FailedRuns): readonly (readonly [string, readonly GuestOutcome[]])[] {
-  if (guests.length === 0) return [[last.node, []]];
-  if (isOneFault === true && guests.flatMap(guestCauses).length === 0) return [[last.node, guests]];
-  const guestFaults = guests.map((guest) => [String(guest.vmid), [guest]] as const);
-  // A run that failed only on some of its guests ends with `job errors`.
-  const wasInterrupted = last.id === undefined && last.state === 'failed' && last.status !== 'job errors';
-  return wasInterrupted ? [...guestFaults, [last.node, []]] : guestFaults;
+interface RunFault {
+  /** A guest's vmid or, for the run as a whole, its node: a job runs separately on each node. */
+  readonly fault: string;
+  /** The guests that the log shows to have failed. */
+  readonly guests: readonly GuestOutcome[];
+}
+
+function splitIntoFaults({ last: lastRun, guests, isOneFault: haveAllFailedAlike }: FailedRuns): readonly RunFault[] {
+  const wholeRun = { fault: lastRun.node, guests: [] };
+  if (guests.length === 0) return [wholeRun];
+  if (haveAllFailedAlike === true && guests.flatMap(guestCauses).length === 0) return [{ ...wholeRun, guests }];
+  const guestFaults = guests.map((guest) => ({ fault: String(guest.vmid), guests: [guest] }));
+  // A run that reaches its end, but has failed on some guests, says `job errors`.
+  const isForSeveralGuests = lastRun.id === undefined;
+  const wasInterrupted = isForSeveralGuests && lastRun.state === 'failed' && lastRun.status !== 'job errors';
+  return wasInterrupted ? [...guestFaults, wholeRun] : guestFaults;
 }
 
 function guestCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {

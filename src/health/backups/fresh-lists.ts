@@ -12,17 +12,28 @@ export const BACKUP_LIST_CACHE_S = 2 * MINUTE;
 /** A task's end and the difference between the clocks are both known only to the second. */
 const MARGIN_S = 2;
 
-/** Identifies the session's first call that listed backups, by its `memoised` object. No list was cached before that call. */
 const firstListing = createCallerCache<WeakRef<Call['memoised']>>();
 
 /**
- * Returns a call that accepts no list from before the last backup, deletion or prune ended.
+ * Whether this is the session's first call to list backups. The first call that asks is recorded as such.
+ *
+ * A call is copied whenever its options change, so it is recognised by its `memoised` map, which all its copies share. The
+ * reference is weak, so that the map's contents can be freed when the call ends.
+ */
+function claimFirstListing(call: Call): boolean {
+  const callIdentity = call.memoised;
+  if (firstListing.get(call) === undefined) firstListing.set(call, new WeakRef(callIdentity));
+  return firstListing.get(call)?.deref() === callIdentity;
+}
+
+/**
+ * Shortens the call's caching where needed, so that it accepts no list from before the last backup, deletion or prune ended.
  *
  * Source: GET /cluster/tasks.
  */
 export async function withFreshLists({ call, base, deep }: ReadContext): Promise<Call> {
-  if (firstListing.get(call) === undefined) firstListing.set(call, new WeakRef(call.memoised));
-  if (firstListing.get(call)?.deref() === call.memoised) return call;
+  // No list is cached yet, so none can be out of date, and the tasks needn't be read.
+  if (claimFirstListing(call)) return call;
   const { data: tasks } = await attempt({}, () => readClusterTasks(call));
   // Without the tasks, any list may be out of date.
   if (tasks === undefined) return withCache(call, 0);
@@ -30,5 +41,7 @@ export async function withFreshLists({ call, base, deep }: ReadContext): Promise
   const clusterNow = call.now() / 1000 + base.inventory.clockAhead;
   const secondsSinceChange = clusterNow - Math.max(0, ...ends) - MARGIN_S;
   const usualCacheSeconds = deep ? RECENT_S : BACKUP_LIST_CACHE_S;
-  return secondsSinceChange >= usualCacheSeconds ? call : withCache(call, 1000 * Math.max(0, secondsSinceChange));
+  // The lists from before the change have expired anyway.
+  if (secondsSinceChange >= usualCacheSeconds) return call;
+  return withCache(call, 1000 * Math.max(0, secondsSinceChange));
 }

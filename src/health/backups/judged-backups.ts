@@ -102,5 +102,8 @@ export function lacksBackup({ state }: GuestCoverage): boolean {
 /** The jobs that should have made a newer backup of the guest. */
 export function overdueJobs(coverage: GuestCoverage): readonly BackupJob[] {
   const { targets = [], lateJobs, newFor } = coverage;
-  return (lacksBackup(coverage) && newFor === undefined ? withoutAwaited(targets) : lateJobs).map(({ job }) => job);
+  const isNewGuest = newFor !== undefined;
+  // Without a recent backup, every job that has had its chance to make one is overdue.
+  const overdue = lacksBackup(coverage) && !isNewGuest ? withoutAwaited(targets) : lateJobs;
+  return overdue.map(({ job }) => job);
 }

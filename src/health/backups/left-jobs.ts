@@ -40,11 +40,10 @@ export function unresolvedLeftJobs(
   { guest: { vmid }, good: usableBackups, targets: currentTargets = [] }: GuestCoverage,
   jobs: readonly BackupJob[],
 ): FindingTarget[] {
+  const holdsBackup = (job: BackupJob): boolean => usableBackups.some(({ storage }) => storage === job.storage);
+  const getsNewBackups = (job: BackupJob): boolean => currentTargets.some(({ storage }) => storage === job.storage);
+  const excludesGuest = ({ selection }: BackupJob): boolean => selection.kind === 'all' && selection.exclude.includes(vmid);
   return jobs
-    .filter(
-      ({ storage }) =>
-        usableBackups.some((copy) => copy.storage === storage) && currentTargets.every((target) => target.storage !== storage),
-    )
-    .filter(({ selection }) => selection.kind !== 'all' || !selection.exclude.includes(vmid))
+    .filter((job) => holdsBackup(job) && !getsNewBackups(job) && !excludesGuest(job))
     .map((job) => onObject(`${onJob(job).name} ${vmid}`));
 }

@@ -114,8 +114,9 @@ function matchingClusterFindings(id: string, { on, group }: ServerFinding, listi
     ({ listed }) => listed.server === group.server && placeText(listed) === placeText(group),
   );
   if (clusterStorage === undefined || group.type === 'host') return [];
-  // PBS-J03 is about one guest in one sync job, and PVE-B12 about a storage. The others are about a guest.
-  const name = id === 'PBS-S04' ? on : undefined;
+  // The findings are matched by guest, except that PBS-J03 needs the sync job too, and PVE-B12 has only a storage.
+  const isOnSyncJob = id === 'PBS-S04';
+  const name = isOnSyncJob ? on : undefined;
   return checks.map((check) =>
     check === 'PVE-B12' ? { check, storage: clusterStorage.storage } : { check, name, vmid: Number(group.id) },
   );

@@ -63,8 +63,9 @@ async function readSample(context: ReadContext): Promise<readonly ServerGroup[]>
 
 /** Returns a function that tells whether this health check reads a group's snapshots. The overview reads only a sample. */
 export async function readGroupFilter(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
-  // A later page about the servers' groups judges no guest.
-  if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
+  // A later page about the servers' groups judges no guest, so it needs none of the guests' snapshots.
+  const isGroupPage = (context.after ?? 0) >= GROUP_PAGES;
+  if (isGroupPage) return () => false;
   if (!context.isOverview || backupServersOf(context.call).length === 0) return () => true;
   const chosenKeys = new Set((await context.once(readSample)).map(groupKey));
   return (group) => chosenKeys.has(groupKey(group));
@@ -78,7 +79,7 @@ export const GROUP_PAGES = 1_000_000_000;
 
 interface ServerReading extends Reports {
   /** What the overview left out on purpose. */
-  readonly spared: readonly FactGap[];
+  readonly overviewGaps: readonly FactGap[];
   /** Where the next page goes on, if time ran out. */
   readonly stoppedAt: number | undefined;
 }
@@ -91,7 +92,7 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
     const factGap: FactGap = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
       ...withLossGaps(await readReportsOn(wholeSurvey, sample)),
-      spared: sample.length < wholeSurvey.groups.length ? [factGap] : [],
+      overviewGaps: sample.length < wholeSurvey.groups.length ? [factGap] : [],
       stoppedAt: undefined,
     };
   }
@@ -102,15 +103,18 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
 async function readPage(wholeSurvey: Survey, position: number): Promise<ServerReading> {
   const offset = Math.max(0, position - GROUP_PAGES);
   const survey = { ...wholeSurvey, groups: wholeSurvey.groups.slice(offset) };
-  const [server] = wholeSurvey.servers.values();
-  const backlog = server?.call.backlog;
   const groups = offset === 0 ? await readUrgentFirst(survey) : survey.groups;
-  const reports = withLossGaps(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
-  const lateGroups = new Set(reports.reports.flatMap(lateGroupsOf));
+
+  // A scheduled report begins with the groups that the last one had no time for (its backlog), and notes its own.
+  const [anyServer] = wholeSurvey.servers.values();
+  const backlog = anyServer?.call.backlog;
+  const reading = withLossGaps(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
+  const lateGroups = new Set(reading.reports.flatMap(lateGroupsOf));
   addToBacklog(backlog, 'groups', [...lateGroups].map(groupKey));
-  // The first group is passed over, so that every page gets further.
+
+  // The next page begins at the first late group, but never where this one began, so that paging always ends.
   const firstLate = survey.groups.findIndex((group, index) => index > 0 && lateGroups.has(group));
-  return { ...reports, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + offset + firstLate };
+  return { ...reading, overviewGaps: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + offset + firstLate };
 }
 
 /** Returns the groups whose snapshots weren't read before time ran out. */
@@ -137,8 +141,11 @@ function partFact(
   };
 }
 
-function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fact<readonly ServerReport[]> {
-  return unknownIfEmpty({ data: reports, factGaps: [...serverFactGaps(gaps[part]), ...(part === 'backups' ? spared : [])] });
+function partOf({ reports, gaps, overviewGaps }: ServerReading, part: ReportPart): Fact<readonly ServerReport[]> {
+  return unknownIfEmpty({
+    data: reports,
+    factGaps: [...serverFactGaps(gaps[part]), ...(part === 'backups' ? overviewGaps : [])],
+  });
 }
 
 /**

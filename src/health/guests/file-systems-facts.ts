@@ -13,8 +13,10 @@ import { guestFact } from '../engine/guest-fact.ts';
 import { EXTRA, perGuest } from '../engine/pass-evidence.ts';
 import { agents, configsOf, details } from './facts.ts';
 
+const REQUESTS_PER_VM = 1;
+
 export const fileSystemFacts = {
-  fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, {
+  fileSystems: guestFact('file systems of running VMs', REQUESTS_PER_VM, readVmFileSystems, {
     dependsOn: [details, agents],
     isOf: isRunningVm,
     right: agentPrivilege,
@@ -22,6 +24,7 @@ export const fileSystemFacts = {
     when: 'at once',
     passEvidence: perGuest(({ fileSystems }) => ({
       state: fileSystems,
+      // A finding's fault is its mount point, and only one that was measured can count as resolved.
       faults: fileSystems?.filter((system) => fullness(system) !== undefined).map(({ mount }) => mount),
     })),
   }),

@@ -52,8 +52,8 @@ export const guestConflictChecks: readonly Check[] = [
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>
       findDuplicates(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
-        const [sharedIp] = findDuplicates(users, (user) => addressOf(user, 'ip'))[0] ?? [];
-        const [sharedName] = findDuplicates(users, ({ guest }) => guest.name)[0] ?? [];
+        const [sharedIp] = findDuplicates(users, (user) => addressOf(user, 'ip')).map(([address]) => address);
+        const [sharedName] = findDuplicates(users, ({ guest }) => guest.name).map(([name]) => name);
         const otherDuplicates = [
           ...(sharedIp === undefined ? [] : [`IP ${sharedIp}`]),
           ...(sharedName === undefined ? [] : [`name ${sharedName}`]),

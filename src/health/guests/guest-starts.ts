@@ -103,6 +103,7 @@ export const guestStartChecks: readonly Check[] = [
     remark:
       'check that its storage is mounted, and look for the disk on the other nodes and storages; if it is gone, restore to a new VMID, since restoring over the guest replaces its other disks too',
     needs: ['details', 'volumes'],
+    // `volumes.has` returns undefined if it can't tell, and false only for a volume that is known to be missing.
     unknown: ({ details, volumes }) =>
       guestsWithDisk(
         details,
@@ -277,7 +278,8 @@ function unfulfilledStartFinding(
 function gradeFailingStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
   const usage = usageOf(guest, config);
   if (usage === 'off') return gradeWhileOff(guest, jobs);
-  return usage === 'unknown' || isActive(guest) ? 'warning' : 'critical';
+  const isDownButMeantToRun = usage === 'in use' && !isActive(guest);
+  return isDownButMeantToRun ? 'critical' : 'warning';
 }
 
 /** Grades an obstacle for a guest that is off on purpose. For a backup, it still has to start or show its disks. */

@@ -13,19 +13,24 @@ import { EXTRA, perGuest } from '../engine/pass-evidence.ts';
 import { nodeFacts, readAgedInventory } from '../nodes/facts.ts';
 import { LONG_SILENCE } from './signs-of-life.ts';
 
+const REQUESTS_PER_GUEST = 1;
+/** Overrides the caching that facts about guests have by default. */
+const WITHOUT_FACT_CACHE = { cacheSeconds: undefined };
+
 export const liveStatus = guestFact(
   'live states of guests',
-  1,
+  REQUESTS_PER_GUEST,
   async (call, { guest }, context) => ((await isWorthAsking(guest, context)) ? { live: await readGuestStatus(call, guest) } : {}),
   {
     isOf: needsLiveStatus,
-    cacheSeconds: undefined,
+    ...WITHOUT_FACT_CACHE,
     isFreeOfLogText: true,
     when: 'at once',
-    passEvidence: perGuest(({ guest: { status, uptime, vitals } }) => ({
-      state: [status, uptime, vitals?.isMonitorSilent === false],
-      age: vitals?.reportedAt,
-    })),
+    passEvidence: perGuest(({ guest: { status, uptime, vitals } }) => {
+      const hasQemuAnswered = vitals?.isMonitorSilent === false;
+      // A finding counts as resolved only if none of the values in `state` is unknown or false.
+      return { state: [status, uptime, hasQemuAnswered], age: vitals?.reportedAt };
+    }),
   },
 );
 
@@ -45,15 +50,14 @@ function needsLiveStatus(guest: Guest): boolean {
   return guest.status === 'unknown' || (guest.type === 'qemu' && isActive(guest));
 }
 
-/**
- * Whether to read a guest's live status: it has none yet (`vitals`), and is in focus, needs one, or is on a node with stale
- * data.
- */
 async function isWorthAsking(guest: Guest, context: ReadContext): Promise<boolean> {
-  if (guest.vitals !== undefined) return false;
-  if (guest.vmid === context.vmid || needsLiveStatus(guest)) return true;
+  const hasLiveStatus = guest.vitals !== undefined;
+  if (hasLiveStatus) return false;
+  const isInFocus = guest.vmid === context.vmid;
+  if (isInFocus || needsLiveStatus(guest)) return true;
   const { nodes } = await context.once(readAgedInventory);
-  return nodes.some(({ node, reportedAgo }) => node === guest.node && reportedAgo !== undefined);
+  const isCacheStale = nodes.some(({ node, reportedAgo }) => node === guest.node && reportedAgo !== undefined);
+  return isCacheStale;
 }
 
 async function readRunningGuests({ once }: ReadContext): Promise<readonly Guest[]> {
@@ -74,8 +78,15 @@ async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<nu
   const seemsOld = ({ vitals }: Guest): boolean =>
     vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;
   if (!(await readRunningGuests(context)).some(seemsOld)) return { data: new Map(), factGaps: [] };
-  // An answer about one guest skips the clocks until it has found a fault, but this fault can't be found without them.
-  const clocks = context.subject === undefined ? context.once(nodeFacts.clocks.read) : nodeFacts.clocks.read(context);
-  const { data = [], factGaps } = await clocks;
+  const { data = [], factGaps } = await readClocks(context);
   return { data: new Map([...data].map(([node, { ahead = clockAhead }]) => [node, ahead])), factGaps };
+}
+
+/**
+ * Reads the fact `clocks`, normally through `once`, which shares the result with the other checks. In an answer about one
+ * subject, that shared result can be "not read" until a fault is found, so the fact is read directly.
+ */
+function readClocks(context: ReadContext) {
+  const isAboutSubject = context.subject !== undefined;
+  return isAboutSubject ? nodeFacts.clocks.read(context) : context.once(nodeFacts.clocks.read);
 }

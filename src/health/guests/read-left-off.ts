@@ -76,8 +76,9 @@ async function readLeftOffOnNode(
  * have rebooted again since.
  */
 function nodeReturnTime(stop: Task | undefined, nodeTasks: readonly Task[]): number | undefined {
-  const { end = 0 } = nodeTasks.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0)) ?? {};
-  return nodeTasks.findLast(({ start = 0 }) => start > end)?.start;
+  const shutdown = nodeTasks.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0));
+  const firstTaskAfter = nodeTasks.findLast(({ start = 0 }) => start > (shutdown?.end ?? 0));
+  return firstTaskAfter?.start;
 }
 
 /**

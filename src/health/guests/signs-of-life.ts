@@ -32,6 +32,9 @@ export function balloonSilenceOf({ vitals, uptime = 0 }: Guest, clockAhead: numb
   // A report can't be older than the process, unless the clock was set since.
   if (seconds < LONG_SILENCE || seconds > uptime) return undefined;
   const areDisksLongIdle = disksIdle >= LONG_IDLE_S;
-  const lag = areDisksLongIdle ? LONG_IDLE_S : LAST_ACCESS_LAG_S;
-  return { seconds, areDisksStill: disksIdle >= seconds - lag, areDisksLongIdle, isFromBoot: uptime - seconds < LONG_SILENCE };
+  // Activity after the last report passes as a crash dump only if the disks have been idle for long since.
+  const allowedLag = areDisksLongIdle ? LONG_IDLE_S : LAST_ACCESS_LAG_S;
+  const areDisksStill = disksIdle >= seconds - allowedLag;
+  const uptimeAtLastReport = uptime - seconds;
+  return { seconds, areDisksStill, areDisksLongIdle, isFromBoot: uptimeAtLastReport < LONG_SILENCE };
 }

@@ -4,8 +4,9 @@ import { FAULTS } from '../../logs/faults.ts';
 import type { StorageMap } from '../../models/storage-map/storage-map.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { whenText } from './device-errors.ts';
 import { adviceOnFault } from './journal-advice.ts';
-import { diskFindings, faultKey, isOfDisk, whenText } from './journal-disks.ts';
+import { diskFindings, faultKey, isOfDisk } from './journal-disks.ts';
 import { fullThinPools, stateFindings } from './journal-states.ts';
 
 export const journalChecks: readonly Check[] = [

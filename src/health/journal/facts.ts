@@ -124,22 +124,31 @@ async function readCrashCauses({ call, base, isOverview, once }: ReadContext): P
   const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
   const newest = isOverview === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, capFor(call, MAX_CRASHES));
   const usesHa = base.inventory.guests.some(({ haState }) => isManaged(haState));
-  const causes = newest.map(async ({ node, boot }): Promise<readonly CrashCause[]> => {
-    const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
-    const [loggedBoot] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
-    if (loggedBoot === undefined) return [];
-    const lines = problemLinesIn(loggedBoot.lastLines).filter(canEndNode);
-    const faults = lines.filter(({ fault }) => fault !== undefined);
-    const problems = unique((faults.length > 0 ? faults : lines).map(problemName));
-    const end = loggedBoot.lastSeen ?? loggedBoot.time;
-    const isolationSigns = data
-      .flatMap(({ cluster }) => cluster.isolation)
-      .filter(({ time }) => time <= end && end - time < SAME_BOOT);
-    // The reset often comes before the watchdog's line is on disk.
-    const wasFenced = isolationSigns.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
-    return [{ node, boot, problems, wasQuiet: loggedBoot.wasQuiet === true, wasFenced }];
-  });
-  return { data: (await Promise.all(causes)).flat(), factGaps: [] };
+  const causes = await Promise.all(newest.map((crash) => readCrashCause(call, crash, usesHa)));
+  return { data: causes.filter((cause) => cause !== undefined), factGaps: [] };
+}
+
+/** Reads the last lines before a boot. Undefined if the journal doesn't show that boot. */
+async function readCrashCause(
+  call: Call,
+  { node, boot }: Pick<CrashCause, 'node' | 'boot'>,
+  usesHa: boolean,
+): Promise<CrashCause | undefined> {
+  const { data: digests } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
+  const [nearestBoot] = digests.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
+  if (nearestBoot === undefined) return undefined;
+
+  const suspectLines = problemLinesIn(nearestBoot.lastLines).filter(canEndNode);
+  const knownFaultLines = suspectLines.filter(({ fault }) => fault !== undefined);
+  const problems = unique((knownFaultLines.length > 0 ? knownFaultLines : suspectLines).map(problemName));
+
+  const crashedAt = nearestBoot.lastSeen ?? nearestBoot.time;
+  const isolationSigns = digests
+    .flatMap(({ cluster }) => cluster.isolation)
+    .filter(({ time }) => time <= crashedAt && crashedAt - time < SAME_BOOT);
+  // With HA, a lost quorum is proof enough, because the reset often comes before the watchdog's line is on disk.
+  const wasFenced = isolationSigns.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
+  return { node, boot, problems, wasQuiet: nearestBoot.wasQuiet === true, wasFenced };
 }
 
 /** Adds the list of a node's disks where a fault concerns one. */
@@ -152,11 +161,12 @@ export async function withDisks(
       faults.some(({ kind }) => FAULTS[kind].part === 'disk') ||
       histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
   );
+  const withSmart = false;
   // If the request fails, the finding says that it can't tell whether the disk is in use.
   const { byItem: disks, left: unreadNodes } = await eachNode(
     call,
     withDiskFaults.map(({ node }) => node),
-    (_, node) => readDisks(call, node, false),
+    (_, node) => readDisks(call, node, withSmart),
   );
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
   return {

@@ -61,60 +61,79 @@ export function watchOf(node: string, { histories = [], watchedSince }: LoggedFa
   return { node, since: watchedSince, objects };
 }
 
+/** What is known about the node whose devices are judged. */
+interface NodeContext {
+  readonly node: string;
+  readonly logged: LoggedFaults;
+  readonly map: StorageMap | undefined;
+  /** The node's directory storages. */
+  readonly directories: readonly Directory[];
+}
+
 export function stateFindings(node: string, logged: LoggedFaults, map: StorageMap | undefined, now: number): StateFinding[] {
-  const directories = map === undefined ? [] : directoriesOn(map, node);
-
-  function judgeArray(faulty: FaultyDevice): Finding {
-    const finding = baseFinding(node, faulty, now);
-    if (faulty.device === LVM_RAID) return { ...finding, ...LVM_RAID_ADVICE };
-    const load = map && loadOnDevice(map, node, faulty.device);
-    if (load === undefined || load.pools.length === 0)
-      return withPossibleStorages(finding, storagesThatMayBeOn(faulty.device, directories));
-    return withLoad({ ...finding, on: { ...finding.on, storages: load.storages } }, load);
-  }
-
-  function judgeFileSystem(faulty: FaultyDevice): Finding | undefined {
-    const { device, state } = faulty;
-    const finding = baseFinding(node, faulty, now);
-    const storages = storagesThatMayBeOn(device, directories);
-    // The kernel names a btrfs file system after one member, and it keeps working even if that one is gone.
-    if (state.kind === 'missing-member')
-      return withPossibleStorages(addEvidence(finding, membersText(device, logged.faults)), storages);
-    const disk = withoutPartition(device);
-    const listedDisk = diskNamed(disk, logged.disks ?? []);
-    // The next stick gets the name of one that was pulled. A disk in use keeps the finding about its errors.
-    if (listedDisk?.type === 'usb' && wasUnmountedPromptly(faulty)) return undefined;
-    const isGone = REAL_DISK.test(disk) && logged.disks !== undefined && listedDisk === undefined;
-    if (!isGone) return state.kind === 'unreadable' ? undefined : withPossibleStorages(finding, storages);
-    // The missing disk can't be the system disk, or the node wouldn't answer.
-    const onOwnDisks = directories.filter(({ isOnSystemDisk }) => !isOnSystemDisk);
-    const lostStorages = storagesThatMayBeOn(device, onOwnDisks);
-    if (!disk.startsWith('nvme') && !wasInUse(faulty, lostStorages)) return undefined;
-    // The fault stays `read-only`, so that the finding keeps its identity once the journal shows only the later failed
-    // reads.
-    return withPossibleStorages(
-      addEvidence({ ...finding, ...DISK_GONE, fault: 'read-only' }, `the node no longer lists /dev/${disk}`),
-      lostStorages,
-    );
-  }
-
-  function judgeThinPool(faulty: FaultyDevice): Finding {
-    const thinStorages = (map?.definitions ?? []).filter(
-      (definition) => definition.plugin === 'lvmthin' && isOnNode(definition, node),
-    );
-    const storages = thinStorages.map(({ storage }) => storage);
-    // The pool's metadata (S05) or its data is full.
-    const causedBy = related<Cause>({ check: 'PVE-S05', node }, ...fullThinPools(node, map));
-    const finding = { ...baseFinding(node, faulty, now), causedBy };
-    if (storages.length !== 1) return withPossibleStorages(finding, storages);
-    return addEvidence({ ...finding, on: { ...finding.on, storages } }, `holds storage ${storages[0]}`);
-  }
-
-  const judges = { array: judgeArray, 'file system': judgeFileSystem, 'thin pool': judgeThinPool };
+  const context = { node, logged, map, directories: map === undefined ? [] : directoriesOn(map, node) };
   return (logged.histories ?? []).filter(isFaulty).flatMap((faulty) => {
-    const finding = judges[faulty.layer](faulty);
+    const finding = judgeDevice(baseFinding(node, faulty, now), faulty, context);
     return finding === undefined ? [] : [{ ...faulty, finding }];
   });
+}
+
+/** Adds what the device holds to its finding. Undefined if the state isn't worth reporting. */
+function judgeDevice(finding: Finding, faulty: FaultyDevice, context: NodeContext): Finding | undefined {
+  if (faulty.layer === 'array') return judgeArray(finding, faulty, context);
+  if (faulty.layer === 'thin pool') return judgeThinPool(finding, context);
+  return judgeFileSystem(finding, faulty, context);
+}
+
+function judgeArray(finding: Finding, { device }: FaultyDevice, { node, map, directories }: NodeContext): Finding {
+  if (device === LVM_RAID) return { ...finding, ...LVM_RAID_ADVICE };
+  const contents = map && loadOnDevice(map, node, device);
+  if (contents === undefined || contents.pools.length === 0)
+    return withPossibleStorages(finding, storagesThatMayBeOn(device, directories));
+  return withLoad({ ...finding, on: { ...finding.on, storages: contents.storages } }, contents);
+}
+
+function judgeFileSystem(finding: Finding, faulty: FaultyDevice, { logged, directories }: NodeContext): Finding | undefined {
+  const { device, state } = faulty;
+  const storages = storagesThatMayBeOn(device, directories);
+  // The kernel names a btrfs file system after one member, and it keeps working even if that one is gone.
+  if (state.kind === 'missing-member')
+    return withPossibleStorages(addEvidence(finding, membersText(device, logged.faults)), storages);
+  const disk = withoutPartition(device);
+  const listedDisk = diskNamed(disk, logged.disks ?? []);
+  // Ignore a stick that was pulled, and whose name the next stick has taken. A disk in use still has a finding for its errors.
+  if (listedDisk?.type === 'usb' && wasUnmountedPromptly(faulty)) return undefined;
+  const isGone = REAL_DISK.test(disk) && logged.disks !== undefined && listedDisk === undefined;
+  if (isGone) return judgeVanishedDisk(finding, faulty, directories);
+  // Failed reads count as a state only if the disk is gone.
+  return state.kind === 'unreadable' ? undefined : withPossibleStorages(finding, storages);
+}
+
+/** Reports a file system whose disk the node no longer lists, unless that may have been a USB stick. */
+function judgeVanishedDisk(finding: Finding, faulty: FaultyDevice, directories: readonly Directory[]): Finding | undefined {
+  const { device } = faulty;
+  const disk = withoutPartition(device);
+  // The missing disk can't be the system disk, or the node wouldn't answer.
+  const onOwnDisks = directories.filter(({ isOnSystemDisk }) => !isOnSystemDisk);
+  const lostStorages = storagesThatMayBeOn(device, onOwnDisks);
+  if (!disk.startsWith('nvme') && !wasInUse(faulty, lostStorages)) return undefined;
+  // Such a file system first logs that it is read-only, and later only failed reads. A fixed `fault` keeps that one finding.
+  return withPossibleStorages(
+    addEvidence({ ...finding, ...DISK_GONE, fault: 'read-only' }, `the node no longer lists /dev/${disk}`),
+    lostStorages,
+  );
+}
+
+function judgeThinPool(base: Finding, { node, map }: NodeContext): Finding {
+  const thinStorages = (map?.definitions ?? []).filter(
+    (definition) => definition.plugin === 'lvmthin' && isOnNode(definition, node),
+  );
+  const storages = thinStorages.map(({ storage }) => storage);
+  // The pool's metadata (S05) or its data is full.
+  const causedBy = related<Cause>({ check: 'PVE-S05', node }, ...fullThinPools(node, map));
+  const finding = { ...base, causedBy };
+  if (storages.length !== 1) return withPossibleStorages(finding, storages);
+  return addEvidence({ ...finding, on: { ...finding.on, storages } }, `holds storage ${storages[0]}`);
 }
 
 /** Points to the findings that any of the node's thin storages is full. The kernel names a thin pool only by its number. */

@@ -47,13 +47,15 @@ export const certificateChecks: readonly Check[] = [
     judge: ({ certificates, usesAcme }, context) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .filter((certificate) => certificate.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(certificate, context.now)))
-          .flatMap((certificate) =>
-            expiryFindings(node, certificate, context).map((finding) => ({
+          .filter(({ use }) => use === 'web')
+          .flatMap((certificate) => {
+            const hasAcme = usesAcme?.get(node);
+            if (hasAcme && awaitsAcme(certificate, context.now)) return [];
+            return expiryFindings(node, certificate, context).map((finding) => ({
               ...finding,
-              ...renewalAdvice(certificate, usesAcme?.get(node)),
-            })),
-          ),
+              ...renewalAdvice(certificate, hasAcme),
+            }));
+          }),
       ),
   }),
   defineCheck({

@@ -43,16 +43,16 @@ export const nodeChecks: readonly Check[] = [
     limits: ['root-warning', 'root-critical'],
     measure: ({ figures, storages = [], storageOutlooks }) =>
       figures.map((node) => {
-        const outlooks = storageOutlooks?.filter(({ storage }) => storage.nodes[0] === node.node && isOnRoot(storage, figures));
+        const isOnNodesRoot = (storage: Storage): boolean => storage.nodes[0] === node.node && isOnRoot(storage, figures);
+        const outlooks = storageOutlooks?.filter(({ storage }) => isOnNodesRoot(storage));
         const usage = {
           ...bytesUsed(onNode(node.node), node.disk, node.maxDisk),
           outlooks,
           causedBy: fullRootCauses(node.node, storages),
         };
-        const rootStorages = storages.filter((s) => s.nodes[0] === node.node && isOnRoot(s, figures)).map((s) => s.storage);
-        return rootStorages.length === 0
-          ? usage
-          : { ...usage, of: `${usage.of}, shared with storage ${rootStorages.join(', ')}` };
+        const rootStorages = storages.filter(isOnNodesRoot).map(({ storage }) => storage);
+        if (rootStorages.length === 0) return usage;
+        return { ...usage, of: `${usage.of}, shared with storage ${rootStorages.join(', ')}` };
       }),
   }),
   limitCheck({

@@ -119,24 +119,28 @@ export const nodeFacts = {
 async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>> {
   const { inventory } = await context.currentBase();
   const inScope = inventory.nodes.filter((node) => nodesInScope(context).includes(node.node));
-  const withoutMetrics = inScope
-    .filter((node) => !node.hasMetrics)
-    .map(({ node, reports }): FactGap => {
-      const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
-      return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
-    });
+  const withoutMetrics = inScope.filter((node) => !node.hasMetrics).map(missingMetricsGap);
   const measured = inScope.filter((node) => node.hasMetrics);
-  // `reportedAgo` is set only on a node whose figures are stale.
-  const isStale = measured.some((node) => node.reportedAgo !== undefined);
-  const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
-  const data = measured.flatMap((node) =>
-    node.reportedAgo === undefined ? node : (withLiveFigures(node, statuses?.get(node.node)) ?? []),
-  );
-  const staleGaps = staleNodeGaps(measured.filter(({ node }) => statuses?.has(node) !== true));
+  const statuses = measured.some(isStale) ? (await context.once(nodeStatus.read)).data : undefined;
+  const data = measured.flatMap((node) => {
+    if (!isStale(node)) return node;
+    return withLiveFigures(node, statuses?.get(node.node)) ?? [];
+  });
+  const staleGaps = staleNodeGaps(measured.filter(({ node }) => !statuses?.has(node)));
   return unknownIfEmpty({ data, factGaps: [...offlineNodeGaps(context), ...withoutMetrics, ...staleGaps] });
 }
 
-/** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */
+function isStale({ reportedAgo }: Node): boolean {
+  return reportedAgo !== undefined;
+}
+
+/** If a node reports to the cluster but shows no metrics, the token isn't allowed to see them. */
+function missingMetricsGap({ node, reports }: Node): FactGap {
+  const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
+  return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
+}
+
+/** Replaces stale figures with those of the node's live status. They matter: a full root disk can be why they went stale. */
 function withLiveFigures(node: Node, status: NodeStatus | undefined): Node | undefined {
   if (status === undefined) return undefined;
   const { memory, root } = status;

@@ -46,8 +46,8 @@ export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): 
 
 /** Replaces a gap on a node that is down with one such as `pve3 is offline`, because all its errors have that cause. */
 function blameDownNode(factGap: FactGap, downStates: ReadonlyMap<string, string>): FactGap {
-  const [node = '', secondNode] = factGap.nodes ?? [];
-  if (secondNode !== undefined || factGap.needs !== undefined) return factGap;
+  const [node = '', ...otherNodes] = factGap.nodes ?? [];
+  if (otherNodes.length > 0 || factGap.needs !== undefined) return factGap;
   const state = downStates.get(node);
   return state === undefined ? factGap : { why: `${node} is ${state}`, nodes: [node], isDown: true };
 }
@@ -130,14 +130,20 @@ export function summariseCheckGaps(
   label: HiddenDataLabel,
   alreadyReported: readonly Hidden[] = [],
 ): Gaps {
-  const problems = checkGaps.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
-    if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
-    if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
-    return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why, about }));
-  });
+  const problems = checkGaps.flatMap(toReadProblems);
   const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
   const isPartial = checkGaps.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
+}
+
+/** Returns the failed reads behind a gap, one for each node. */
+function toReadProblems({ needs, kind, skipped, nodes, why, about, problem: storageProblem }: CheckGap): ReadProblem[] {
+  const isFailedRead = kind !== undefined && needs === undefined && skipped === undefined;
+  if (!isFailedRead) return [];
+  // A storage's failure is reported as its own, unless its whole node is unreachable.
+  if (storageProblem?.where.node !== undefined && kind !== 'node-unreachable') return [storageProblem];
+  const places = nodes?.map((node) => ({ node })) ?? [{}];
+  return places.map((where) => ({ where, kind, message: why, about }));
 }
 
 /**

@@ -110,8 +110,9 @@ function findOutages(
 ): readonly Outage[] {
   const observed = outagesBehind([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
   if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed);
-  const nodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
-  return [...outageOf({ ...inventory, nodes }, undefined, []), ...observed];
+  const relevantNodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
+  const nodeOutages = outageOf({ ...inventory, nodes: relevantNodes }, undefined, []);
+  return [...nodeOutages, ...observed];
 }
 
 /** Decides for how many guests the facts are read. Undefined means as many as time allows. */
@@ -122,7 +123,8 @@ async function chooseBudget(
 ): Promise<Budget | undefined> {
   // A cluster without quorum has one problem that matters, and its nodes are better left alone.
   if (!scope.deep && (await lacksQuorum(call, scope.base))) return NO_BUDGET;
-  if (call.backlog !== undefined) return wholeBudget(guestsToScan(scope));
+  const isReport = call.backlog !== undefined;
+  if (isReport) return wholeBudget(guestsToScan(scope));
   return scope.deep ? undefined : budgetFor(checks, guestsToScan(scope), nodesInScope(scope).length);
 }
 

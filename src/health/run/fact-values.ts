@@ -27,9 +27,9 @@ export function collectFactValues(checks: readonly Check[], cluster: ClusterData
   const factValues = [...groupBy(requirements, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((sameFact) => {
     const [{ fact, mustList }] = sameFact;
     const allObjects = listObjects(fact, cluster).map(withMissingValues);
-    const objects = allObjects.filter(
-      ({ missing, faults }) => mustList !== undefined || faults !== undefined || missing.length > 0,
-    );
+    // Without `mustList`, an unlisted object passes, so one with nothing to note can be left out.
+    const isNoteworthy = ({ missing, faults }: ListedObject): boolean => faults !== undefined || missing.length > 0;
+    const objects = mustList === undefined ? allObjects.filter(isNoteworthy) : allObjects;
     return { checks: sameFact.map(({ id }) => id), mustList, objects };
   });
   return [...factValues, ...checks.flatMap((check) => valuesOfUncheckedObjects(check, cluster.facts, context))];

@@ -34,10 +34,12 @@ export async function readClusterMatch(
   entries: readonly Acceptance[],
 ): Promise<(entry: Acceptance) => ClusterMatch> {
   const thisCluster = configuredAs(call);
+  // A cluster's marks identify it whatever its address: its own name, its certificate authority and its guests.
   if (!entries.some((entry) => needsMarks(entry, thisCluster))) return createClusterMatcher(entries, thisCluster, NO_MARKS);
-  // These entries name no configured cluster and record no identity, so the guests that they name are compared too.
-  const unproven = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
-  return createClusterMatcher(entries, thisCluster, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
+  // If an entry names an unknown cluster and records no identity for it, the guests that it names help to recognise it.
+  const withoutIdentity = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
+  const marks = await readClusterMarks(call, inventory, guestsNamedIn(withoutIdentity));
+  return createClusterMatcher(entries, thisCluster, marks);
 }
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
@@ -68,33 +70,44 @@ const HIDDEN_REASON = 'hidden, because the entry may also concern another cluste
 const HIDDEN_FILE_ERROR = "the server's log says why";
 
 /**
- * Leaves out what isn't the caller's to see. An entry that doesn't name the caller's cluster may concern another, and any entry can
- * name what a caller's own token isn't allowed to see.
+ * Leaves out what isn't the caller's to see. That concerns callers who bring their own token, or who can't query every
+ * configured cluster (`lacksClusters`).
  */
 export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
   const { isSupplied: isCallersToken, name, health } = session;
   if (!isCallersToken && !lacksClusters) return outcome;
-  const { verdict, acceptedFileError } = outcome;
+
+  // First rule: an accepted finding shows its entry only if that can't concern another cluster.
   const isOnlyCluster = !lacksClusters && (health.hosts?.size ?? 1) === 1;
-  const isOfThisCluster = ({ cluster }: Pick<Acceptance, 'cluster'>): boolean => isOnlyCluster || cluster === name;
-  const canBeShown = (entry: Pick<Acceptance, 'cluster'>): boolean => !isCallersToken && isOfThisCluster(entry);
+  const isOnlyForThisCluster: EntryTest = ({ cluster }) => isOnlyCluster || cluster === name;
+  const verdict = hideReasons(outcome.verdict, isOnlyForThisCluster);
+
+  // Second rule: the same goes for the lists of entries, but a caller's own token gets none, as they can name what it can't see.
+  const canBeListed: EntryTest = (entry) => !isCallersToken && isOnlyForThisCluster(entry);
+  return { verdict: filterEntryLists(verdict, canBeListed), acceptedFileError: outcome.acceptedFileError && HIDDEN_FILE_ERROR };
+}
+
+type EntryTest = (entry: Pick<Acceptance, 'cluster'>) => boolean;
+
+/** Keeps all accepted findings, but replaces each entry that can't be shown, and its reason, with a placeholder. */
+function hideReasons(verdict: HealthVerdict, canBeShown: EntryTest): HealthVerdict {
   const accepted = verdict.accepted.map((finding) =>
-    isOfThisCluster(finding.entry)
+    canBeShown(finding.entry)
       ? finding
       : { ...finding, reason: HIDDEN_REASON, entry: { id: finding.check.id, reason: HIDDEN_REASON } },
   );
+  return { ...verdict, accepted };
+}
+
+function filterEntryLists(verdict: HealthVerdict, canBeShown: EntryTest): HealthVerdict {
   const { inForce, broad, skipped } = verdict.entries;
   return {
-    verdict: {
-      ...verdict,
-      accepted,
-      lapsed: verdict.lapsed.filter(({ entry }) => canBeShown(entry)),
-      entries: {
-        inForce: inForce.filter(({ entry }) => canBeShown(entry)),
-        broad: broad.filter(({ entry }) => canBeShown(entry)),
-        skipped: skipped.filter(canBeShown),
-      },
+    ...verdict,
+    lapsed: verdict.lapsed.filter(({ entry }) => canBeShown(entry)),
+    entries: {
+      inForce: inForce.filter(({ entry }) => canBeShown(entry)),
+      broad: broad.filter(({ entry }) => canBeShown(entry)),
+      skipped: skipped.filter(canBeShown),
     },
-    acceptedFileError: acceptedFileError && HIDDEN_FILE_ERROR,
   };
 }

@@ -32,7 +32,9 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
   // The checks of the quorum report it if the status can't be read.
   const { data: status } = await attempt({}, () => readClusterStatus(call));
   const isFocusOffline = nodes.some(({ node, status }) => node === focusNode && status !== 'online');
-  if (status === undefined || (status.quorate !== false && !isFocusOffline)) return NOT_ASKED;
+  const lacksQuorum = status?.quorate === false;
+  if (status === undefined || !(lacksQuorum || isFocusOffline)) return NOT_ASKED;
+
   const { data: corosyncNodes = [], ...configGaps } = await attempt({}, () => readCorosyncNodes(call));
   const memberOf = (name: string) => status.members.find(({ node }) => node === name);
   const rank = (name: string): number => (name === focusNode || memberOf(name)?.local === true ? 0 : 1);

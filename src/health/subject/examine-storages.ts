@@ -94,26 +94,38 @@ export async function examineStorages(
   ]);
   const screened = distinctFindings(screening.findings);
   const storageFindings = screened.filter((finding) => concernsList(finding, inventory, list));
-  const otherAlarms = screened.filter((finding) => finding.severity !== 'info' && !storageFindings.includes(finding));
 
+  const suspects: Operation[] = [];
+  if (wanted === 'causes') {
+    const otherAlarms = screened.filter((finding) => finding.severity !== 'info' && !storageFindings.includes(finding));
+    suspects.push(...storagesOnFaultyPools(otherAlarms, pools.data));
+  }
   const candidates = wanted === 'causes' ? list.storages : list.storages.filter(mayBeOnlyReserved);
-  const suspects = [
-    ...(wanted === 'causes' ? storagesOnFaultyPools(otherAlarms, pools.data) : []),
+  suspects.push(
     ...withJournalFaults.data,
     ...storagesWithFindings(storageFindings, inventory, { ...list, storages: candidates }),
-  ];
+  );
   const answerNode = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : list.node;
   const examined = await examineOperations(call, inventory, suspects, { home: answerNode, withoutNode: true });
 
+  // Of the screening's findings, show only those that further facts couldn't change.
   const conclusive = storageFindings.filter(({ check }) => CONCLUSIVE_CHECK_IDS.has(check.id));
   const findings = distinctFindings([...examined.data.findings, ...conclusive]);
-  // A finding of the full examination replaces the same finding of the screening.
+  // Any finding can stop writes, even if it is accepted or not shown. Of duplicates, the first (fully examined) one is kept.
   const allFindings = [...distinctFindings([...findings, ...screened]), ...screening.accepted];
-  const stops = [
-    ...[...pools.data.values()].flatMap((dependencies) => writeStopsOf(dependencies, allFindings)),
-    ...examined.data.dependencies.flatMap(({ writeStop }) => writeStop ?? []),
-  ];
+  const stops = collectWriteStops(allFindings, pools.data, examined.data);
   return withGaps({ ...examined.data, findings, stops }, examined, pools, withJournalFaults);
+}
+
+function collectWriteStops(
+  findings: Parameters<typeof writeStopsOf>[1],
+  pools: ReadonlyMap<string, Dependencies>,
+  examined: Examined,
+): readonly WriteStop[] {
+  return [
+    ...[...pools.values()].flatMap((dependencies) => writeStopsOf(dependencies, findings)),
+    ...examined.dependencies.flatMap(({ writeStop }) => writeStop ?? []),
+  ];
 }
 
 function nodesToExamine(storage: Storage, { node }: StorageList): readonly string[] {

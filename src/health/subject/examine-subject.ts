@@ -127,7 +127,8 @@ async function screen(setup: Setup, symptoms: readonly SuspectedCause[]): Promis
 async function grade(setup: Setup, screening: Screening) {
   const { call, base, subject, preloaded, acceptances } = setup;
   const hasFinding = (check: Check): boolean => screening.findings.some((finding) => finding.check === check);
-  const checks = screening.run.filter((check) => hasFinding(check) || check.needs.includes('peers'));
+  const comparesGuests = (check: Check): boolean => check.needs.includes('peers');
+  const checks = screening.run.filter((check) => hasFinding(check) || comparesGuests(check));
   const factNames = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
   const otherGuests = otherGuestsFor(checks, screening.findings, base.inventory);
   const [facts, otherConfigs] = await Promise.all([

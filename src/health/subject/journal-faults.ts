@@ -18,8 +18,9 @@ export async function readStoragesWithJournalFaults(
   call: Call,
   byNode: ReadonlyMap<string, Dependencies>,
 ): Promise<Reading<readonly Operation[]>> {
+  const isOnlyNode = byNode.size === 1;
   const candidates = [...byNode]
-    .map(([node, dependencies]) => ({ node, storages: storagesNeedingJournal(node, dependencies, byNode.size === 1) }))
+    .map(([node, dependencies]) => ({ node, storages: storagesNeedingJournal(node, dependencies, isOnlyNode) }))
     .filter(({ storages }) => storages.length > 0);
   const { data: digests, problems } = await readLastDayDigests(
     call,
