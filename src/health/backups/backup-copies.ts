@@ -1,3 +1,9 @@
+/**
+ * The checks here judge a guest's *coverage*: its backups (`copies`), the usable ones among them (`good`), and where its
+ * jobs write (`targets`). Its `safety` tells whether there is a second copy, and has a *mirror* for each sync job that
+ * should keep one.
+ */
+
 import { formatDuration } from '../../answer/units.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { failedNewest } from '../../models/backups/backup-flaws.ts';
@@ -132,13 +138,14 @@ function whyLeftOut({ isExcluded }: GuestMirror, safety: Safety, now: number): s
   return isExcluded ? 'excluded by its filter' : undefined;
 }
 
+/** Whether there is a second copy within the age that is allowed when no schedule is known. */
 function hasRecentSecondCopy({ hasSecond, second }: Safety, now: number): boolean {
   return hasSecond === 'yes' && now - (second?.time ?? 0) <= UNKNOWN_SCHEDULE;
 }
 
 /**
- * Returns an entry for each guest in a backup job and each sync job that `pick` selects for it. The sync job is the
- * finding's object, and the guest its fault. A mirror is the copy of a guest's backups that a sync job should keep.
+ * Returns an entry for each guest in a backup job and each of its mirrors that `pick` selects. The finding is `on` the sync
+ * job, and its `fault` is the guest's vmid.
  */
 function findSyncFaults(coverage: readonly GuestCoverage[], pick: (safety: Safety) => readonly GuestMirror[]) {
   return coverage.flatMap(({ guest: { vmid }, safety, targets = [] }) => {

@@ -36,6 +36,7 @@ export const excludedVolumesCheck = defineCheck({
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetStorageOn(job, guest.node));
       if (config === undefined || targets.length === 0) return [];
       const room = largestStorageSize(targets, guest, storages);
+      // Mount points that all jobs skip by path (`isSkipped`) count as excluded too.
       const effectiveConfig = withSkippedVolumes(config, guest, { jobs, nodePatterns });
       const excluding = { guest, config: effectiveConfig, definitions, guestAddresses, vmids, room };
       return exclusionFindings(excluding, leftOutFileSystems?.get(guest.vmid), changes);
@@ -45,15 +46,18 @@ export const excludedVolumesCheck = defineCheck({
 
 const OTHER_MEANS = 'if that data matters, back it up by other means';
 
+/** Returns a finding for each excluded volume that seems forgotten or, if none does, info about the deliberate ones. */
 function exclusionFindings(
   excluding: ExcludingGuest,
   fileSystems: readonly FileSystem[] | undefined,
   pending: readonly PendingChange[],
 ): readonly Finding[] {
   const { guest, config, definitions } = excluding;
+  // `dataVolumes` are the excluded volumes that are more than scratch space.
   const { volumes: excludedVolumes, data: dataVolumes } = leftOutByConfig(guest, config, definitions, fileSystems);
   const knownDataPathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, fileSystems);
-  // A volume that holds a database counts as forgotten whatever its flag says, because tools write `backup=0` by default.
+  // A well-known data directory, such as a database's, counts as forgotten even with `backup=0`, which tools write by
+  // default. Other data does if there is no evident reason to exclude it.
   const isForgotten = (disk: GuestDisk): boolean =>
     knownDataPathOn(disk) !== undefined || (dataVolumes.includes(disk) && whyExcluded(disk, excluding) === undefined);
   const forgotten = excludedVolumes.filter(isForgotten);

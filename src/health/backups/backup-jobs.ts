@@ -45,7 +45,7 @@ export const backupJobChecks: readonly Check[] = [
         .map((job) => {
           const evidence = `it would back up ${selectionText(job)}${job.schedule === undefined ? '' : ` (${job.schedule})`}`;
           const vmids = stoppedSecondCopies.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
-          // PVE-B01 and PVE-B02 report the guests that have no other job.
+          // If no second copy has stopped, this is only info: PVE-B01 and PVE-B02 report the guests that have no other job.
           if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
           return {
             on: { ...onJob(job), vmids },

@@ -101,7 +101,8 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
   const isOff = usageOf(guest, config) === 'off';
   // A near miss is a job that would select the guest but for one setting, such as an exclusion.
   const nearMiss = findNearMiss(jobs, guest, backups?.good[0]);
-  // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
+  // An exclusion counts as deliberate only if the guest never had a backup. Otherwise it may have been meant for one night,
+  // or for an earlier guest.
   const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasEverBackedUp(backups);
   const isExcused = isOff || servesTargets || isExcludedOnPurpose || backups?.isRecent === true;
 
@@ -128,8 +129,8 @@ function wasEverBackedUp(backups: GuestCoverage | undefined): boolean {
 }
 
 /**
- * Returns one finding for all guests, unless something else saves some of them. Each guest in use that it misses is then a
- * fault of its own, graded like one that no job selects.
+ * Grades a cluster without an enabled job. Usually that is one finding for all guests. But if something else, such as a
+ * script, saves some guests, there is a warning for each guest in use that it misses.
  *
  * @param unsaved the guests without a recent backup
  * @param inUse those of them that run or start at boot

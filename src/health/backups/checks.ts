@@ -1,3 +1,8 @@
+/**
+ * Most checks here judge a guest's *coverage*: its backups, the usable ones among them (`good`), the `age` of the newest
+ * and the age that is `allowed`, and its `targets`, each of which is a job with the storage that it writes to.
+ */
+
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, onGuest, onStorage, sameFault } from '../../findings/finding.ts';
 import { type Flaw, findBackupFlaws, whyUnusable } from '../../models/backups/backup-flaws.ts';
@@ -172,7 +177,7 @@ export const backupChecks: readonly Check[] = [
     unknown: (facts, context) =>
       coverageOfGuests(facts, context).flatMap((coverage) => {
         const { targets = [] } = coverage;
-        // A guest whose other jobs have stopped too is no longer reported here, but that is no repair.
+        // If all of a guest's jobs have stopped, PVE-B09 or PVE-B10 takes over. Its storages mustn't count as repaired here.
         const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
         return [...stopped.map(({ storage }) => onStorage(storage)), ...unresolvedLeftJobs(coverage, facts.jobs)];
       }),
@@ -244,6 +249,10 @@ function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
   };
 }
 
+/**
+ * Builds PVE-B10's finding. It is less than critical if there is a sound copy elsewhere, if only task logs were read, or if
+ * the guest is new.
+ */
 function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
   const { guest, targets = [], best: bestCopyElsewhere, newFor: ageOfNewGuest, isNodeOnline, vanished } = coverage;
   const finding = {

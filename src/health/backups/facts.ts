@@ -1,4 +1,7 @@
-/** Facts about backup jobs and backups. */
+/**
+ * Facts about backup jobs and backups. The number after a fact's description is how many requests it is budgeted for the
+ * whole cluster. A `Fact<true>` holds no data: a check names it to run only under that condition, and to get its gaps.
+ */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { BackupHistory } from '../../models/backups/history/history.ts';
@@ -83,6 +86,7 @@ export const backupFacts = {
         why: "backup sizes and verification state can't be read",
       }));
       const detailGaps = [...privilegeGaps, ...unlistedFactGaps(data)];
+      // A backup that is known only from a prune's dry run or from a task log has no such details.
       const hasNoData = detailGaps.length > 0 && copies.every(({ source }) => source === 'dry-run' || source === 'log');
       return { data: hasNoData ? undefined : true, factGaps: detailGaps };
     },

@@ -98,7 +98,7 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
   const { job, last: lastRun, count, since, guests: failedGuests, isWhole: wasWholeLogRead } = runs;
   const { coverage, clusterGuests } = jobFacts;
   const on = onJob(job, clusterGuests);
-  // A run also fails on a guest that was deleted, and on pruning after the backup is made.
+  // No backup is lost if the run failed only on deleted guests, or on pruning after a guest was saved.
   const isGone = (vmid: number): boolean => clusterGuests.length > 0 && clusterGuests.every((guest) => guest.vmid !== vmid);
   const losesNothing =
     wasWholeLogRead && failedGuests.length > 0 && failedGuests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));

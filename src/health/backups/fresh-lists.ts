@@ -35,7 +35,7 @@ export async function withFreshLists({ call, base, deep }: ReadContext): Promise
   // No list is cached yet, so none can be out of date, and the tasks needn't be read.
   if (claimFirstListing(call)) return call;
   const { data: tasks } = await attempt({}, () => readClusterTasks(call));
-  // Without the tasks, any list may be out of date.
+  // Without the tasks, any list may be out of date, so accept none from the cache.
   if (tasks === undefined) return withCache(call, 0);
   const ends = tasks.filter((task) => isTaskType(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
   const clusterNow = call.now() / 1000 + base.inventory.clockAhead;

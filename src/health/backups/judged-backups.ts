@@ -20,7 +20,10 @@ type CoverageFacts = Pick<FactData, (typeof COVERAGE_FACTS.needs)[number]> & {
   readonly allStorages: FactData['allStorages'] | undefined;
 };
 
-/** The last coverage computed from each `backups` fact. Several checks ask for it, and there can be thousands of guests. */
+/**
+ * The last coverage computed, keyed by the `backups` fact's object. It is reused while all other inputs are identical too:
+ * several checks ask for it, and there can be thousands of guests.
+ */
 const coverageCache = new WeakMap<object, { readonly inputs: readonly unknown[]; readonly coverage: readonly GuestCoverage[] }>();
 
 export function coverageOfGuests(facts: CoverageFacts, context: CheckContext): readonly GuestCoverage[] {

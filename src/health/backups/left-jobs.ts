@@ -33,8 +33,8 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
 }
 
 /**
- * Names the faults of `leftJobFindings` that mustn't count as fixed, because they may only have grown too old to report. The
- * job's storage holds a backup of the guest, and the job still neither saves the guest nor excludes it.
+ * Returns the jobs that may still be missing this guest, named like the `fault` in `leftJobFindings`. Such a finding
+ * disappears once the last backup is too old, which a report mustn't take for a repair.
  */
 export function unresolvedLeftJobs(
   { guest: { vmid }, good: usableBackups, targets: currentTargets = [] }: GuestCoverage,

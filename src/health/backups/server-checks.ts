@@ -15,6 +15,7 @@ import { unreadServerCheck } from '../backup-server/unread-server.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { coverageByVmid, OPTIONAL_COVERAGE_FACTS } from './judged-backups.ts';
 
+/** The fact that holds each part of what is read from the servers. */
 const FACT_BY_PART = {
   datastores: 'serverDatastores',
   jobs: 'serverJobs',
@@ -22,7 +23,10 @@ const FACT_BY_PART = {
   host: 'serverHosts',
 } as const;
 
-/** For a server's check, those that report the same problem from the cluster's side. They know the guest, so their row stands for both. */
+/**
+ * Maps a server's check to the cluster's checks for the same problem. If both fire, the cluster's is shown, as it knows the
+ * guest.
+ */
 const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
   'PBS-V01': ['PBS-J01', 'PVE-B11'], // A damaged backup
   'PBS-B01': ['PVE-B14', 'PVE-B11', 'PVE-B10', 'PVE-B09'], // An unfinished backup
@@ -34,7 +38,10 @@ const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
 
 const LATE_STATES: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
 
-/** The checks of a server's report, adapted to take facts and to use what the cluster knows. */
+/**
+ * The server's checks, adapted to take facts and to use what the cluster knows. A backup *group* is one guest's or host's
+ * backups.
+ */
 const adaptedChecks: readonly Check[] = serverChecks.map((serverCheck) => {
   const [mainPart, ...otherParts] = serverCheck.parts;
   const check = onEveryServer(serverCheck);
@@ -59,6 +66,7 @@ const adaptedChecks: readonly Check[] = serverChecks.map((serverCheck) => {
   });
 });
 
+/** Reports a server that can't be read, together with the guests whose backups on it are overdue. */
 const unreadCheck = defineCheck({
   ...unreadServerCheck,
   needs: ['unreadServers'],

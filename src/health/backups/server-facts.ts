@@ -1,6 +1,9 @@
 /**
- * Facts from the backup servers themselves. A survey lists their datastores, jobs and backup groups; the snapshots are then
- * read group by group. One read serves all these facts, and each reports only the gaps of its own part.
+ * Facts from the backup servers themselves, read in two steps:
+ * 1. A *survey* lists their datastores, jobs and backup groups. A group holds one guest's snapshots.
+ * 2. The snapshots are read group by group, which gives a `ServerReport` for each server.
+ *
+ * One read serves all these facts, and each has only the gaps of its own part.
  */
 
 import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
@@ -51,6 +54,7 @@ function readWholeSurvey({ call, isOverview }: ReadContext): Promise<Survey> {
 async function readSample(context: ReadContext): Promise<readonly ServerGroup[]> {
   const [survey, { data: listing }] = await Promise.all([context.once(readWholeSurvey), readServerListing(context.call)]);
   const guests = context.budget?.guests ?? [];
+  // The groups that the cluster writes to go before their synced copies.
   const originals = guests.flatMap(
     (guest) => listing?.joined.flatMap(({ listed }) => listed.groups.get(groupNameFor(guest)) ?? []) ?? [],
   );
@@ -123,7 +127,11 @@ function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] 
   return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
 }
 
-/** Defines a fact that holds the servers' reports, with the gaps of one part of them. */
+/**
+ * Defines a fact that holds the servers' reports, with the gaps of one part of them.
+ *
+ * @param mustList `object` if a finding counts as resolved only while its object is still listed
+ */
 function partFact(
   what: string,
   part: ReportPart,

@@ -1,4 +1,7 @@
-/** Facts about guests. */
+/**
+ * Facts about guests. The number after a fact's description is how many requests it is budgeted, for each guest or for the
+ * cluster. In `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ */
 
 import { shareOf } from '../../answer/units.ts';
 import { mergeGaps } from '../../api/reading.ts';
@@ -27,6 +30,7 @@ import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';
 
+/** A disk usage of 0 counts as not measured. */
 const GUEST_STATE_EVIDENCE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   state: status,
   space: disk !== 0 && shareOf(disk, maxDisk),
@@ -45,7 +49,7 @@ export const details = guestFact(
   { isFreeOfLogText: true, when: 'at once', passEvidence: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
 );
 
-/** Whether each running VM's guest agent answers. */
+/** Whether each running VM's guest agent answers. An agent is `spared` if it is deliberately not asked, as during a backup. */
 export const agents = guestFact(
   'guest agents',
   1,

@@ -44,8 +44,8 @@ export const fileSystemFacts = {
 } as const satisfies Facts;
 
 /**
- * Asks the guest agent, which alone knows how full a VM's file systems are. An agent that is `spared` is deliberately not
- * asked: see spare-agent.ts.
+ * Asks the guest agent, which alone knows how full a VM's file systems are. An agent is `spared` if it is deliberately not
+ * asked, as during a backup.
  */
 async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
   if (!isRunningVm(guest) || agent === 'spared') return {};

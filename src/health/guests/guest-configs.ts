@@ -132,7 +132,7 @@ export const guestConfigChecks: readonly Check[] = [
       judgeEachConfig(details, ({ values }, guest) => {
         const agent = values.get('agent');
         if (guest.type !== 'qemu' || guest.status !== 'running' || agentEnabled(agent)) return undefined;
-        // Setting the option replaces all its parts, such as a freeze that was switched off.
+        // Repeat the option's other parts, such as a freeze that was switched off, because setting it replaces them all.
         const otherOptions = [...propertiesOf(agent, 'enabled')].flatMap(([key, value]) =>
           key === 'enabled' ? [] : `${key}=${value}`,
         );
@@ -230,6 +230,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     uses: ['allGuests', 'definitions'],
     judge: ({ details, allGuests, definitions }) => {
+      // Another guest may have an unused volume attached. On a local storage, only a guest of the same node can.
       const keyOf = createVolumeKeyMaker(definitions ?? []);
       const attachments = [...details.values()].flatMap((detail) =>
         disksOf(detail).flatMap((disk) => (disk.kind === 'unused' ? [] : [{ user: detail.guest, key: keyOf(disk.volume) }])),

@@ -156,6 +156,7 @@ function findNodeWithAddress(address: string, { guest, nic }: NicUser, networks:
   return undefined;
 }
 
+/** Merges the guests in the call's scope (`details`) with those that were read only for comparison (`peers`). */
 function usersOf(details: FactData['details'], peers: FactData['peers']): readonly User[] {
   const inScope = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
   return [...inScope, ...peers].sort((a, b) => a.guest.vmid - b.guest.vmid);
@@ -186,7 +187,7 @@ function isOneMount(users: readonly DiskUser[]): boolean {
   return isOneNode && users.every(({ guest, disk }) => guest.type === 'lxc' && !disk.volume.endsWith('.raw'));
 }
 
-/** Groups by a value and keeps the values that several guests have. */
+/** Returns `[value, its users]` for each value of `pick` that several guests have. */
 function findDuplicates<U extends User>(
   users: readonly U[],
   pick: (user: U) => string | undefined,

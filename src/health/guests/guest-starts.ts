@@ -155,6 +155,7 @@ export const guestStartChecks: readonly Check[] = [
           lost: missingImages?.get(guest.vmid),
           taken: takenDevices?.get(guest.vmid),
         });
+        // A running VM already has its devices, memory and CPUs, so only a missing image counts.
         const relevant = isActive(guest) ? ofKind(obstacles, 'volume') : ofKind(obstacles, 'volume', 'device', 'memory', 'cpus');
         return relevant.map(({ kind, key = kind, text }): GuestFault => {
           const finding = { fault: key, evidence: isActive(guest) ? `once it is stopped: ${text}` : text };
@@ -282,7 +283,10 @@ function gradeFailingStart(config: GuestConfig, guest: Guest, jobs: readonly Bac
   return isDownButMeantToRun ? 'critical' : 'warning';
 }
 
-/** Grades an obstacle for a guest that is off on purpose. For a backup, it still has to start or show its disks. */
+/**
+ * Grades an obstacle for a guest that is off on purpose. It is a warning if a job may back the guest up, since a backup has
+ * to start the guest or open its disks.
+ */
 function gradeWhileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
   return isInBackupJob(guest, jobs) === false ? 'info' : 'warning';
 }

@@ -38,7 +38,10 @@ export const liveStatusFacts = {
   liveStatus,
   /** This fact holds no data, only a gap that names the VMs which the API calls "running" without having heard it from QEMU. */
   confirmedStates: { dependsOn: [liveStatus], ...EXTRA, read: readUnconfirmed },
-  /** How far each node's clock is ahead of ours, in seconds. Only read if a balloon driver's last report seems old. */
+  /**
+   * How far each node's clock is ahead of ours, in seconds. A VM's balloon driver reports regularly while the VM is alive,
+   * and its node dates that (`vitals.reportedAt`). The clocks are read only if such a report seems old.
+   */
   reportClocks: { what: 'clocks', dependsOn: [liveStatus], ...EXTRA, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
@@ -66,6 +69,7 @@ async function readRunningGuests({ once }: ReadContext): Promise<readonly Guest[
 }
 
 async function readUnconfirmed(context: ReadContext): Promise<Fact<true>> {
+  // A frozen VM, which uses no CPU either, is left out: it has a finding.
   const unconfirmed = (await readRunningGuests(context)).filter((guest) => guest.vitals?.isMonitorSilent && !isFrozen(guest));
   const why = `QEMU didn't answer in time, so "running" is unconfirmed for ${shortList(unconfirmed.map(({ vmid }) => vmid))}`;
   return { data: true, factGaps: unconfirmed.length === 0 ? [] : [{ why, skipped: 'unable' }] };
@@ -73,7 +77,7 @@ async function readUnconfirmed(context: ReadContext): Promise<Fact<true>> {
 
 async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<number>>> {
   const { nodes, clockAhead } = context.base.inventory;
-  // The inventory's response has shown the clock of a single node.
+  // `clockAhead` is that of the entry node, so a single node needs no request.
   if (nodes.length === 1) return { data: new Map(nodes.map(({ node }) => [node, clockAhead])), factGaps: [] };
   const seemsOld = ({ vitals }: Guest): boolean =>
     vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;

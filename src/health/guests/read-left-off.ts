@@ -57,10 +57,11 @@ async function readLeftOffOnNode(
     guest,
     ...lastChangeOf({ guest, tasks: byGuest.get(guest.vmid) ?? [], nodeTasks, now, boot }),
   }));
+  // An orderly shutdown of the node leaves a stop task for each guest.
   const stoppedByShutdown = stops.filter(
     ({ by: cause, task }) => cause?.kind === 'shutdown' && now - (nodeReturnTime(task, nodeTasks) ?? boot) < RECENT_BOOT_S,
   );
-  // No task stopped these guests, and their node has booted since they started.
+  // A crash leaves no task, so the candidates are the guests whose node has booted since their last start.
   const withoutTask = stops.filter(({ beside: eventSinceStart }) => eventSinceStart === 'boot').map(({ guest }) => guest);
   const stoppedByCrash = await readRunningAtCrash(call, withoutTask, boot);
   const leftOff = [...stoppedByShutdown.map(({ guest }) => guest), ...stoppedByCrash.data];
@@ -72,8 +73,10 @@ async function readLeftOffOnNode(
 }
 
 /**
- * Returns when the node's first task began after the shutdown that stopped a guest. The node may have been off for long, or
- * have rebooted again since.
+ * Returns when the node came back from the shutdown that stopped a guest, going by its first task afterwards. That needn't
+ * be its latest boot.
+ *
+ * @param nodeTasks newest first
  */
 function nodeReturnTime(stop: Task | undefined, nodeTasks: readonly Task[]): number | undefined {
   const shutdown = nodeTasks.find((task) => isTaskType(task, 'stop-all') && (task.start ?? 0) <= (stop?.start ?? 0));

@@ -3,7 +3,10 @@
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
-/** A driver counts as silent after this long, which leaves a guest time to reboot. QEMU asks it for a report every 2 s. */
+/**
+ * The balloon driver in a VM counts as silent after this long, which leaves time for a reboot. QEMU asks it for a report
+ * every 2 s.
+ */
 export const LONG_SILENCE = 3 * MINUTE;
 /** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
 const LAST_ACCESS_LAG_S = 15;
@@ -13,8 +16,9 @@ const LONG_IDLE_S = 30 * MINUTE;
 interface Silence {
   /** Since the balloon driver's last report. */
   readonly seconds: number;
-  /** True if the disks fell silent with the driver, or after a crash dump. */
+  /** True if disk activity ended together with the driver's reports, allowing time for a crash dump. */
   readonly areDisksStill: boolean;
+  /** True if the disks have been idle for `LONG_IDLE_S`, whenever that began. */
   readonly areDisksLongIdle: boolean;
   /** True if the last report came just after the VM started. Some drivers report only once, when they are loaded. */
   readonly isFromBoot: boolean;

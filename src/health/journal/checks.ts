@@ -41,8 +41,10 @@ export const journalChecks: readonly Check[] = [
 ];
 
 /**
- * Whether a fault is reported by itself. Errors of disks are grouped by device, and a `state` is reported only while it
- * lasts. Other checks report `background` faults, and the `final` ones before a reset.
+ * Whether a fault gets a finding from `faultFinding`. Disk errors don't, and nor do faults with these courses:
+ * - `state`: a lasting condition, such as a degraded array, which `stateFindings` reports
+ * - `final`: the last lines before a reset, which another check reports
+ * - `background`: likewise left to other checks
  */
 function hasOwnFinding(fault: Fault): boolean {
   const { course } = FAULTS[fault.kind];

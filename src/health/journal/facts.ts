@@ -1,4 +1,7 @@
-/** The unmistakable faults in the nodes' journals. Nothing here holds a line's text. */
+/**
+ * The unmistakable faults in the nodes' journals, taken from each journal's summary (its digest). Nothing here holds a
+ * line's text.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
@@ -77,8 +80,8 @@ export const journalFacts = {
 } as const satisfies Facts;
 
 /**
- * Says why the settings or the token rule out the journal, if they do. That is a choice, and must change no headline, exit
- * code or mail.
+ * Says why the settings or the token rule out the journal, if they do. That is the owner's choice, so the fact then counts
+ * as absent and not as a gap, and changes no headline, exit code or mail.
  */
 async function whyUnreadable(call: Call): Promise<string | undefined> {
   if (call.journal === 'switched-off') return 'log excerpts are switched off in the settings';
@@ -103,10 +106,12 @@ export async function readLastDay(
   if (isOverview === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
   const { data: digests, ...gaps } = await readLastDayDigests(call, wantedNodes);
+  // Take only the reader's errors and missing privileges. What is merely incomplete is worded here, node by node.
   const factGaps = [
     ...toFactGaps({ ...gaps, coverage: 'complete' }),
     ...digests.flatMap((digest) => partialJournalGaps(digest, now)),
   ];
+  // A node with neither a digest nor a gap wasn't reached in time, unless a privilege is missing.
   const accountedFor = new Set([...digests.map(({ node }) => node), ...factGaps.flatMap(({ nodes = [] }) => nodes)]);
   const lateNodes = gaps.hidden.length > 0 ? [] : wantedNodes.filter((node) => !accountedFor.has(node));
   if (lateNodes.length > 0)

@@ -1,6 +1,10 @@
 /**
- * Turns the errors of disks and file systems in a journal into findings of PVE-N18. The difficulty is that a USB stick that
- * is pulled logs the same lines as a disk that dies.
+ * Turns the errors of disks and file systems in a journal into findings of PVE-N18. There are two difficulties:
+ * - A USB stick that is pulled logs the same lines as a disk that dies.
+ * - One failure is logged at several levels: the port, the disk, and the volumes and pools on it.
+ *
+ * A `Fault` is one kind of logged error. A *state* is a lasting condition, such as a degraded array, which has its own
+ * finding.
  */
 
 import { inSentence } from '../../answer/units.ts';
@@ -156,7 +160,7 @@ function judgeOtherDevice(
     stake: 'data',
     reason: 'volume',
     ...describeErrors(errors, now),
-    // ZFS has checks of its own, and a volume that is being removed logs read errors.
+    // Lesser errors are only info: ZFS has checks of its own, and a volume that is being removed logs read errors.
     severity: isAlarm ? 'warning' : 'info',
     causedBy,
   };
@@ -208,7 +212,7 @@ function linkToState(finding: Finding, state: StateFinding | undefined): Finding
   return { ...finding, why, remark, command, causedBy };
 }
 
-/** The `fault` of a finding about lines that keep coming. */
+/** Builds a finding's `fault` from the kind of error and its device, so that it stays the same when the error recurs. */
 export function faultKey({ kind, device }: Pick<Fault, 'kind' | 'device'>): string {
   return device === undefined ? kind : `${kind} ${device}`;
 }

@@ -184,6 +184,10 @@ function addEvidence(finding: Finding, words: string): Finding {
   return { ...finding, evidence: `${finding.evidence}; ${words}` };
 }
 
+/**
+ * Words a state. `isOnset` means that the journal shows its beginning. `stoppedAt` is set if the device has since been
+ * stopped or unmounted, or the node rebooted, so that its present state is unknown.
+ */
 function baseFinding(node: string, faulty: FaultyDevice, now: number): Finding {
   const { state, stoppedAt } = faulty;
   const { is: stateWord, ...advice } = ADVICE_BY_STATE[state.kind];

@@ -10,10 +10,13 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** A node renews its built-in certificate two weeks before it expires, in a job that runs once a day. */
 const BUILT_IN_RENEWAL_MARGIN_S = 13 * DAY;
-/** The same job renews a 90-day certificate from ACME 30 days before it expires. From 9.2.25 on, it goes by the lifetime. */
+/**
+ * The same job renews a 90-day certificate from ACME 30 days before it expires, or from 9.2.25 on by a share of its
+ * lifetime.
+ */
 const ACME_RENEWAL_MARGIN_S = 28 * DAY;
 const ACME_RENEWAL_MARGIN_SHARE = 28 / 90;
-/** Other programs renew a short-lived certificate with a third of its life left. */
+/** Other programs renew a short-lived certificate with a third of its life left, so at a quarter they are late. */
 const OTHER_RENEWAL_MARGIN_SHARE = 1 / 4;
 
 /** Minimum number of bits for an RSA key to count as strong. */
@@ -76,6 +79,7 @@ export const certificateChecks: readonly Check[] = [
       [...certificates].flatMap(([node, list]) =>
         list
           .flatMap((certificate) => (certificate.use === 'node' ? expiryFindings(node, certificate, context) : []))
+          // This certificate is reported only from the critical threshold on, and even then as a warning.
           .filter((finding) => finding.severity === 'critical')
           .map((finding) => ({ ...finding, severity: 'warning' as const })),
       ),

@@ -275,7 +275,7 @@ export const nodeChecks: readonly Check[] = [
           faultTitle: `boot of ${isoDay(boot * 1000)}`,
           evidence: `booted ${formatDuration(Math.max(0, now - boot))} ago, with no shutdown task before it${causeText(causeOf(boot))}${times}`,
           ...(causeOf(boot)?.wasFenced === true && AFTER_FENCING),
-          // The first boot ends the outage that PVE-Q02 reports. A further crash within a day is a separate incident.
+          // A crash belongs to the outage that PVE-Q02 (node offline) reports, unless it follows another within a day.
           causedBy: boots.some((other) => other < boot && boot - other < DAY) ? [] : [{ check: 'PVE-Q02', node }],
         }));
       }),

@@ -1,4 +1,7 @@
-/** Facts about the state of each node. */
+/**
+ * Facts about the state of each node. In `passEvidence`, a value that is undefined or false keeps a finding from counting as
+ * resolved. `ofNode` reads a fact at once for an answer about the node, and otherwise only on the given suspicion.
+ */
 
 import { shareOf, sum } from '../../answer/units.ts';
 import { type Inventory, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
@@ -64,8 +67,8 @@ export const nodeFacts = {
   },
   services: nodeFact('system services', readServices, {
     isFreeOfLogText: true,
-    // The list of services holds one of the node's three workers for seconds. The time service is in doubt only if the
-    // cluster's clock differs from ours too.
+    // Listing the services holds one of the node's three workers for seconds. So a suspected clock problem justifies it only
+    // if the cluster's clock differs from ours too.
     when: (subject) => ofNode(subject, isClockOff(subject.inventory.clockAhead) ? IF_CLOCK : IF_INFRASTRUCTURE),
     passEvidence: perNode((list) => ({
       state: list.length > 0,
@@ -147,7 +150,10 @@ function withLiveFigures(node: Node, status: NodeStatus | undefined): Node | und
   return { ...node, cpu: undefined, mem: memory.used, maxMem: memory.total, disk: root.used, maxDisk: root.total };
 }
 
-/** The inventory with `reportedAgo` set on nodes whose data is stale, going by their live uptimes if a check reads those anyway. */
+/**
+ * Returns the inventory with its stale nodes marked. That takes their live uptimes, so it is done only if a check reads
+ * those anyway.
+ */
 export async function readAgedInventory({ call, base, wanted, once }: ReadContext): Promise<Inventory> {
   if (!wanted.includes(nodeStatus)) return base.inventory;
   const { data = [] } = await once(nodeStatus.read);

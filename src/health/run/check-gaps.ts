@@ -1,6 +1,12 @@
 /**
  * Collects the data that each check had to do without (its `CheckGap`s), and converts that into the gaps and rows of an
  * answer.
+ *
+ * A check's `needs` are the facts that it requires, but a gap's `needs` is a missing privilege. A gap's `kind` is the error
+ * of a failed read, and `skipped` says why data wasn't requested:
+ * - `absent`: its product isn't configured
+ * - `asked`: it doesn't apply to this call or cluster
+ * - `unable`: it is out of reach on any ordinary day
  */
 
 import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
@@ -85,13 +91,14 @@ export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts
 }
 
 function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
+  // `collectCheckGaps` ignores `uses`, so pass those facts as the only ones that the check examines.
   const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
   return collectCheckGaps(optional, facts);
 }
 
 /**
- * Returns a gap for each node that is down and each check of HA's set-up (the failover checks that aren't transient). Those
- * judge where HA could start a guest without that node, also for the guests of the other nodes.
+ * Returns a gap for each node that is down and each check of HA's set-up. Those checks ask where HA could start a guest, so
+ * a missing node affects their verdict on the other nodes' guests too.
  */
 function failoverGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failoverChecks = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);

@@ -46,6 +46,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const { checks, host, node, vmid, after, upTo, isOverview, deep = false } = request;
   const scope = { base, node: host, vmid };
   const { health } = call.session;
+  // An accepted finding can name its cause, and only the cause's check shows whether that still exists.
   const causeChecks = causeChecksOf(checks, (await allEntries(health)).entries);
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
   const factNames = await chooseFacts(call, checks, causeChecks);
@@ -96,7 +97,10 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   };
 }
 
-/** Returns the facts to read, in the order of their checks' severity. Nothing is read for a check that needs an absent fact. */
+/**
+ * Returns the facts to read, in the order of their checks' severity. A check's facts are left out if one that it needs is
+ * absent, that is, never available to this call. The absent facts stay in the set, so that the result says why.
+ */
 async function chooseFacts(call: Call, checks: readonly Check[], causeChecks: readonly Check[]): Promise<ReadonlySet<FactName>> {
   const absentFacts = await absencesAmong(call, factsOf(checks));
   const runnable = checks.filter(({ needs }) => !needs.some((name) => absentFacts.has(name)));
@@ -121,7 +125,7 @@ async function chooseBudget(
   scope: Pick<HealthScope, 'base' | 'node' | 'vmid' | 'deep'>,
   checks: readonly Check[],
 ): Promise<Budget | undefined> {
-  // A cluster without quorum has one problem that matters, and its nodes are better left alone.
+  // Read no guests without quorum: the cluster then has one problem that matters, and its nodes are better left alone.
   if (!scope.deep && (await lacksQuorum(call, scope.base))) return NO_BUDGET;
   const isReport = call.backlog !== undefined;
   if (isReport) return wholeBudget(guestsToScan(scope));

@@ -16,7 +16,8 @@ interface ClusterData {
 }
 
 export function collectFactValues(checks: readonly Check[], cluster: ClusterData, context: CheckContext): readonly FactValues[] {
-  // Only a check's first fact must list its objects, because its findings are about those.
+  // `mustList` means that an object passes only if the fact still lists it, or its node. That applies only to a check's
+  // first fact, which holds the objects of its findings.
   const requirements = checks.flatMap(({ id, needs, mustList }) =>
     needs.map((fact, index) => ({
       id,
@@ -42,6 +43,7 @@ function listObjects(fact: FactName, { facts, guests }: ClusterData): readonly O
   return factDefinitionOf(fact).passEvidence.objects(data, { guests, storages: facts.storages.data ?? [] });
 }
 
+/** Replaces an object's values with the names of the missing ones. A key that the object doesn't have at all isn't expected. */
 function withMissingValues(object: ObjectValues): ListedObject {
   const { name, device, faults } = object;
   return {

@@ -17,6 +17,10 @@ import { findingName, placeName } from '../backup-server/check.ts';
 
 export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting' | 'stoppedGuests' | 'withSmart'>;
 
+/**
+ * Returns the numbers of `backups`, the places where those numbers are complete (`counted`) and the exceptions within them
+ * (`uncounted`), the disks with a SMART status, the stopped guests and the silent nodes.
+ */
 export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
   const reports = facts.serverSnapshots.data ?? [];
   return {
@@ -61,8 +65,9 @@ function countServerBackups({ groups }: ServerReport, guests: readonly Guest[]):
 }
 
 /**
- * Names the storages whose backups were all counted. Those of a configured backup server are left out, because it counts its
- * own. Any other backup server may have been asked guest by guest, and then has a name for each guest.
+ * Names the storages whose backups were all counted:
+ * - `storage nas` if it was listed in full, unless it is on a configured backup server, whose namespaces are named instead
+ * - `storage pbs/guest 100` if it could be asked only guest by guest
  */
 function countedStorages({ backups: { data } }: HealthFacts): readonly string[] {
   if (data === undefined) return [];

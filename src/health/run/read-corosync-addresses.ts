@@ -37,6 +37,7 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
 
   const { data: corosyncNodes = [], ...configGaps } = await attempt({}, () => readCorosyncNodes(call));
   const memberOf = (name: string) => status.members.find(({ node }) => node === name);
+  // The node in focus and the entry node (`local`) come first.
   const rank = (name: string): number => (name === focusNode || memberOf(name)?.local === true ? 0 : 1);
   const shownNodes = corosyncNodes.toSorted((a, b) => rank(a.node) - rank(b.node)).slice(0, MAX_ROWS);
   const nodesToAsk = shownNodes.map(({ node }) => node).filter((node) => isOnline(nodes, node));

@@ -17,7 +17,10 @@ export interface CheckSelection {
   readonly vmid?: number | undefined;
 }
 
-/** Returns the requested checks. Throws if a check doesn't exist or the arguments conflict. */
+/**
+ * Returns the requested checks, without those about the whole cluster if a node or guest is given. Throws if a check doesn't
+ * exist or the arguments conflict.
+ */
 export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
@@ -41,7 +44,7 @@ export function chosenChecks({ area = [], check = [], vmid }: CheckSelection): r
   return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest');
 }
 
-/** Finds a check that one call can run. */
+/** Like `knownCheckOf`, but throws for a check that only a report can run. */
 export function checkOf(typedId: string): Check {
   const { id } = knownCheckOf(typedId);
   const match = healthChecks.find((check) => check.id === id);

@@ -36,7 +36,7 @@ function findUnreported(checkGaps: readonly CheckGap[], { hidden, problems }: Ga
   });
 }
 
-/** Whether both are outages, both are timeouts on one node, or both concern one storage. */
+/** Whether a gap repeats a failed read that the answer reports: both are outages, timeouts on one node, or about one storage. */
 function repeatsProblem({ places = [], broken: outage, kind: errorKind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
   if (outage !== undefined && problem.broken !== undefined) return true;
   const isSameNode = nodes.length === 1 && nodes[0] === problem.where.node;

@@ -54,6 +54,7 @@ export async function examineOperations(
   return withGaps(mergeExaminations(examinations, answerNode), gaps, toAnswerGaps(checkGaps, gaps));
 }
 
+/** Merges the nodes' results. Only operations with a problem are examined, so any examination means that something is wrong. */
 function mergeExaminations(examinations: readonly SubjectExamination[], answerNode: string): Examined {
   const dependencies = examinations.flatMap((examination) => examination.dependencies);
   const distinct = groupBy(dependencies, ({ kind, name, node }) => `${kind} ${name} ${node}`);

@@ -71,8 +71,11 @@ export async function readWriteStops(
 }
 
 /**
- * @param wanted `causes` examines in full, from one node, each storage with a finding or with an alarm about its pool. `verdicts`
- *   does so only where that can decide whether the storage takes writes.
+ * Screens the storages, and examines the suspect ones in full, each from one node.
+ *
+ * @param wanted decides which are suspect, besides those with a fault in the journal:
+ * - `causes`: each storage with a finding, or with an alarm about its pool
+ * - `verdicts`: only those for which the screening can't tell whether they take writes
  */
 export async function examineStorages(
   call: Call,

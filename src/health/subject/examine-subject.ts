@@ -33,6 +33,7 @@ export interface SubjectExamination {
   /** The findings that haven't been accepted, worst first. */
   readonly findings: readonly RankedFinding[];
   readonly accepted: HealthVerdict['accepted'];
+  /** Where the causes of the subject's problems may lie, such as `clock` or `infrastructure`. */
   readonly symptoms: readonly SuspectedCause[];
   /** Whether the subject has any symptom. */
   readonly isWrong: boolean;
@@ -60,6 +61,7 @@ interface Setup {
   readonly call: Call;
   readonly base: HealthBase;
   readonly subject: Subject;
+  /** What is known of the subject before any fact is read, including the `list` of what it depends on. */
   readonly outline: SubjectOutline;
   /** The facts that were read already. */
   readonly preloaded: Partial<HealthFacts>;
@@ -75,6 +77,7 @@ export async function examineSubject(
   inventory: Inventory,
   subject: Subject,
 ): Promise<Reading<SubjectExamination>> {
+  // Give up early on requests that can hang. `assumingFullView` saves the requests that ask whether objects are hidden.
   const call = failingFast(originalCall);
   const [dependencies, { entries: acceptances }, hasSysAudit] = await Promise.all([
     readDependencies(assumingFullView(originalCall), inventory, subject.needs),
@@ -152,6 +155,7 @@ function judge(
 ): HealthVerdict {
   const focus = { node: undefined, vmid: undefined };
   const verdict = judgeHealth(checks, facts, { context, focus, guests: base.inventory.guests, acceptances });
+  // The gaps for Proxmox rules that can't be evaluated cover all guests, so replace them with the subject's own.
   const checkGaps = [
     ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
     ...unknownRuleGaps(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
@@ -225,6 +229,6 @@ async function readFacts(call: Call, names: readonly FactName[], { base, subject
     advice: compareAdvice([], undefined),
     subject: { storages: needs.storages, isFirstPass },
   };
-  // `withOtherGuests` fills in the peers.
+  // The other guests (`peers`) are given as empty so that they aren't read here. `grade` adds those that it needs.
   return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], factGaps: [] } })).facts;
 }

@@ -37,8 +37,9 @@ export async function readStoragesWithJournalFaults(
 }
 
 /**
- * Returns the local storages that justify reading the node's journal: those on md RAID, btrfs or a mount of their own. Root
- * directories and plain LVM count only if one node is listed, or every node's journal would be read.
+ * Returns the local storages that justify reading the node's journal:
+ * - always: those on md RAID, on btrfs, or in a directory outside the root file system
+ * - if the answer covers only this node: also any other directory, and plain LVM. Nearly every node has those.
  */
 function storagesNeedingJournal(
   node: string,
