@@ -84,15 +84,15 @@ export const backupChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     judge: ({ groups, survey }, context) =>
       groups.flatMap((verdict) => {
-        const { group, state, interval, hasOtherOwner, usable } = verdict;
+        const { group, state, interval, hasOtherOwner, usable: newestUsable } = verdict;
         if (state !== 'stale' || isCopy(verdict) || context.retired(group) !== undefined) return [];
         const clauses = [
-          `the newest backup is ${ageText(usable?.time ?? group.lastFinished ?? context.now, context)} old`,
+          `the newest backup is ${ageText(newestUsable?.time ?? group.lastFinished ?? context.now, context)} old`,
           ...(interval === undefined ? [] : [`though one came at least every ${formatDuration(interval)}`]),
           ...(hasOtherOwner ? [`and it has another owner (${group.owner}), so new backups would be refused`] : []),
         ];
         // A template or a guest that is backed up by hand has no next backup to miss.
-        const isByHand = interval === undefined && !hasOtherOwner && !isPrunedShort(group, survey);
+        const isByHand = interval === undefined && !hasOtherOwner && !keepsTooFewToShowSchedule(group, survey);
         const severity = isByHand ? 'info' : 'warning';
         return [{ ...groupFinding(verdict, clauses.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
       }),
@@ -141,7 +141,7 @@ export const backupChecks: readonly ServerCheck[] = [
 ];
 
 /** Whether a prune job keeps too few backups for any schedule to show. */
-function isPrunedShort(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): boolean {
+function keepsTooFewToShowSchedule(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): boolean {
   return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < MIN_REGULAR_HISTORY.backups);
 }
 
@@ -184,10 +184,10 @@ interface BackupFailure {
 }
 
 function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): BackupFailure | undefined {
-  const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
+  const { state, failedTask, longTask, writing, usable: newestUsable, snapshots } = verdict;
   if (longTask !== undefined) {
     // A first backup sends all data, which can take days.
-    const isFirst = usable === undefined && context.now - longTask.start < LONGEST_HEALTHY_TASK_SECONDS;
+    const isFirst = newestUsable === undefined && context.now - longTask.start < LONGEST_HEALTHY_TASK_SECONDS;
     return {
       what: `its task has been running for ${ageText(longTask.start, context)}`,
       suffix: ', and blocks the next backup',
@@ -204,7 +204,7 @@ function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): Ba
     return { what: 'its newest snapshot is unfinished, or still being written', suffix, severity: 'warning' };
   }
   if (state === 'unfinished')
-    return { what: 'its newest snapshot is unfinished', suffix, severity: usable === undefined ? 'critical' : 'warning' };
+    return { what: 'its newest snapshot is unfinished', suffix, severity: newestUsable === undefined ? 'critical' : 'warning' };
   if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
   return { what: `failed ${ageText(failedTask.start, context)} ago`, suffix, severity: 'warning' };
 }
@@ -246,7 +246,9 @@ function unverifiedFindings(report: ServerReport, context: ServerCheckContext): 
  * which takes a while.
  */
 function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: ServerCheckContext): boolean {
-  return [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && now - time > USUAL_BACKUP_S);
+  return [...verified].some(
+    ([{ time }, verification]) => (verification === 'never' || verification === 'elsewhere') && now - time > USUAL_BACKUP_S,
+  );
 }
 
 /** Whether it is certain that no scheduled verify job covers the group. */
@@ -286,8 +288,8 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
  * they are synced here.
  */
 function isNobodyVerifying({ verified }: GroupVerdict, context: ServerCheckContext): boolean {
-  const [, mark] = [...verified].find(([{ time }]) => context.now - time > USUAL_BACKUP_S) ?? [];
-  return mark === 'never';
+  const [, verification] = [...verified].find(([{ time }]) => context.now - time > USUAL_BACKUP_S) ?? [];
+  return verification === 'never';
 }
 
 /** Whether a datastore is still in its grace period. Its oldest snapshot tells its age only while nothing is pruned. */
@@ -303,8 +305,11 @@ function isNewDatastore(
 }
 
 /** Counts the snapshots that are in any of these states of verification. */
-export function countByVerification(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {
-  return groups.reduce((sum, { verified }) => sum + [...verified.values()].filter((mark) => marks.includes(mark)).length, 0);
+export function countByVerification(groups: readonly GroupVerdict[], ...verifications: readonly Verified[]): number {
+  return groups.reduce(
+    (sum, { verified }) => sum + [...verified.values()].filter((verification) => verifications.includes(verification)).length,
+    0,
+  );
 }
 
 function namesOf(groups: readonly GroupVerdict[]): string {

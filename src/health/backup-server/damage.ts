@@ -49,13 +49,13 @@ export const damageChecks: readonly ServerCheck[] = [
         if (state !== 'misleading-ok') return [];
         const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, context)) - rankOf(damageSeverity(b, context)));
         const names = worstFirst.map(({ group }) => groupText(group));
-        const isPast = damaged.every((verdict) => damageSeverity(verdict, context) === 'info');
+        const isAllDamageOld = damaged.every((verdict) => damageSeverity(verdict, context) === 'info');
         return [
           {
             ...onJob(job),
             place: worstFirst[0]?.group,
             evidence: `says OK, but ${shortList(names, 3)} failed`,
-            severity: isPast ? 'info' : 'warning',
+            severity: isAllDamageOld ? 'info' : 'warning',
             // The damaged backups themselves.
             causedBy: related(...names.map((on) => ({ check: 'PBS-V01', on }) as const)),
           },
@@ -70,9 +70,9 @@ export const damageChecks: readonly ServerCheck[] = [
  * names the newest snapshot that needs them.
  */
 function damageFindings(verdict: GroupVerdict, context: ServerCheckContext): readonly ServerFinding[] {
-  const { damaged, usable, doubtful, newestWritten } = verdict;
+  const { damaged, usable: newestUsable, doubtful: possiblyDamaged, newestWritten } = verdict;
   if (damaged.length === 0) return [];
-  const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
+  const isNewestSound = newestUsable !== undefined && newestUsable === newestWritten && !possiblyDamaged.has(newestUsable);
   const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, context)}`;
   const severity = damageSeverity(verdict, context);
   const firstLackingChunk = damaged.find(lacksChunk);
@@ -121,17 +121,17 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
 }
 
 /** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
-function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boolean {
+function isNewestLost({ damaged, doubtful: possiblyDamaged, newestWritten }: GroupVerdict): boolean {
   const certainlyDamaged = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
   if (newestWritten === undefined) return false;
-  return certainlyDamaged.includes(newestWritten) || (doubtful.has(newestWritten) && certainlyDamaged.some(lacksChunk));
+  return certainlyDamaged.includes(newestWritten) || (possiblyDamaged.has(newestWritten) && certainlyDamaged.some(lacksChunk));
 }
 
 function damageSeverity(verdict: GroupVerdict, context: ServerCheckContext): Severity {
-  const { group, damaged, usable, verified } = verdict;
+  const { group, damaged, usable: newestUsable, verified } = verdict;
   if (isNewestLost(verdict)) return context.retired(group) === 'gone' ? 'warning' : 'critical';
   const isRecent = damaged.some((snapshot) => context.now - damageFoundAt(snapshot, context.now) < RECENT_DAMAGE_S);
-  const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
+  const hasPassedSince = newestUsable !== undefined && verified.get(newestUsable) === 'ok';
   return hasPassedSince && !isRecent ? 'info' : 'warning';
 }
 

@@ -121,14 +121,14 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
 }
 
 /** Reports a datastore that has lost backups since its last garbage collection counted them. */
-function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, loss: Loss): ServerFinding {
-  const { onDisk = 0 } = collection?.job.figures ?? {};
+function lossFinding({ datastore, space, isS3, collection: garbageCollection }: DatastoreReport, loss: Loss): ServerFinding {
+  const { onDisk: bytesAtLastCollection = 0 } = garbageCollection?.job.figures ?? {};
   // Removing backups frees no space until the next garbage collection, so a file system with far less data can't be theirs.
-  const isOtherFileSystem = space !== undefined && !isS3 && space.used < onDisk / 2;
+  const isOtherFileSystem = space !== undefined && !isS3 && space.used < bytesAtLastCollection / 2;
   const remainingText = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
   const clauses = [
     `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${remainingText}`,
-    ...(isOtherFileSystem ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
+    ...(isOtherFileSystem ? [`their ${formatBytes(bytesAtLastCollection)} are not on its file system either`] : []),
   ];
   const evidence = `${clauses.join(', and ')}; ${lossQuestion(loss)}`;
   return {
@@ -144,8 +144,8 @@ function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, lo
   };
 }
 
-function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups }: ServerSurvey): boolean {
-  const isListed = namespaces?.every((namespace) => complete.has(placeText({ datastore, namespace }))) === true;
+function isEmpty({ datastore, namespaces }: DatastoreReport, { complete: fullyListedNamespaces, groups }: ServerSurvey): boolean {
+  const isListed = namespaces?.every((namespace) => fullyListedNamespaces.has(placeText({ datastore, namespace }))) === true;
   return isListed && groups.every((group) => group.datastore !== datastore);
 }
 
@@ -157,7 +157,7 @@ function fillFindings(
   { survey, datastores }: ServerReport,
   context: ServerCheckContext,
 ): readonly ServerFinding[] {
-  const { datastore, space, isS3, state, collection } = store;
+  const { datastore, space, isS3, state, collection: garbageCollection } = store;
   // The space of an S3 datastore is that of its cache, which is meant to be full.
   if (space === undefined || isS3) return [];
   const severity = fillSeverity(space, context);
@@ -169,16 +169,16 @@ function fillFindings(
     `${Math.round((100 * space.used) / space.total)}% of ${formatBytes(space.total)}`,
     space.fullAt !== undefined && fullText(space.fullAt - context.now, context.now),
     isUnpruned && 'no prune job removes anything',
-    collection !== undefined && !isScheduled(collection.job) && 'no garbage collection is scheduled',
-    collection?.state === 'failed' && 'its garbage collection fails',
+    garbageCollection !== undefined && !isScheduled(garbageCollection.job) && 'no garbage collection is scheduled',
+    garbageCollection?.state === 'failed' && 'its garbage collection fails',
   ];
   const earlierStores = datastores.slice(0, datastores.indexOf(store));
   const onSameFileSystem = earlierStores.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
   // Garbage collection is missing (D04) or fails (S01), or another datastore fills the same file system.
   const causedBy: ServerCause[] = [
     { check: 'PBS-D04', on: datastore },
-    ...(collection?.state === 'failed' && !lackedSpace(collection)
-      ? [{ check: 'PBS-S01', on: jobName(collection.job) } as const]
+    ...(garbageCollection?.state === 'failed' && !lackedSpace(garbageCollection)
+      ? [{ check: 'PBS-S01', on: jobName(garbageCollection.job) } as const]
       : []),
     ...related(...onSameFileSystem.map((other) => ({ check: 'PBS-D03', on: other.datastore }) as const)),
   ];

@@ -21,12 +21,12 @@ export function hostValues({ survey: { server }, host }: ServerReport): readonly
 }
 
 export function datastoreValues({ survey, datastores }: ServerReport): readonly ObjectValues[] {
-  return datastores.map(({ datastore, state, namespaces, space, collection }) => ({
+  return datastores.map(({ datastore, state, namespaces, space, collection: garbageCollection }) => ({
     name: findingName(survey.server, datastore),
     state,
     health: namespaces !== undefined,
     space,
-    result: collection?.job,
+    result: garbageCollection?.job,
   }));
 }
 

@@ -40,8 +40,8 @@ export function onJob(job: Job, otherServer?: string): Pick<ServerFinding, 'on' 
 }
 
 /** Whether a job's last run failed because its datastore was full. */
-export function lackedSpace({ job, reasons }: JobVerdict): boolean {
-  return causedBySpace(job.datastore, [job.last?.status, ...reasons]).length > 0;
+export function lackedSpace({ job, reasons: errorLines }: JobVerdict): boolean {
+  return causedBySpace(job.datastore, [job.last?.status, ...errorLines]).length > 0;
 }
 
 export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict[] {
@@ -128,18 +128,18 @@ export const jobChecks: readonly ServerCheck[] = [
 ];
 
 function failureFindings(verdict: JobVerdict, report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
-  const { job, state, reasons } = verdict;
+  const { job, state, reasons: errorLines } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
   const isPush = job.kind === 'sync' && job.target.remote !== undefined;
-  const spaceCauses = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
+  const spaceCauses = causedBySpace(job.datastore, isPush ? [] : [status, ...errorLines]);
   const outcome = state === 'failed' ? 'failed' : 'warned';
   const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, context)} ago`}`;
-  const reason = reasonText(status, reasons);
+  const reason = reasonText(status, errorLines);
   const groupCause = groupCauseOf(verdict, report);
   // Each failed group of a sync is a fault: the sync continues after it, and no other check would name the next one.
   const groupFaults =
-    job.kind === 'sync' && spaceCauses.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
+    job.kind === 'sync' && spaceCauses.length === 0 ? errorLines.map((line) => failedGroupIn(line) ?? outcome) : [];
   const faults = groupFaults.length === 0 ? [outcome] : [...new Set(groupFaults)];
   const furtherFaultText = (fault: string): string => (fault === outcome ? 'also for other reasons' : `also for ${fault}`);
   return faults.map((fault, index) => ({
@@ -164,12 +164,12 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
  * Returns the group whose snapshot a job's log complains of, with the check that reports it as unfinished (B01) or damaged
  * (V01).
  */
-function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
+function groupCauseOf({ job, reasons: errorLines }: JobVerdict, { groups }: ServerReport) {
   if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
   const mentionedGroups = groups.filter(
-    ({ group }) => covers(job, group) && reasons.some((reason) => reason.includes(`${groupName(group)}/`)),
+    ({ group }) => covers(job, group) && errorLines.some((reason) => reason.includes(`${groupName(group)}/`)),
   );
-  const unfinished = onlyUnfinished(reasons) && mentionedGroups.find(({ state }) => state === 'unfinished');
+  const unfinished = onlyUnfinished(errorLines) && mentionedGroups.find(({ state }) => state === 'unfinished');
   if (unfinished !== undefined) return { check: 'PBS-B01', group: unfinished.group } as const;
   const damaged = mentionedGroups.find((verdict) => verdict.damaged.length > 0);
   return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);

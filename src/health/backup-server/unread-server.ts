@@ -20,7 +20,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   headline: "Backup server <label> can't be read",
   why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',
   remark: `make sure that the server is up, and test the token with ${clusterCommand('check')}; accept this if it is off on purpose`,
-  judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
+  judge: ({ unread, awaited: expectedBackupsOn }) => unread.map((server) => findingOn(server, expectedBackupsOn?.(server))),
 };
 
 const HOW_TO_UPDATE = `update the settings as ${clusterCommand('check')} advises, and then restart your AI client`;
@@ -31,15 +31,18 @@ const REMARKS: Partial<Record<UnreadServer['kind'], string>> = {
   unauthenticated: `check that its token still exists and hasn't expired; ${HOW_TO_UPDATE}`,
 };
 
-function findingOn({ server, kind, reason }: UnreadServer, expected: ExpectedBackups = { storages: [], overdue: [] }): Finding {
+function findingOn(
+  { server, kind: errorKind, reason }: UnreadServer,
+  expected: ExpectedBackups = { storages: [], overdue: [] },
+): Finding {
   const evidence = asClause(reason).toString();
-  const finding = { on: { name: server, object: '', server }, evidence, figures: kind, remark: REMARKS[kind] };
-  if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
-  if (kind === 'forbidden') return { ...finding, severity: 'warning' };
+  const finding = { on: { name: server, object: '', server }, evidence, figures: errorKind, remark: REMARKS[errorKind] };
+  if (errorKind === 'unauthenticated') return { ...finding, severity: 'critical' };
+  if (errorKind === 'forbidden') return { ...finding, severity: 'warning' };
   // PVE-S01 reports the same outage as an unreachable storage.
   const causedBy = sameFault(...expected.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
   // This is only a warning until a backup is overdue, because some servers are switched on only for the night's backups.
   if (expected.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
   const overdue = `backups of ${shortList(expected.overdue)} to it are overdue`;
-  return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${kind}; ${overdue}`, severity: 'critical', causedBy };
+  return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${errorKind}; ${overdue}`, severity: 'critical', causedBy };
 }

@@ -66,7 +66,7 @@ export function flagAdvice(flag: string, flags: readonly string[], status: CephS
 const WORK_DONE = 'First make sure that the work it was set for is done';
 
 /** How to unset one of the flags that are set, or why not yet. */
-function unsetAdvice(flag: string, flags: readonly string[], { osds, osdsUp }: CephStatus): Advice {
+function unsetAdvice(flag: string, allSetFlags: readonly string[], { osds: osdCount, osdsUp: osdsUpCount }: CephStatus): Advice {
   // Ceph sets and clears this one itself.
   if (flag === 'full') return { remark: 'add OSDs or free space, and Ceph clears the flag itself' };
   // A flag that would need quoting gets no command.
@@ -74,11 +74,12 @@ function unsetAdvice(flag: string, flags: readonly string[], { osds, osdsUp }: C
   const steps = [`ceph osd unset ${flag}`] as const;
   if (flag === 'nodown')
     return { change: { steps, risk: `${WORK_DONE}. Dead OSDs are then marked down, and Ceph may start to recover their data` } };
-  if (flags.includes('nodown')) return { remark: 'nodown keeps dead OSDs marked up: unset that flag alone, then look again' };
+  if (allSetFlags.includes('nodown'))
+    return { remark: 'nodown keeps dead OSDs marked up: unset that flag alone, then look again' };
   if (flag === 'noup') return { change: { steps, risk: `${WORK_DONE}. OSDs that are running then join again` } };
   if (flag.startsWith('pause')) return { change: { steps, risk: `${WORK_DONE}. The I/O of all guests on Ceph resumes at once` } };
   // The flags may be all that keeps Ceph from copying the data of the missing OSDs until the others are full.
-  if (osds === undefined || osdsUp !== osds)
+  if (osdCount === undefined || osdsUpCount !== osdCount)
     return {
       remark:
         'bring all OSDs up before you unset this flag; if one is dead, first make sure that the others have room for its data',

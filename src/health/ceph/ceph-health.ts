@@ -68,68 +68,68 @@ interface NamedParts {
   readonly isCut: boolean;
 }
 
-export function cephCheckFindings(map: CephInUse, check: CephCheck): readonly Finding[] {
-  const { parts, isCut } = affectedCephParts(check, map.pools);
+export function cephCheckFindings(ceph: CephInUse, check: CephCheck): readonly Finding[] {
+  const { parts, isCut } = affectedCephParts(check, ceph.pools);
   // If Ceph has cut a list of placement groups (PGs) short, any pool may be affected, so its pools get no findings of their
   // own.
   const reportedParts = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
   const namedParts = { parts, reportedParts, isCut };
-  const next = cephDetailsCall(map, check);
-  return [...partFindings(map, check, namedParts), ...clusterFindings(map, check, namedParts)].map((finding) => ({
+  const next = cephDetailsCall(ceph, check);
+  return [...partFindings(ceph, check, namedParts), ...clusterFindings(ceph, check, namedParts)].map((finding) => ({
     ...finding,
     next,
     movesBetweenObjects: movesBetweenObjects(check),
-    stopsWrites: writesStoppedBy(map, check, finding.on),
+    stopsWrites: writesStoppedBy(ceph, check, finding.on),
   }));
 }
 
-function partFindings(map: CephInUse, check: CephCheck, { reportedParts, isCut }: NamedParts): readonly Finding[] {
+function partFindings(ceph: CephInUse, check: CephCheck, { reportedParts, isCut }: NamedParts): readonly Finding[] {
   const hasManyOsds = reportedParts.filter(({ kind }) => kind === 'osd').length > MAX_OSDS_DESCRIBED;
   // If the check restates another finding of ours, that one has the details.
   const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
   return reportedParts.map((part) => {
-    const text = isRestated || hasManyOsds ? check.summary : describePart(map, check, part);
-    const advice = adviceOf(map, check, part.lines);
+    const text = isRestated || hasManyOsds ? check.summary : describePart(ceph, check, part);
+    const advice = adviceOf(ceph, check, part.lines);
     const finding: Finding = {
       ...advice,
       headline: advice.ofPart ?? advice.headline,
-      on: onCephPart(map, part),
+      on: onCephPart(ceph, part),
       fault: faultOf(check, part.lines[0]),
       evidence: toEvidence(text, check),
-      causedBy: causesOf(map, check, part),
+      causedBy: causesOf(ceph, check, part),
     };
     const affectedParts = isCut ? [] : [part];
-    if (isRestated || advice.sparesGuests) return withAffectedStorages(map, affectedParts, finding);
-    return withAffectedInEvidence(map, affectedParts, finding);
+    if (isRestated || advice.sparesGuests) return withAffectedStorages(ceph, affectedParts, finding);
+    return withAffectedInEvidence(ceph, affectedParts, finding);
   });
 }
 
 /** Returns the findings about Ceph as a whole: one for each name that no part's finding covers, or one if the check names nothing. */
-function clusterFindings(map: CephInUse, check: CephCheck, { parts, reportedParts, isCut }: NamedParts): readonly Finding[] {
+function clusterFindings(ceph: CephInUse, check: CephCheck, { parts, reportedParts, isCut }: NamedParts): readonly Finding[] {
   const otherLines = check.details.filter(
     (line) => PART_NAME.test(line) && !reportedParts.some(({ lines }) => lines.includes(line)),
   );
   const namesNothing = reportedParts.length === 0 && otherLines.length === 0;
   const faults = namesNothing ? [check.check] : unique(otherLines.map((line) => faultOf(check, line)));
-  const clauses = reportedParts.length === 0 ? [...truncatedPoolClauses(map, parts), ...daemonClauses(check)] : [];
+  const clauses = reportedParts.length === 0 ? [...truncatedPoolClauses(ceph, parts), ...daemonClauses(check)] : [];
   const evidence = [toEvidence(check.summary, check), ...clauses].join('; ');
   // A check that only mentions daemons moves between them from one minute to the next, so it stays one finding.
   const daemons = isCut ? [] : daemonsIn(check);
   const affectedParts = FILE_SYSTEM_CODE.test(check.check) ? [{ kind: 'mds', name: '' }] : daemons;
   return faults.map((fault) =>
-    withAffectedStorages(map, affectedParts, {
-      ...adviceOf(map, check),
+    withAffectedStorages(ceph, affectedParts, {
+      ...adviceOf(ceph, check),
       on: CEPH,
       fault,
       evidence,
-      causedBy: causesOf(map, check),
+      causedBy: causesOf(ceph, check),
     }),
   );
 }
 
 /** Returns the title and advice for a code. A muted check gets none, and so keeps those of PVE-E11, which reports it. */
-function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): Partial<CodeAdvice> {
-  const advice = adviceOn(map, check, lines) ?? {
+function adviceOf(ceph: CephInUse, check: CephCheck, lines?: readonly string[]): Partial<CodeAdvice> {
+  const advice = adviceOn(ceph, check, lines) ?? {
     happened: `Ceph reports ${check.check}`,
     headline: `Ceph reports: ${check.summary}`,
   };
@@ -137,32 +137,32 @@ function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): 
 }
 
 /** The call that shows what Ceph's own words leave out. */
-export function cephDetailsCall(map: CephInUse, check: CephCheck): Words | undefined {
-  if (FILE_SYSTEM_CODE.test(check.check)) return daemonLogCall(map, 'mds');
-  const [skewed] = skewedNodes(map, check);
+export function cephDetailsCall(ceph: CephInUse, check: CephCheck): Words | undefined {
+  if (FILE_SYSTEM_CODE.test(check.check)) return daemonLogCall(ceph, 'mds');
+  const [skewed] = skewedNodes(ceph, check);
   if (skewed !== undefined) return suggestCall('get_node_status', `node=${skewed} shows its clock and time service.`);
-  const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedPgLines(map) : check.details);
+  const [node] = scrubbingNodes(ceph, check.check === 'OSD_SCRUB_ERRORS' ? damagedPgLines(ceph) : check.details);
   if (node === undefined) return undefined;
   const step = suggestCall('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`);
   return withJournal(node, step);
 }
 
-export function skewedNodes(map: CephInUse, check: CephCheck): readonly string[] {
-  return check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check).flatMap((monitor) => hostOf(map, monitor) ?? []) : [];
+export function skewedNodes(ceph: CephInUse, check: CephCheck): readonly string[] {
+  return check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check).flatMap((monitor) => hostOf(ceph, monitor) ?? []) : [];
 }
 
 /**
  * Returns the nodes whose journals have the scrub errors. The primary of an inconsistent PG logs the scrub error, whichever
  * OSD has the bad copy.
  */
-export function scrubbingNodes(map: CephInUse, lines = damagedPgLines(map)): readonly string[] {
+export function scrubbingNodes(ceph: CephInUse, lines = damagedPgLines(ceph)): readonly string[] {
   const inconsistent = parsePgLines(lines).filter(({ state }) => state.includes('inconsistent'));
-  return inconsistent.flatMap(({ primary = '' }) => hostOf(map, { kind: 'osd', name: primary }) ?? []);
+  return inconsistent.flatMap(({ primary = '' }) => hostOf(ceph, { kind: 'osd', name: primary }) ?? []);
 }
 
 /** Returns the findings about Ceph's insecure keys, all related to one of them: they are one problem, with one fix. */
-export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
-  const findings = checks.filter(isAboutOldKeys).flatMap((check) => cephCheckFindings(map, check));
+export function oldKeyFindings(ceph: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
+  const findings = checks.filter(isAboutOldKeys).flatMap((check) => cephCheckFindings(ceph, check));
   const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
   const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
   return findings.map((finding) => ({
@@ -186,16 +186,16 @@ function daemonClauses(check: CephCheck): readonly string[] {
 }
 
 /** Says which pools appear in a list of PGs that Ceph has cut short. */
-function truncatedPoolClauses(map: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
+function truncatedPoolClauses(ceph: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
   if (parts.length === 0) return [];
-  const rules = unique(parts.flatMap((part) => ruleAtFault(map, part) ?? []));
+  const rules = unique(parts.flatMap((part) => ruleAtFault(ceph, part) ?? []));
   return [`Ceph lists only some, in pool ${shortList(parts.map(({ name }) => name))}, so any pool may be affected`, ...rules];
 }
 
 /** Describes a pool's CRUSH rule, if its PGs lack copies and the rule has too few places for them. */
-function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | undefined {
-  const pool = map.pools?.find((candidate) => candidate.name === name);
-  return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? describeRuleShortage(map, pool) : undefined;
+function ruleAtFault(ceph: CephInUse, { name, lines }: CheckedPart): string | undefined {
+  const pool = ceph.pools?.find((candidate) => candidate.name === name);
+  return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? describeRuleShortage(ceph, pool) : undefined;
 }
 
 /**
@@ -208,40 +208,40 @@ function faultOf({ check }: CephCheck, line = ''): string {
 }
 
 /** Says what a check reports about one part. Its summary counts all parts together. */
-function describePart(map: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
+function describePart(ceph: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
   const { kind, name, lines } = part;
   const [firstLine = summary] = lines;
-  if (kind === 'osd' && FULLNESS_CODE.test(check)) return [firstLine, osdUsage(map, name)].filter(Boolean).join(', ');
-  const isUp = kind === 'osd' && map.osds?.some(({ id, up }) => up && String(id) === name);
+  if (kind === 'osd' && FULLNESS_CODE.test(check)) return [firstLine, osdUsage(ceph, name)].filter(Boolean).join(', ');
+  const isUp = kind === 'osd' && ceph.osds?.some(({ id, up }) => up && String(id) === name);
   if (check === 'RECENT_CRASH' && isUp) return `${firstLine}, and is up again`;
   if (!firstLine.startsWith('pg ')) return firstLine;
   const states = unique(parsePgLines(lines).map(({ state }) => state));
   const poolSummary = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
   const withStates = states.length === 0 ? poolSummary : `${poolSummary} (${shortList(states, 2)})`;
-  return [withStates, ruleAtFault(map, part)].filter(Boolean).join('; ');
+  return [withStates, ruleAtFault(ceph, part)].filter(Boolean).join('; ');
 }
 
 /** Points to the findings that explain what one of Ceph's checks says about a part or, without one, about Ceph as a whole. */
-function causesOf(map: CephInUse, { check: code }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
+function causesOf(ceph: CephInUse, { check: code }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
   // Scrub errors and damaged PGs are one problem.
   if (code === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
-  if (part !== undefined) return causesForPart(map, code, part);
+  if (part !== undefined) return causesForPart(ceph, code, part);
   const explainingCheck = EXPLAINED_BY[code];
   return explainingCheck === undefined ? undefined : [{ check: explainingCheck }];
 }
 
 /** Points to findings about the same part or what it depends on, so that problems in different parts aren't linked. */
-function causesForPart(map: CephInUse, code: string, part: CheckedPart): readonly Cause[] | undefined {
+function causesForPart(ceph: CephInUse, code: string, part: CheckedPart): readonly Cause[] | undefined {
   // Ceph minds a far smaller skew than our check of the clocks (N11) can see, so a missing time service (N10) counts too.
   if (code === 'MON_CLOCK_SKEW') return [{ check: 'PVE-N10', node: part.name }, { check: 'PVE-N11' }];
-  if (code === 'PG_DEGRADED') return [...relatedCodeOn(part, 'PG_AVAILABILITY'), ...downOsdCauses(map, part.name)];
+  if (code === 'PG_DEGRADED') return [...relatedCodeOn(part, 'PG_AVAILABILITY'), ...downOsdCauses(ceph, part.name)];
   if (part.kind === 'fs') return relatedCodeOn(part, 'MDS_ALL_DOWN');
 
   const explainingCheck = EXPLAINED_BY[code];
   if (explainingCheck !== undefined) return [{ check: explainingCheck, name: cephPartName(part) }];
 
   const isPoolShortOfSpace = part.kind === 'pool' && FULLNESS_CODE.test(code) && !isAboutQuota(part);
-  return isPoolShortOfSpace ? cephFullnessCauses(map, part.name, 'osd') : undefined;
+  return isPoolShortOfSpace ? cephFullnessCauses(ceph, part.name, 'osd') : undefined;
 }
 
 /** Points to the finding for another of Ceph's codes on the same part, as another side of the same problem. */
@@ -250,23 +250,25 @@ function relatedCodeOn(part: CephPart, code: string): readonly Cause[] {
 }
 
 /** Points to the findings that a pool's OSDs are down. If its OSDs aren't known, any OSD counts. */
-function downOsdCauses(map: CephInUse, poolName: string): readonly Cause[] {
-  const pool = map.pools?.find(({ name }) => name === poolName);
-  const osds = pool && osdsUnder(map, pool);
+function downOsdCauses(ceph: CephInUse, poolName: string): readonly Cause[] {
+  const pool = ceph.pools?.find(({ name }) => name === poolName);
+  const osds = pool && osdsUnder(ceph, pool);
   if (osds === undefined) return [{ check: 'PVE-E02' }];
   return osds.filter(({ up }) => up === false).map(({ id }) => ({ check: 'PVE-E02', fault: `osd.${id}` }));
 }
 
 /** Points to Ceph's own reports that a pool or its OSDs, depending on `kind`, are full. Without a pool, all are meant. */
-export function cephFullnessCauses(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
-  const pool = map.pools?.find(({ name }) => name === poolName);
-  const reported = map.status.checks.filter(
+export function cephFullnessCauses(ceph: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
+  const pool = ceph.pools?.find(({ name }) => name === poolName);
+  const reported = ceph.status.checks.filter(
     ({ check, muted }) => !muted && FULLNESS_CODE.test(check) && check.startsWith(kind.toUpperCase()),
   );
   return reported.flatMap((check): readonly Cause[] => {
-    const { parts } = affectedCephParts(check, map.pools);
+    const { parts } = affectedCephParts(check, ceph.pools);
     if (parts.length === 0) return [{ check: 'PVE-E01', fault: check.check }];
-    const relevantParts = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || poolMayDependOn(map, pool, part)));
+    const relevantParts = parts.filter(
+      (part) => !isAboutQuota(part) && (pool === undefined || poolMayDependOn(ceph, pool, part)),
+    );
     return relevantParts.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
   });
 }

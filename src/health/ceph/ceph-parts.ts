@@ -41,24 +41,25 @@ export function hostOf({ osds, nodes }: CephInUse, { kind, name }: CephPart): st
 
 /** Limits a finding to the storages on these parts. Where those can't be told, it concerns all of Ceph. */
 export function withAffectedStorages<F extends Pick<Finding, 'on'>>(map: CephInUse, parts: readonly CephPart[], finding: F): F {
-  const load = loadOn(map, parts);
-  if (load === undefined) return finding;
-  return { ...finding, on: { ...finding.on, storages: load.storages } };
+  const affected = findAffected(map, parts);
+  if (affected === undefined) return finding;
+  return { ...finding, on: { ...finding.on, storages: affected.storages } };
 }
 
 /** Limits a finding to the storages on these parts, and also names them and their guests in its evidence. */
 export function withAffectedInEvidence(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
-  const load = loadOn(map, parts);
-  if (load === undefined) return finding;
-  if (load.storages.length === 0 && hasExternalMonitors(map.definitions ?? [])) return withAffectedStorages(map, parts, finding);
+  const affected = findAffected(map, parts);
+  if (affected === undefined) return finding;
+  if (affected.storages.length === 0 && hasExternalMonitors(map.definitions ?? []))
+    return withAffectedStorages(map, parts, finding);
   return withAffectedStorages(map, parts, {
     ...finding,
-    evidence: `${finding.evidence}; affects ${describeLoad(load) ?? 'no listed storage'}`,
+    evidence: `${finding.evidence}; affects ${describeLoad(affected) ?? 'no listed storage'}`,
   });
 }
 
 /** Returns the storages and guests on these parts. Undefined if those can't be told, as for monitors and managers. */
-function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
+function findAffected(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
   const { definitions = [], configs = [], unreadGuests = 0 } = map;
   if (definitions.length === 0 || parts.length === 0) return undefined;
   if (parts.some(({ kind }) => kind === 'mon' || kind === 'mgr')) return undefined;

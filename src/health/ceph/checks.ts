@@ -115,7 +115,7 @@ export const cephChecks: readonly Check[] = [
       flags.map((flag) => ({
         on: CEPH,
         fault: flag,
-        severity: flagSeverity([flag]),
+        severity: worstFlagSeverity([flag]),
         evidence: `flag set: ${flag}${flag === 'pause' ? ', which stops all reads and writes' : ''}`,
         ...flagAdvice(flag, flags, status),
       })),
@@ -331,16 +331,18 @@ export const cephChecks: readonly Check[] = [
 
 function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
   if (isSevereCephCheck(check)) return 'critical';
-  const isHarmless = check.check === 'OSDMAP_FLAGS' && flags.length > 0 && flagSeverity(flags) === 'info';
+  const isHarmless = check.check === 'OSDMAP_FLAGS' && flags.length > 0 && worstFlagSeverity(flags) === 'info';
   return isHarmless ? 'info' : 'warning';
 }
 
 /** Points to PVE-E03's findings about the most severe of the flags that are set. */
 function worstFlagCauses(flags: readonly string[]): readonly Cause[] {
-  return flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags)).map((fault) => ({ check: 'PVE-E03', fault }));
+  return flags
+    .filter((flag) => worstFlagSeverity([flag]) === worstFlagSeverity(flags))
+    .map((fault) => ({ check: 'PVE-E03', fault }));
 }
 
-function flagSeverity(flags: readonly string[]): Severity {
+function worstFlagSeverity(flags: readonly string[]): Severity {
   if (flags.some(isHalting)) return 'critical';
   return flags.some((flag) => DATA_FLAGS.has(flag)) ? 'warning' : 'info';
 }
@@ -355,13 +357,13 @@ function onPool(pool: string): FindingTarget {
  */
 function downOsds({ status, osds = [] }: CephInUse) {
   const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
-  const reported = (check === undefined ? [] : affectedCephParts(check).parts).map(({ name, lines }) => ({
+  const namedByHealth = (check === undefined ? [] : affectedCephParts(check).parts).map(({ name, lines }) => ({
     name,
     host: /\bhost=([^,)]+)/.exec(lines.join())?.[1],
     isOut: false,
   }));
-  const others = osds.filter(({ id, up }) => up === false && reported.every(({ name }) => name !== String(id)));
-  return [...reported, ...others.map((osd) => ({ name: String(osd.id), host: osd.host, isOut: osd.in === false }))];
+  const onlyInOsdList = osds.filter(({ id, up }) => up === false && namedByHealth.every(({ name }) => name !== String(id)));
+  return [...namedByHealth, ...onlyInOsdList.map((osd) => ({ name: String(osd.id), host: osd.host, isOut: osd.in === false }))];
 }
 
 function offlineNodeCause(node: string | undefined): readonly Cause[] | undefined {

@@ -165,6 +165,6 @@ async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boole
   });
 }
 
-function ifOnCeph({ list }: SubjectOutline): When {
-  return onlyIf(list.some(({ kind }) => kind === 'Ceph'));
+function ifOnCeph({ list: dependencies }: SubjectOutline): When {
+  return onlyIf(dependencies.some(({ kind }) => kind === 'Ceph'));
 }

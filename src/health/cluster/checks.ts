@@ -61,7 +61,7 @@ export const clusterChecks: readonly Check[] = [
           const { node, responds } = state;
           const guestLabels = (allGuests ?? guests).filter((guest) => guest.node === node && !guest.template).map(labelOf);
           const isEmpty = allGuests !== undefined && guestLabels.length === 0;
-          const isCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
+          const isEntryNodeCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
           const lastedSeconds = ha && secondsSinceHeartbeat(node, ha.status, context);
           const parts = [
             responds === true && stateText(state),
@@ -78,7 +78,7 @@ export const clusterChecks: readonly Check[] = [
             command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
             severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
             // If the node that we ask sees no other node, this belongs to its lost quorum (Q01).
-            causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosyncCauses(node),
+            causedBy: isEntryNodeCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosyncCauses(node),
           };
         }),
   }),
@@ -97,7 +97,7 @@ export const clusterChecks: readonly Check[] = [
     requiredValues: ['counts'],
     judge: ({ membership: { quorate, members }, quorum }) => {
       const { votes, nodes } = quorum;
-      if (votes === undefined || quorate === false || !isLastVote(votes) || decidingNode(quorum) !== undefined) return [];
+      if (votes === undefined || quorate === false || !isLastVote(votes) || nodeWithOwnMajority(quorum) !== undefined) return [];
       const missingVoters = nodes.filter(({ node, votes }) => votes > 0 && !members.some((m) => m.node === node && m.online));
       // An offline node, or a disconnected QDevice.
       const causedBy: readonly Cause[] = [
@@ -315,14 +315,14 @@ function stoppedCorosyncCauses(node: string): readonly Cause[] {
  */
 function severityOfVote(node: string, quorum: Quorum | undefined): Severity {
   if (quorum === undefined) return 'critical';
-  const decider = decidingNode(quorum);
+  const decider = nodeWithOwnMajority(quorum);
   const isOutvoted = decider !== undefined && decider !== node;
   if (isOutvoted || quorum.nodes.find((n) => n.node === node)?.votes === 0) return 'info';
   return quorum.votes === undefined || isLastVote(quorum.votes) ? 'critical' : 'warning';
 }
 
 /** The node that was given a majority by itself, so that the others can be switched off. */
-function decidingNode({ nodes, votes }: Quorum): string | undefined {
+function nodeWithOwnMajority({ nodes, votes }: Quorum): string | undefined {
   return votes && nodes.find((n) => n.votes >= votes.needed)?.node;
 }
 

@@ -41,14 +41,14 @@ async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLi
   if (whyNoJournal !== undefined)
     return { data: withoutJournals, factGaps: [unknownStateGap(`only the journal shows their state, and ${whyNoJournal}`)] };
   if (isOverview === true) return { data: undefined, factGaps: [{ why: 'check_health reads them', skipped: 'spared' }] };
-  const readFrom = async (nodes: readonly string[]): Promise<readonly CorosyncLink[]> => {
+  const readLinksFromJournals = async (nodes: readonly string[]): Promise<readonly CorosyncLink[]> => {
     const digests = await readLastDayDigests(call, nodes);
     return connectionsOf(members, new Map(digests.data.map((digest) => [digest.node, digest])));
   };
-  const linksInScope = await readFrom(nodesInScope(context));
+  const linksInScope = await readLinksFromJournals(nodesInScope(context));
   // Only the peer's journal shows at which end a link has failed.
-  const peers = linksInScope.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
-  const data = await readFrom(unique([...nodesInScope(context), ...peers]));
+  const endsOfDownLinks = linksInScope.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
+  const data = await readLinksFromJournals(unique([...nodesInScope(context), ...endsOfDownLinks]));
   const why = "what was read of the journals doesn't show the state of every link";
   return { data, factGaps: data.filter(isInScope).some(isUnknown) ? [unknownStateGap(why)] : [] };
 }

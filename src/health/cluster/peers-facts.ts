@@ -34,10 +34,10 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
   if (subjectGuest === undefined) {
     // Without a guest in focus, `details` has all the configurations, so the list is empty.
-    const { data, factGaps } = await readFullScan(context, details);
+    const { data: areAllRead, factGaps } = await readFullScan(context, details);
     const hasOtherNodes = node !== undefined && base.inventory.nodes.length > 1;
     const otherNodesGap = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
-    return { data: data && [], factGaps: hasOtherNodes ? [...factGaps, otherNodesGap] : factGaps };
+    return { data: areAllRead && [], factGaps: hasOtherNodes ? [...factGaps, otherNodesGap] : factGaps };
   }
   const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== subjectGuest);
   const guestsToRead = others

@@ -27,7 +27,7 @@ export interface DiskVerdict {
 const CABLE_ERRORS = 'CRC errors on its cable';
 
 /** Error counters that rise before a disk fails, by their names in SMART tables and text output. Lower counts are only info. */
-const COUNTERS: readonly {
+const FAILURE_COUNTERS: readonly {
   readonly named: RegExp;
   readonly what: string;
   readonly warning: number;
@@ -83,7 +83,7 @@ export function judgeDisk(disk: Disk): DiskVerdict {
       ),
       ...spareSigns(values),
       ...failed
-        .filter((attribute) => !isTemperature(attribute) && !COUNTERS.some(({ named }) => named.test(attribute.name)))
+        .filter((attribute) => !isTemperature(attribute) && !FAILURE_COUNTERS.some(({ named }) => named.test(attribute.name)))
         .map(({ name }): DiskSign => ({ what: name, text: `${name} failed`, severity: 'warning' })),
     ],
   };
@@ -91,9 +91,9 @@ export function judgeDisk(disk: Disk): DiskVerdict {
 
 /** Names (by `what`) the signs for which the disk has a SMART value, good or bad. Whether it has any other sign is unknown. */
 export function measuredSigns({ smart }: Disk): readonly string[] {
-  const names = [...countedValues(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
+  const names = [...rawValuesWithoutPacked(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
   return [
-    ...COUNTERS.filter(({ named }) => names.some((name) => named.test(name))).map(({ what }) => what),
+    ...FAILURE_COUNTERS.filter(({ named }) => names.some((name) => named.test(name))).map(({ what }) => what),
     ...(names.includes('Critical Warning') ? NVME_WARNINGS.values() : []),
     ...(names.includes('Available Spare') ? ['spare'] : []),
     ...names,
@@ -173,21 +173,21 @@ function rawValuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
  */
 function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
   return (smart?.attributes ?? [])
-    .filter(({ name }) => COUNTERS.some(({ named }) => named.test(name)))
+    .filter(({ name }) => FAILURE_COUNTERS.some(({ named }) => named.test(name)))
     .filter(({ raw = '', value }) => parseCount(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
 }
 
 /** Returns the raw values without the packed counters. */
-function countedValues(smart: Smart | undefined): ReadonlyMap<string, string> {
+function rawValuesWithoutPacked(smart: Smart | undefined): ReadonlyMap<string, string> {
   const packed = packedCounters(smart);
   return new Map([...rawValuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));
 }
 
 function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
-  const values = countedValues(smart);
+  const values = rawValuesWithoutPacked(smart);
   // A packed counter gives no number, but its lowered normalised value still shows that there are errors.
   const degradedCounters = packedCounters(smart).filter(({ value }) => Number(value) < 100);
-  return COUNTERS.flatMap(({ named, what, warning, critical }): DiskSign[] => {
+  return FAILURE_COUNTERS.flatMap(({ named, what, warning, critical }): DiskSign[] => {
     const counts = [...values].flatMap(([name, raw]) => (named.test(name) ? parseCount(raw) : []));
     const count = Math.max(0, ...counts);
     const uncounted = count < warning ? degradedCounters.find(({ name }) => named.test(name)) : undefined;

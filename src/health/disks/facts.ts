@@ -141,9 +141,9 @@ async function readNodes<T>(context: ReadContext, nodes: readonly string[], read
 }
 
 function whenToReadDisks(subject: SubjectOutline): When {
-  const { isNode, guest, list } = subject;
+  const { isNode, guest, list: dependencies } = subject;
   // A finding about a disk names its node and its guests, but no storage.
-  const isOnPool = guest !== undefined && list.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
+  const isOnPool = guest !== undefined && dependencies.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
   return onlyIf(isNode || isOnPool, ofStorage(subject));
 }
 

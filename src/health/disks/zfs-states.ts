@@ -52,16 +52,16 @@ const BY_DISK_STATE: readonly { readonly state: string; readonly why?: string; r
 export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   const stopped = stoppedPoolAdvice(pool.health);
   if (stopped !== undefined) return { ...stopped, change: pool.health === 'FAULTED' ? undefined : RESUME };
-  const { resilvering, faults } = judgePool(pool);
+  const { resilvering, faults: faultyDevices } = judgePool(pool);
   if (resilvering) return { why: REDUNDANCY_REDUCED, remark: withBootStep(RESILVERING, pool.name) };
-  const faultyDisks = faults.filter(({ children }) => children.length === 0);
-  const dataDisks = faultyDisks.filter((disk) => !isExpendable(pool, disk));
-  const spares = faultyDisks.filter(({ state }) => state === 'INUSE');
-  const sparesCoverAll = spares.length > 0 && spares.length === dataDisks.length;
+  const faultyDisks = faultyDevices.filter(({ children }) => children.length === 0);
+  const faultyDataDisks = faultyDisks.filter((disk) => !isExpendable(pool, disk));
+  const sparesInUse = faultyDisks.filter(({ state }) => state === 'INUSE');
+  const sparesCoverAll = sparesInUse.length > 0 && sparesInUse.length === faultyDataDisks.length;
   if (sparesCoverAll) return spareAdvice(pool);
-  const areAllExpendable = faultyDisks.length > 0 && faultyDisks.length === faults.length && dataDisks.length === 0;
+  const areAllExpendable = faultyDisks.length > 0 && faultyDisks.length === faultyDevices.length && faultyDataDisks.length === 0;
   if (areAllExpendable) return EXPENDABLE_DEVICE;
-  const row = BY_DISK_STATE.find(({ state }) => dataDisks.some((disk) => disk.state === state));
+  const row = BY_DISK_STATE.find(({ state }) => faultyDataDisks.some((disk) => disk.state === state));
   return row === undefined ? {} : { why: row.why ?? REDUNDANCY_REDUCED, remark: withBootStep(row.remark, pool.name) };
 }
 

@@ -38,7 +38,7 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     requiredValues: [],
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, badState, resilvering, faults, disks }) => {
+      eachPool(facts, ({ node, pool, badState, resilvering, faults: faultyDevices, disks }) => {
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const advice: StateAdvice = {
@@ -46,12 +46,12 @@ export const zfsChecks: readonly Check[] = [
           headline: `ZFS pool <name> is ${stateInWords(badState)}`,
           ...unhealthyPoolAdvice(pool),
         };
-        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
-        if (devices.length === 0) return [{ fault: badState, evidence: state, ...advice }];
+        const deviceFindings = faultyDevices.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
+        if (deviceFindings.length === 0) return [{ fault: badState, evidence: state, ...advice }];
         // A pool that has stopped is a new fault, also if the same devices are to blame.
         return badState === 'DEGRADED'
-          ? devices
-          : devices.map((finding) => ({ ...finding, fault: `${badState} ${finding.fault}` }));
+          ? deviceFindings
+          : deviceFindings.map((finding) => ({ ...finding, fault: `${badState} ${finding.fault}` }));
       }),
   }),
   limitCheck({
@@ -104,11 +104,14 @@ export const zfsChecks: readonly Check[] = [
     requiredValues: ['errors'],
     unknown: (facts) => poolsWhere(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, dataErrors, faults, disks }) => {
+      eachPool(facts, ({ node, pool, dataErrors, faults: faultyDevices, disks }) => {
         if (dataErrors === undefined) return [];
         // A new disk doesn't bring the data back, so no finding about a disk explains these.
-        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
-        return [{ fault: 'data', evidence: dataErrors }, ...devices].map((finding) => ({ ...finding, ...dataErrorAdvice(pool) }));
+        const deviceFindings = faultyDevices.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
+        return [{ fault: 'data', evidence: dataErrors }, ...deviceFindings].map((finding) => ({
+          ...finding,
+          ...dataErrorAdvice(pool),
+        }));
       }),
   }),
   defineCheck({
@@ -127,9 +130,9 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     requiredValues: ['counts'],
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, badState, dataErrors, faults, disks }) => {
+      eachPool(facts, ({ node, pool, badState, dataErrors, faults: faultyDevices, disks }) => {
         if (badState !== undefined || dataErrors !== undefined) return [];
-        return faults.map((device) => ({ ...deviceFault(node, device, disks), ...deviceAdvice(pool, device) }));
+        return faultyDevices.map((device) => ({ ...deviceFault(node, device, disks), ...deviceAdvice(pool, device) }));
       }),
   }),
   defineCheck({
@@ -215,8 +218,8 @@ function eachPool(
     pools.flatMap((pool) => {
       const findings = describe({ node, pool, disks: disks?.get(node) ?? [], ...judgePool(pool) });
       if (findings.length === 0) return [];
-      const load = storageMap && loadOnPool(storageMap, node, { kind: 'ZFS pool', name: pool.name });
-      return findings.map((finding) => withLoad({ on: onPart(node, pool.name), ...finding }, load));
+      const storagesAndGuests = storageMap && loadOnPool(storageMap, node, { kind: 'ZFS pool', name: pool.name });
+      return findings.map((finding) => withLoad({ on: onPart(node, pool.name), ...finding }, storagesAndGuests));
     }),
   );
 }

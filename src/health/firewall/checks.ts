@@ -232,12 +232,12 @@ export const firewallChecks: readonly Check[] = [
     uses: ['networks', 'access'],
     judge: ({ clusterFirewall, networks, access }) => {
       if (levelEnabled('cluster', clusterFirewall.options) || enabledRules(clusterFirewall.rules).length > 0) return [];
-      const addresses = openLogins({ clusterFirewall, networks });
+      const publicAddresses = openLogins({ clusterFirewall, networks });
       // Second factors show an owner who has thought about it, and the provider may have a firewall of its own.
-      const passwordOnlyAdmins = addresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
+      const passwordOnlyAdmins = publicAddresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
       const evidence = [
         'off, no datacenter rules',
-        ...(addresses.length === 0 ? [] : [`public address ${shortList(addresses, 2)}`]),
+        ...(publicAddresses.length === 0 ? [] : [`public address ${shortList(publicAddresses, 2)}`]),
         ...(passwordOnlyAdmins.length === 0 ? [] : [`no second factor for ${shortList(passwordOnlyAdmins, 2)}`]),
       ].join('; ');
       return [{ on: CLUSTER, evidence, severity: passwordOnlyAdmins.length > 0 ? 'warning' : 'info' }];

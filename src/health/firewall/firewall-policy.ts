@@ -39,14 +39,14 @@ export const policyChecks: readonly Check[] = [
         const { guest, firewall } = detail;
         if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
         const nics = facts.details?.get(guest.vmid)?.config?.nics ?? [];
-        const entrances = nics.filter((nic) => nic.firewall).map(({ key }) => [key]);
+        const namesOfFilteredNics = nics.filter((nic) => nic.firewall).map(({ key }) => [key]);
         const rules = inboundRules(firewall.rules, securityGroups);
-        const use = useOfAcceptPolicy(rules, namesOf(firewallNames, UNREAD_NAMES), entrances);
+        const use = useOfAcceptPolicy(rules, namesOf(firewallNames, UNREAD_NAMES), namesOfFilteredNics);
         if (use === 'closed' || use === 'unknown') return [];
         // Hosting providers switch the firewall on only to keep guests from forging addresses.
         const isForIpFilter = boolOf(firewall.options['ipfilter']) === true;
-        const isChoice = use === 'selective' || (use === 'open' && (reach !== 'public' || isForIpFilter));
-        return [{ evidence: policyText(use, firewall.rules, securityGroups), isChoice }];
+        const isDeliberate = use === 'selective' || (use === 'open' && (reach !== 'public' || isForIpFilter));
+        return [{ evidence: policyText(use, firewall.rules, securityGroups), isChoice: isDeliberate }];
       }),
   }),
   defineCheck({
@@ -71,9 +71,9 @@ export const policyChecks: readonly Check[] = [
       const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES, networks } = facts;
       const { rules } = clusterFirewall;
       if (!acceptsByDefault('cluster', clusterFirewall)) return [];
-      const names = namesOf(firewallNames, undefined);
+      const aliasesAndIpSets = namesOf(firewallNames, undefined);
       const policyUseOn = (nodeRules: readonly FirewallRule[], network: NodeNetwork | undefined): PolicyUse =>
-        useOfAcceptPolicy(inboundRules([...nodeRules, ...rules], securityGroups), names, entrancesOf(network));
+        useOfAcceptPolicy(inboundRules([...nodeRules, ...rules], securityGroups), aliasesAndIpSets, reachableInterfaces(network));
       const nodes = new Set([...(nodeFirewalls?.keys() ?? []), ...(networks?.keys() ?? [])]);
       const nodeUses = [...nodes].flatMap((node) => {
         const nodeFirewall = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
@@ -82,9 +82,9 @@ export const policyChecks: readonly Check[] = [
       const uses = nodeUses.length > 0 ? nodeUses : [policyUseOn([], undefined)];
       const worstUse = (['mistaken', 'open', 'selective'] as const).find((candidate) => uses.includes(candidate));
       if (worstUse === undefined) return [];
-      const [address] = [WEB_PORT, SSH_PORT].flatMap((port) => openLogins(facts, port));
-      const evidence = `${policyText(worstUse, rules, securityGroups)}${address === undefined ? '' : `; public address ${address}`}`;
-      return [{ on: CLUSTER, evidence, severity: worstUse === 'mistaken' || address !== undefined ? 'warning' : 'info' }];
+      const [publicAddress] = [WEB_PORT, SSH_PORT].flatMap((port) => openLogins(facts, port));
+      const evidence = `${policyText(worstUse, rules, securityGroups)}${publicAddress === undefined ? '' : `; public address ${publicAddress}`}`;
+      return [{ on: CLUSTER, evidence, severity: worstUse === 'mistaken' || publicAddress !== undefined ? 'warning' : 'info' }];
     },
   }),
 ];
@@ -94,7 +94,7 @@ function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): 
 }
 
 /** Returns the node's interfaces that strangers can reach, each with all its names. Empty if they aren't known. */
-function entrancesOf(network: NodeNetwork | undefined): readonly (readonly string[])[] {
+function reachableInterfaces(network: NodeNetwork | undefined): readonly (readonly string[])[] {
   if (network === undefined || network.hidesBridges === true) return [];
   return network.interfaces
     .filter(({ name }) => reachOf(network, name) !== 'inner')

@@ -363,23 +363,23 @@ function unmetRuleFindings(
 ): readonly Finding[] {
   if (ruleStatus(rule) !== 'enabled' || isUnknownRule(rule)) return [];
   const on = onObject(`rule ${rule.rule}`);
-  const managed = rule.resources.filter((sid) => startedSids.has(sid));
-  if (rule.type === 'resource-affinity' && rule.affinity === 'apart' && managed.length > online.length)
+  const startedInRule = rule.resources.filter((sid) => startedSids.has(sid));
+  if (rule.type === 'resource-affinity' && rule.affinity === 'apart' && startedInRule.length > online.length)
     return [
       {
         on,
-        evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
-        causedBy: managed.length <= allNodes.length ? [ANY_NODE_OFFLINE] : undefined,
+        evidence: `${startedInRule.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
+        causedBy: startedInRule.length <= allNodes.length ? [ANY_NODE_OFFLINE] : undefined,
       },
     ];
   if (rule.type !== 'node-affinity') return [];
-  const nodes = hostsOf(rule, allNodes).map(withoutPriority);
-  if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((node) => online.includes(node)))
+  const allowedNodes = hostsOf(rule, allNodes).map(withoutPriority);
+  if (rule.strict && startedInRule.length > 0 && allowedNodes.length > 0 && !allowedNodes.some((node) => online.includes(node)))
     return [
       {
         on,
-        evidence: `${shortList(managed)} restricted to ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
-        causedBy: offlineNodeCauses(nodes),
+        evidence: `${shortList(startedInRule)} restricted to ${shortList(allowedNodes)}, which ${allowedNodes.length === 1 ? 'is' : 'are'} not online`,
+        causedBy: offlineNodeCauses(allowedNodes),
       },
     ];
   return [];

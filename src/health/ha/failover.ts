@@ -188,8 +188,8 @@ function reportObstacles({ model, recoveries }: HaReview, pick: (recovery: Recov
     const guestFindings = findingPerFault(recovery.guest, pick(recovery));
     if (guestFindings.length === 0) return [];
     // A guest that is tied to its node, and pinned there too, is under HA only to be restarted in place.
-    const isTied = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
-    return isTied && isPinned(model, recovery.guest)
+    const cannotRunElsewhere = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
+    return cannotRunElsewhere && isPinned(model, recovery.guest)
       ? guestFindings.map((finding) => ({ ...finding, severity: 'info' }))
       : guestFindings;
   });

@@ -164,22 +164,22 @@ function findInterfaceUse(
   { interfaces }: NodeNetwork,
   { details, allGuests }: NicFacts,
 ): InterfaceUse {
-  const stackBelow = (name: string | undefined) => stackOf(name ?? '', interfaces);
-  const dependsOnIt = (name: string | undefined) => stackBelow(name).includes(iface);
+  const interfacesUnder = (name: string | undefined) => stackOf(name ?? '', interfaces);
+  const runsOverInterface = (name: string | undefined) => interfacesUnder(name).includes(iface);
   const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
-  const hasNicOnIt = (vmid: number) => nicsOf(vmid)?.some(({ bridge }) => dependsOnIt(bridge));
+  const guestUsesInterface = (vmid: number) => nicsOf(vmid)?.some(({ bridge }) => runsOverInterface(bridge));
 
   const running = [...(details?.values() ?? [])].filter(({ guest }) => guest.node === node && guest.status === 'running');
-  const vmids = running.map(({ guest }) => guest.vmid).filter(hasNicOnIt);
+  const vmids = running.map(({ guest }) => guest.vmid).filter(guestUsesInterface);
   // If the guests' configurations weren't read, any of them may use it.
   const isInUse =
-    details === undefined || vmids.length > 0 || interfaces.some((other) => hasAddresses(other) && dependsOnIt(other.name));
+    details === undefined || vmids.length > 0 || interfaces.some((other) => hasAddresses(other) && runsOverInterface(other.name));
 
   // A bridge that the node doesn't list is a VNet, which may lie on this interface.
-  const isSurelyElsewhere = (bridge: string | undefined) => stackBelow(bridge).length > 0 && !dependsOnIt(bridge);
+  const isSurelyElsewhere = (bridge: string | undefined) => interfacesUnder(bridge).length > 0 && !runsOverInterface(bridge);
   const isSpare = allGuests?.every((guest) => {
     // Guests on other nodes count too, because a node that was emptied for an upgrade gets its guests back.
-    if (guest.node !== node) return !hasNicOnIt(guest.vmid);
+    if (guest.node !== node) return !guestUsesInterface(guest.vmid);
     return nicsOf(guest.vmid)?.every(({ bridge }) => isSurelyElsewhere(bridge));
   });
   return { vmids, isInUse, isSpare: isSpare === true };
@@ -209,8 +209,8 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
 
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {
   if (!isInUse) return isSpare ? 'info' : 'warning';
-  const isLastMember = kind === 'members' && iface.ports.length - lost.length === 1;
-  return isCutOff || isLastMember ? 'critical' : 'warning';
+  const hasOneMemberLeft = kind === 'members' && iface.ports.length - lost.length === 1;
+  return isCutOff || hasOneMemberLeft ? 'critical' : 'warning';
 }
 
 function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids: readonly number[]): string {

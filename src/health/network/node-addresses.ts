@@ -39,10 +39,11 @@ export const nodeAddressChecks: readonly Check[] = [
         const network = networks.get(node);
         return [...links].flatMap(([link, address]) => {
           // Without another address in its subnet, the link may run over a VPN or a fabric, which the list doesn't show.
-          const actual = neighbourOf(address, node, addresses);
-          const surelyLacksAddress = network !== undefined && actual !== undefined && hasAddress(network, address) === false;
+          const addressInSameSubnet = neighbourOf(address, node, addresses);
+          const surelyLacksAddress =
+            network !== undefined && addressInSameSubnet !== undefined && hasAddress(network, address) === false;
           if (!surelyLacksAddress) return [];
-          const evidence = `link ${link} is ${address}, but ${actual.iface} has ${actual.address}`;
+          const evidence = `link ${link} is ${address}, but ${addressInSameSubnet.iface} has ${addressInSameSubnet.address}`;
           return [{ on: onNode(node), fault: `link ${link}`, evidence }];
         });
       });

@@ -142,16 +142,16 @@ export const notificationChecks: readonly Check[] = [
       const { notifications, jobs = [] } = facts;
       // PVE-M03 reports that nothing at all gets through.
       if (workingMatchers(notifications).length === 0) return [];
-      const unheard = possibleFailures(facts).filter((failure) => isUnheard(failure, notifications));
-      const silenced = jobs.filter((job) => job.enabled && routeOf(job) === 'nowhere').map(backupFailure);
-      const matchers = describeMatchers(notifications);
+      const takenByNoMatcher = possibleFailures(facts).filter((failure) => isUnheard(failure, notifications));
+      const switchedOffInJob = jobs.filter((job) => job.enabled && routeOf(job) === 'nowhere').map(backupFailure);
+      const matchersText = describeMatchers(notifications);
       const causedBy = strandedMatcherCauses(notifications);
       return [
-        ...[...groupBy(unheard, ({ fault }) => fault).values()].map(([failure]) => ({
-          ...unreportedFinding(failure, matchers),
+        ...[...groupBy(takenByNoMatcher, ({ fault }) => fault).values()].map(([failure]) => ({
+          ...unreportedFinding(failure, matchersText),
           causedBy,
         })),
-        ...silenced.map((failure) => ({
+        ...switchedOffInJob.map((failure) => ({
           ...unreportedFinding(failure, 'the job has notification-mode none'),
           remark: SWITCH_ON,
         })),

@@ -223,11 +223,11 @@ interface MountFacts extends Pick<FactData, 'storages' | 'nodes'> {
  */
 function unmountedFindings(
   storage: Storage,
-  { storages, nodes, fillings, zfsPools }: MountFacts,
+  { storages, nodes, fillings: forecasts, zfsPools }: MountFacts,
   context: CheckContext,
 ): readonly Finding[] {
   // The history of a shared storage comes from only one of its nodes.
-  const outlook = storage.shared ? undefined : outlookOf(storage, fillings);
+  const outlook = storage.shared ? undefined : outlookOf(storage, forecasts);
   const replacement = outlook?.resized?.replaced === true ? outlook.resized : undefined;
   const isProven = replacement !== undefined;
   const affectedNodes = isProven

@@ -79,20 +79,20 @@ export const storageSpaceChecks: readonly Check[] = [
     needs: ['fillings', 'nodes'],
     uses: ['definitions'],
     thresholds: ['forecast-warning', 'forecast-critical'],
-    judge: ({ fillings, nodes, definitions }, context) => {
+    judge: ({ fillings: outlooks, nodes, definitions }, context) => {
       // A storage that is nearly full already has its forecast in that finding.
       const isReported = ({ storage, free }: StorageForecast) =>
         fullnessOf(storage, free, context.threshold) !== undefined && !isOnRoot(storage, nodes);
-      const filling = fillings.filter(
+      const soonFull = outlooks.filter(
         (candidate) =>
           severityByForecast(candidate, context) !== undefined && !isReported(candidate) && !isThick(candidate.storage),
       );
-      return byFileSystem(filling.map(({ storage }) => storage)).map(([storage]): Finding => {
-        const outlook = outlookOf(storage, filling);
+      return byFileSystem(soonFull.map(({ storage }) => storage)).map(([storage]): Finding => {
+        const outlook = outlookOf(storage, soonFull);
         const onRoot = isOnRoot(storage, nodes);
         const growth = `${formatBytes(outlook?.free ?? 0)} left, ${formatBytes(outlook?.forecast?.perDay ?? 0)} more a day`;
         return {
-          on: targetOf(storage, nodes),
+          on: storageTarget(storage, nodes),
           severity: severityByForecast(outlook, context),
           evidence: [
             ...(onRoot ? ['on the root file system'] : []),
@@ -214,9 +214,9 @@ export const storageSpaceChecks: readonly Check[] = [
       return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].flatMap((group) => {
         const [{ storage, node }] = group;
         const holder = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
-        const isTight = holder !== undefined && fullnessOf(holder, undefined, context.threshold) !== undefined;
+        const isNearlyFull = holder !== undefined && fullnessOf(holder, undefined, context.threshold) !== undefined;
         const wastedBytes = group.reduce((sum, { size = 0 }) => sum + size, 0);
-        const severity = isTight && wastedBytes >= (holder.total ?? 0) * MIN_ORPHAN_SHARE ? 'warning' : 'info';
+        const severity = isNearlyFull && wastedBytes >= (holder.total ?? 0) * MIN_ORPHAN_SHARE ? 'warning' : 'info';
         return group
           .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))
           .map((volume): Finding => {
@@ -241,7 +241,7 @@ function fullnessFinding(storage: Storage, facts: FullnessFacts, context: CheckC
   // The root file system has its own check.
   if (severityByShare === undefined || isOnRoot(storage, nodes)) return undefined;
 
-  const on = targetOf(storage, nodes);
+  const on = storageTarget(storage, nodes);
   const users = usersOf(storage.storage, storage.nodes, facts);
   const usage = `${wholePercent(shareOf(storage.used, storage.total))} of ${formatBytes(storage.total ?? 0)}`;
   const pool = storageMap?.zfsPools?.get(storage.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(storage));
@@ -387,7 +387,7 @@ function severityByForecast(outlook: StorageForecast | undefined, context: Check
   return seconds <= context.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
 }
 
-function targetOf(storage: Storage, nodes: readonly Node[]): FindingTarget {
+function storageTarget(storage: Storage, nodes: readonly Node[]): FindingTarget {
   return {
     ...onStorage(storage.storage, storage.shared ? undefined : storage.nodes[0]),
     nodes: storage.nodes.filter((node) => isOnline(nodes, node) && !storage.unreachableFrom.includes(node)),

@@ -19,19 +19,19 @@ const MIN_WASTED_SHARE = 0.25;
  */
 export function wasteOn(
   { plugin, sparse, used = 0 }: Storage,
-  { known, isWhole }: StorageUsers,
+  { known: users, isWhole: areAllUsersKnown }: StorageUsers,
   fileSystems: FactData['fileSystems'] | undefined,
 ): { readonly evidence: string; readonly remark: string } | undefined {
   // On ZFS, a container has a dataset, which reserves nothing and frees deleted data without a trim.
-  const usersOfBlockVolumes = known.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
+  const usersOfBlockVolumes = users.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
   const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || usersOfBlockVolumes.length === 0;
-  if (!isThin || !isWhole || known.length === 0) return undefined;
-  const neededBytes = sum(known.map((use) => maxBytesUsedBy(use, fileSystems)));
+  if (!isThin || !areAllUsersKnown || users.length === 0) return undefined;
+  const neededBytes = sum(users.map((use) => maxBytesUsedBy(use, fileSystems)));
   if (neededBytes > used * (1 - MIN_WASTED_SHARE)) return undefined;
   const usageText = `its guests use at most ${formatBytes(neededBytes)}`;
   if (usersOfBlockVolumes.length === 0)
     return { evidence: `${usageText}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
-  const withoutDiscard = known.flatMap(({ guest, disks }) =>
+  const withoutDiscard = users.flatMap(({ guest, disks }) =>
     disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
   );
   const where = plugin === 'zfspool' ? 'inside each VM' : 'inside a VM, or from the node for a container';

@@ -120,13 +120,13 @@ export function isPressing(checkFinding: CheckFinding, subject: Subject): boolea
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
-function isOverdue({ check, severity }: CheckFinding): boolean {
+function isMissedBackupOrReplica({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
 }
 
 /** Returns where a finding's cause can lie, or undefined if the finding is no reason to read further. */
 export function symptomOf(checkFinding: CheckFinding, subject: Subject): SuspectedCause | undefined {
-  if (isOverdue(checkFinding)) return 'infrastructure';
+  if (isMissedBackupOrReplica(checkFinding)) return 'infrastructure';
   if (!isPressing(checkFinding, subject)) return undefined;
   const { id, area, gauge } = checkFinding.check;
   if (SELF_EVIDENT_CHECKS.has(id) || gauge === 'cpu' || gauge === 'memory') return 'self-evident';

@@ -39,11 +39,11 @@ export function writeStopsOf(dependencies: Dependencies, findings: readonly Chec
 /** The active storages that a finding is about, or that rest on what it is about. */
 export function storagesAffectedBy(
   checkFinding: CheckFinding,
-  { list, parts }: Dependencies,
+  { list: dependencies, parts: nodeLayout }: Dependencies,
 ): readonly Pick<WriteStop, 'storage' | 'node'>[] {
-  return list.flatMap(({ kind, name, node, isMissing }) => {
+  return dependencies.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];
-    const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, parts);
+    const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, nodeLayout);
     return beneath.some((dependency) => isAbout(checkFinding, dependency)) ? [{ storage: name, node }] : [];
   });
 }

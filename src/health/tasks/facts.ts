@@ -54,8 +54,8 @@ const failureLogs = sysAuditFact(
   'logs of failed tasks',
   MAX_LOGS_READ,
   async ({ call, base, once }) => {
-    const explain = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
-    return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_LOGS_READ) });
+    const latestFailures = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
+    return readEvidence(call, base.inventory.guests, { explain: latestFailures, max: capFor(call, MAX_LOGS_READ) });
   },
   { dependsOn: [tasks], ...SOURCE_ONLY },
 );
@@ -92,7 +92,7 @@ const notifications = clusterFact('notification targets and matchers', 2, ({ cal
   isFreeOfLogText: true,
   ...LISTING,
 });
-const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', passEvidence: COMPLETE });
+const onlySendmailTargets = derivedFact(notifications, reliesOnLocalMail, { when: 'never', passEvidence: COMPLETE });
 
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running, LISTING),
@@ -124,12 +124,12 @@ export const taskFacts = {
   ),
   notifications,
   onlyLocalMail: {
-    ...onlyLocalMail,
+    ...onlySendmailTargets,
     async read(context: ReadContext): Promise<Fact<boolean>> {
       const { data: release } = await attempt({}, () => context.call.release());
       // Before 8.1, there are no targets, and all notifications go through Postfix.
       if (release !== undefined && !atLeast(release, '8.1')) return { data: true, factGaps: [] };
-      return onlyLocalMail.read(context);
+      return onlySendmailTargets.read(context);
     },
   },
   metricServers: sysAuditFact('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {

@@ -32,20 +32,20 @@ export function whyNoActionNeeded(
   streak: Streak,
   { guests, allGuests, latestTasks = [], lastRuns }: Aftermath,
 ): string | undefined {
-  const { last, recovery } = streak;
-  if (isTaskType(last, 'backup')) return lastRuns && findRecoveringRun(lastRuns, streak) ? 'succeeded later' : undefined;
-  if (recovery !== undefined) return 'succeeded later';
-  if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
-  if (isTaskType(last, 'transfer')) return 'only a file transfer';
-  const vmid = taskVmid(last);
+  const { last: failedTask, recovery: successfulRerun } = streak;
+  if (isTaskType(failedTask, 'backup')) return lastRuns && findRecoveringRun(lastRuns, streak) ? 'succeeded later' : undefined;
+  if (successfulRerun !== undefined) return 'succeeded later';
+  if (INTERRUPTED.test(failedTask.status ?? '') && !endedInShutdown(failedTask, latestTasks)) return 'cancelled';
+  if (isTaskType(failedTask, 'transfer')) return 'only a file transfer';
+  const vmid = taskVmid(failedTask);
   if (vmid === undefined) return undefined;
   const isTaskGuest = (guest: Guest): boolean => guest.vmid === vmid;
   const laterSuccesses = latestTasks.filter(
-    (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0,
+    (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, failedTask) < 0,
   );
   const isGone = allGuests !== undefined && !allGuests.some(isTaskGuest);
   if (isGone && laterSuccesses.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
-  const [similarActions, intendedState] = INTENDED_STATES.find(([actions]) => isTaskType(last, ...actions)) ?? [];
+  const [similarActions, intendedState] = INTENDED_STATES.find(([actions]) => isTaskType(failedTask, ...actions)) ?? [];
   if (similarActions === undefined) return undefined;
   if (guests?.find(isTaskGuest)?.status === intendedState) return `${intendedState} now`;
   // HA's own task only leaves a request, so its success proves nothing.

@@ -65,10 +65,10 @@ export const versionChecks: readonly Check[] = [
     judge: ({ versions, nodes }) =>
       [...versions].flatMap(([node, nodeVersions]): Finding[] => {
         if (kernelPending(nodeVersions.runningKernel, nodeVersions.newestKernel) !== true) return [];
-        const uptime = overdueUptime(node, nodes);
-        const since = uptime === undefined ? '' : ` for ${formatDuration(uptime)}`;
+        const excessiveUptime = overdueUptime(node, nodes);
+        const since = excessiveUptime === undefined ? '' : ` for ${formatDuration(excessiveUptime)}`;
         const evidence = `runs kernel ${nodeVersions.runningKernel}${since}; a reboot starts ${nodeVersions.newestKernel}, unless the kernel is pinned`;
-        return [{ on: onNode(node), evidence, severity: uptime === undefined ? 'info' : 'warning' }];
+        return [{ on: onNode(node), evidence, severity: excessiveUptime === undefined ? 'info' : 'warning' }];
       }),
   }),
   defineCheck({
