@@ -255,14 +255,18 @@ const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
   ['token-never-expires', 'PVE-A04'],
 ]);
 
-/** Converts a finding of the access review. A token's faults are related to the leading one, so that they share a row. */
+/** Relates a token's fault to its main one (the first warning, or else the first), so that they share a row. */
+function relateToMainTokenFault(finding: AccessFinding, allFindings: readonly AccessFinding[]): Finding['causedBy'] {
+  if (!TOKEN_FAULTS.has(finding.code)) return undefined;
+  const tokenFaults = allFindings.filter(({ subject, code }) => subject === finding.subject && TOKEN_FAULTS.has(code));
+  const mainFault = tokenFaults.find(({ severity }) => severity === 'warning') ?? tokenFaults[0];
+  if (mainFault === undefined || mainFault === finding) return undefined;
+  const check = TOKEN_FAULTS.get(mainFault.code);
+  return check && related({ check, name: finding.subject });
+}
+
 function toHealthFinding(finding: AccessFinding, allFindings: readonly AccessFinding[]): Finding {
-  const { code, subject, fault, severity, evidence, command, change, happened } = finding;
-  const tokenFaults = TOKEN_FAULTS.has(code)
-    ? allFindings.filter((other) => other.subject === subject && TOKEN_FAULTS.has(other.code))
-    : [];
-  const leadFault = tokenFaults.find((other) => other.severity === 'warning') ?? tokenFaults[0];
-  const check = leadFault === finding ? undefined : TOKEN_FAULTS.get(leadFault?.code ?? '');
+  const { subject, fault, severity, evidence, command, change, happened } = finding;
   return {
     on: onObject(subject),
     fault,
@@ -271,6 +275,6 @@ function toHealthFinding(finding: AccessFinding, allFindings: readonly AccessFin
     severity,
     command,
     change,
-    causedBy: check && related({ check, name: subject }),
+    causedBy: relateToMainTokenFault(finding, allFindings),
   };
 }

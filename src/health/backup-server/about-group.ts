@@ -7,6 +7,8 @@ import { shorten } from '../../util/words/cut.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { ageText, type ServerCheckContext, type ServerFinding } from './check.ts';
 
+const MAX_NAME_CHARS = 40;
+
 /** Builds a finding about a group, with the call that lists its snapshots. */
 export function groupFinding({ group, name }: GroupVerdict, evidence: string): ServerFinding {
   const groupArgument = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
@@ -14,7 +16,12 @@ export function groupFinding({ group, name }: GroupVerdict, evidence: string): S
     'list_backup_snapshots',
     `datastore=${group.datastore} namespace=${group.namespace || '/'} ${groupArgument}`,
   );
-  return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
+  return {
+    on: groupText(group),
+    group,
+    evidence: name === undefined ? evidence : `${shorten(name, MAX_NAME_CHARS)}: ${evidence}`,
+    next,
+  };
 }
 
 /** What is left to restore from. */

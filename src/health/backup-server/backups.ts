@@ -199,7 +199,9 @@ function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): Ba
   if (state === 'empty')
     return { what: 'the group is empty', suffix: '', severity: failedTask === undefined ? 'info' : 'warning' };
   const suffix = `; ${fallbackText(verdict, context)}`;
-  if (state === 'unfinished' && writing?.maybe === true) {
+  // Without access to the tasks, an unfinished snapshot looks like one that is being written.
+  const mayStillBeWritten = writing?.maybe === true;
+  if (state === 'unfinished' && mayStillBeWritten) {
     if (context.now - writing.snapshot.time < USUAL_BACKUP_S) return undefined;
     return { what: 'its newest snapshot is unfinished, or still being written', suffix, severity: 'warning' };
   }
@@ -211,33 +213,43 @@ function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): Ba
 
 /** Returns one finding for a datastore without a verify job, or else one for each namespace that its jobs miss. */
 function unverifiedFindings(report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
-  const { groups, survey, datastores } = report;
-  const unverified = groups.filter((verdict) => hasUnverifiedSnapshot(verdict, context));
+  const unverified = report.groups.filter((verdict) => hasUnverifiedSnapshot(verdict, context));
   const byNamespace = groupBy(unverified, ({ group }) => placeText(group));
-  const uncovered = [...byNamespace.values()].filter(([{ group }]) => lacksVerifyJob(group, survey));
-  return datastores.flatMap((store): ServerFinding[] => {
-    const { datastore } = store;
-    const namespaces = uncovered.filter(([{ group }]) => group.datastore === datastore);
-    if (namespaces.length === 0) return [];
-    const toFinding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
+  const uncovered = [...byNamespace.values()].filter(([{ group }]) => lacksVerifyJob(group, report.survey));
+  return report.datastores.flatMap((store) => {
+    const namespaces = uncovered.filter(([{ group }]) => group.datastore === store.datastore);
+    return namespaces.length === 0 ? [] : uncoveredNamespaceFindings(namespaces, store, report, context);
+  });
+}
+
+type GroupsInNamespace = readonly [GroupVerdict, ...GroupVerdict[]];
+
+function uncoveredNamespaceFindings(
+  namespaces: readonly GroupsInNamespace[],
+  store: DatastoreReport,
+  report: ServerReport,
+  context: ServerCheckContext,
+): readonly ServerFinding[] {
+  const { datastore } = store;
+  function toFinding(members: readonly GroupVerdict[], where: string): ServerFinding {
+    const isNeglected = members.some((verdict) => isNobodyVerifying(verdict, context)) && !isNewDatastore(store, report, context);
+    return {
       on: datastore,
       evidence: `never verified here: ${counted(countByVerification(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
-      severity:
-        members.some((verdict) => isNobodyVerifying(verdict, context)) && !isNewDatastore(store, report, context)
-          ? 'warning'
-          : 'info',
+      severity: isNeglected ? 'warning' : 'info',
       next: suggestCall('list_backup_snapshots', `datastore=${datastore} state=unverified`),
-    });
-    const hasJob = survey.verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
-    if (!hasJob) {
-      const finding = toFinding(namespaces.flat(), ', and no scheduled verify job');
-      return [{ ...finding, fault: 'no-job', faultTitle: 'no verify job', place: namespaces[0]?.[0].group }];
-    }
-    return namespaces.map((members) => {
-      const [{ group }] = members;
-      const where = ` in ${group.namespace || 'the root namespace'}`;
-      return { ...toFinding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
-    });
+    };
+  }
+
+  const hasJob = report.survey.verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
+  if (!hasJob) {
+    const finding = toFinding(namespaces.flat(), ', and no scheduled verify job');
+    return [{ ...finding, fault: 'no-job', faultTitle: 'no verify job', place: namespaces[0]?.[0].group }];
+  }
+  return namespaces.map((members) => {
+    const [{ group }] = members;
+    const where = ` in ${group.namespace || 'the root namespace'}`;
+    return { ...toFinding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
   });
 }
 
@@ -298,8 +310,11 @@ function isNewDatastore(
   { groups, survey }: ServerReport,
   context: ServerCheckContext,
 ): boolean {
-  if ((space?.knownFor ?? 0) >= NEW_DATASTORE_GRACE_S) return false;
-  if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
+  const historySeconds = space?.knownFor ?? 0;
+  if (historySeconds >= NEW_DATASTORE_GRACE_S) return false;
+  // Pruning removes the old snapshots, so without a history nothing shows that such a datastore is new.
+  const isPruned = survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job));
+  if (isPruned && !historySeconds) return false;
   const storeGroups = groups.filter(({ group }) => group.datastore === datastore);
   return storeGroups.every(({ snapshots = [] }) => snapshots.every(({ time }) => context.now - time < NEW_DATASTORE_GRACE_S));
 }

@@ -45,7 +45,7 @@ export function jobValues(report: ServerReport): readonly ObjectValues[] {
     ...allJobs(report).map(({ job, state }) => ({
       name: findingName(server, jobName(job)),
       state,
-      result: state !== 'running' && state !== 'cannot-start' && job.last,
+      result: state === 'running' || state === 'cannot-start' ? false : job.last,
     })),
   ];
 }
@@ -55,11 +55,12 @@ export function groupValues({ survey, groups }: ServerReport): readonly ObjectVa
     const { group, state, snapshots, writing } = verdict;
     // A stale copy is reported only while its original can't be seen. Seeing the original again repairs nothing.
     const isStaleCopy = (state === 'stale' || state === 'dormant') && isCopy(verdict);
+    const hasLastBackupEnded = writing === undefined;
     return {
       name: findingName(survey.server, groupText(group)),
       state: [state, snapshots],
-      result: writing === undefined,
-      age: !isStaleCopy && group.lastFinished,
+      result: hasLastBackupEnded,
+      age: isStaleCopy ? false : group.lastFinished,
     };
   });
 }

@@ -137,10 +137,9 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
   const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, context)} ago`}`;
   const reason = reasonText(status, errorLines);
   const groupCause = groupCauseOf(verdict, report);
+  const isSplitByGroup = job.kind === 'sync' && spaceCauses.length === 0 && errorLines.length > 0;
   // Each failed group of a sync is a fault: the sync continues after it, and no other check would name the next one.
-  const groupFaults =
-    job.kind === 'sync' && spaceCauses.length === 0 ? errorLines.map((line) => failedGroupIn(line) ?? outcome) : [];
-  const faults = groupFaults.length === 0 ? [outcome] : [...new Set(groupFaults)];
+  const faults = isSplitByGroup ? [...new Set(errorLines.map((line) => failedGroupIn(line) ?? outcome))] : [outcome];
   const furtherFaultText = (fault: string): string => (fault === outcome ? 'also for other reasons' : `also for ${fault}`);
   return faults.map((fault, index) => ({
     ...onJob(job),
@@ -188,20 +187,22 @@ function cannotStartFindings(job: Job, { datastores }: ServerReport, context: Se
     ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, context)} ago`] : []),
   ];
   const finding = { ...onJob(job), evidence: clauses.join(', ') };
-  // The datastore can't be opened (D01) or, below, is in maintenance (D02).
-  if (!blocked || state === 'error') return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
+  const isDueToMaintenance = blocked && state !== 'error';
+  // PBS-D01 reports a datastore that can't be opened, and PBS-D02 one in maintenance.
+  if (!isDueToMaintenance) return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
   // Maintenance is the owner's act. It costs something only if a copy isn't made.
   const severity = job.kind === 'sync' || job.kind === 'tape' ? 'warning' : 'info';
   return [{ ...finding, severity, causedBy: [{ check: 'PBS-D02', on: job.datastore }] }];
 }
 
 /** Whether a copy is out of date although its sync job reports no error. */
-function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }: SyncedCopy): boolean {
+function isLeftBehind({ state, isFiltered, isOverdue: hasJobMissedItsChance, obstacle, route: { job } }: SyncedCopy): boolean {
+  const hasOnlyOldCopy = state === 'behind';
   // What a filter skips is deliberate, unless the job copies only encrypted backups and this group's have stopped being so.
-  if (isFiltered) return obstacle === 'unencrypted' && state === 'behind' && isScheduled(job);
+  if (isFiltered) return obstacle === 'unencrypted' && hasOnlyOldCopy && isScheduled(job);
   // A job without a schedule needn't have made a copy. If it has made one, people rely on it, so it must be current.
-  if (!isScheduled(job)) return state === 'behind' && (isOverdue || job.last === undefined);
-  return isOverdue && ['ok', 'running'].includes(outcomeOf(job.last?.status));
+  if (!isScheduled(job)) return hasOnlyOldCopy && (hasJobMissedItsChance || job.last === undefined);
+  return hasJobMissedItsChance && ['ok', 'running'].includes(outcomeOf(job.last?.status));
 }
 
 /** The groups in use that a sync job leaves without a current copy, unless another job makes one. */

@@ -58,10 +58,12 @@ function taskName(task: Task): string {
 function hangFinding(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
   const { runningFor, silence } = hang;
   const running = `running for ${formatDuration(runningFor)}`;
+  // `silence` is how long the task has logged nothing. Without its log, only an extreme duration is a warning.
+  const wasLogRead = silence !== undefined;
   return {
     evidence: `${running}; ${hangText(hang)}`,
-    figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
-    severity: silence === undefined && runningFor < LONGEST_HEALTHY_TASK_SECONDS ? 'info' : 'warning',
+    figures: wasLogRead ? `${running}, nothing logged for ${formatDuration(silence.duration)}` : running,
+    severity: !wasLogRead && runningFor < LONGEST_HEALTHY_TASK_SECONDS ? 'info' : 'warning',
     // The datastore doesn't respond.
     causedBy: [{ check: 'PBS-D01', on: datastore, fault: 'silent' }],
   };

@@ -260,8 +260,9 @@ export function urgencyOf({ check }: CephCheck): number {
  */
 export function adviceOn(map: CephMap, check: CephCheck, lines = check.details): CodeAdvice | undefined {
   if (isAboutOldKeys(check)) return OLD_KEYS;
-  const advice = CODES[urgencyOf(check)]?.[1];
+  const [, advice] = CODES.find(([code]) => code.test(check.check)) ?? [];
   if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedPgLines(map));
+  // Ceph uses the same codes for a pool at its quota as for full OSDs.
   if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
   const isReached = lines.some((line) => line.includes("' is full"));
   return isReached ? QUOTA_REACHED : QUOTA;

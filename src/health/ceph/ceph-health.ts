@@ -113,9 +113,7 @@ function clusterFindings(ceph: CephInUse, check: CephCheck, { parts, reportedPar
   const faults = namesNothing ? [check.check] : unique(otherLines.map((line) => faultOf(check, line)));
   const clauses = reportedParts.length === 0 ? [...truncatedPoolClauses(ceph, parts), ...daemonClauses(check)] : [];
   const evidence = [toEvidence(check.summary, check), ...clauses].join('; ');
-  // A check that only mentions daemons moves between them from one minute to the next, so it stays one finding.
-  const daemons = isCut ? [] : daemonsIn(check);
-  const affectedParts = FILE_SYSTEM_CODE.test(check.check) ? [{ kind: 'mds', name: '' }] : daemons;
+  const affectedParts = partsBehindClusterFinding(check, isCut);
   return faults.map((fault) =>
     withAffectedStorages(ceph, affectedParts, {
       ...adviceOf(ceph, check),
@@ -125,6 +123,14 @@ function clusterFindings(ceph: CephInUse, check: CephCheck, { parts, reportedPar
       causedBy: causesOf(ceph, check),
     }),
   );
+}
+
+/** Returns the parts whose storages a finding about Ceph as a whole affects. With none, it affects them all. */
+function partsBehindClusterFinding(check: CephCheck, isCut: boolean): readonly CephPart[] {
+  const anyMetadataServer = { kind: 'mds', name: '' };
+  if (FILE_SYSTEM_CODE.test(check.check)) return [anyMetadataServer];
+  // Daemons that a check only mentions get no findings of their own, because they change from one minute to the next.
+  return isCut ? [] : daemonsIn(check);
 }
 
 /** Returns the title and advice for a code. A muted check gets none, and so keeps those of PVE-E11, which reports it. */
@@ -180,7 +186,8 @@ function toEvidence(text: string, { check, muted, severity }: CephCheck): string
 
 /** Names the daemons in a check's details, unless its summary names some. */
 function daemonClauses(check: CephCheck): readonly string[] {
-  if (daemonsIn({ ...check, details: [] }).length > 0) return [];
+  const daemonsInSummary = daemonsIn({ ...check, details: [] });
+  if (daemonsInSummary.length > 0) return [];
   const names = daemonsIn(check).map(({ kind, name }) => `${kind}.${name}`);
   return names.length === 0 ? [] : [`Ceph names ${shortList(names)}`];
 }

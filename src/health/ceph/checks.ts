@@ -93,6 +93,7 @@ export const cephChecks: readonly Check[] = [
         return withAffectedInEvidence(ceph, [part], {
           on: onCephPart(ceph, part, host),
           fault: `osd.${name}`,
+          // Earlier releases saved this case under `countFault`.
           formerFault: down.every((osd) => osd.isOut) ? countFault : undefined,
           evidence: `${downText}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
           causedBy: offlineNodeCause(host),

@@ -87,7 +87,8 @@ async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
   if (data === undefined || data === 'absent') return complete({});
   const [pools, { data: definitions }] = await Promise.all([once(cephPools.read), once(storageFacts.definitions.read)]);
   if (!hasCephProblem(data.status) && poolRisks(pools.data ?? []).length === 0) return complete({ definitions });
-  const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, true), readGuestConfigs(context)]);
+  const withOsds = true;
+  const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, withOsds), readGuestConfigs(context)]);
   const { osds, rules } = map.data;
   const unreadGuests = configs === undefined ? 0 : base.inventory.guests.length - configs.length;
   return withGaps({ osds, rules, definitions, configs, unreadGuests }, map);
@@ -100,7 +101,8 @@ async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
 async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['configs'] | undefined> {
   const { call, base, subject, wanted } = context;
   if (subject !== undefined) return undefined;
-  if (wanted.flatMap(withSources).includes(guestFacts.details)) return configsOf(context);
+  const areReadAnyway = wanted.flatMap(withSources).includes(guestFacts.details);
+  if (areReadAnyway) return configsOf(context);
   return (await readGuestsForCeph(call, base.inventory)).data;
 }
 
@@ -138,9 +140,10 @@ async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'abse
   const mayHaveHiddenStorages = storages.coverage !== 'complete';
   const mayBeInUse = mayHaveHiddenStorages || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   if (!mayBeInUse && (await isUninstalled(context))) return complete('absent');
-  const status = await attempt({}, () => readCephStatus(call, mayBeInUse ? nodesToAsk(context) : []));
-  if (status.data === undefined) return { ...status, data: undefined };
-  if (status.data.state === 'absent') {
+  const statusReading = await attempt({}, () => readCephStatus(call, mayBeInUse ? nodesToAsk(context) : []));
+  const installation = statusReading.data;
+  if (installation === undefined) return { ...statusReading, data: undefined };
+  if (installation.state === 'absent') {
     const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
     return { data: 'absent', ...unreadGaps(mayHaveHiddenStorages && nodes.length > MAX_CEPH_NODES, why) };
   }
@@ -148,7 +151,7 @@ async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'abse
     flags: optional(() => readCephFlags(call)),
     versions: optional(() => readCephVersions(call)),
   });
-  return withGaps({ status: status.data.data, ...data }, status, gaps);
+  return withGaps({ status: installation.data, ...data }, statusReading, gaps);
 }
 
 /**

@@ -19,7 +19,8 @@ export const membership = sysAuditFact(
       onlyIf(isClustered && (isNode || inventory.nodes.some(({ status }) => status !== 'online'))),
     passEvidence: forAllObjects<ClusterStatus>(({ clustered, quorate, members }) => ({
       state: !clustered || quorate !== undefined,
-      address: members.map(({ online, ip }) => !online || ip),
+      // An offline member needs no address.
+      address: members.map(({ online, ip }) => (online ? ip : true)),
     })),
   },
 );
@@ -30,6 +31,7 @@ export const clusterFacts = {
       when: 'at once',
       passEvidence: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
     }),
+    // This fact also stands for the requests that every health check begins with.
     what: "nodes, guests, storages, pools; the token's privileges",
     requestsPerCluster: 6,
   },
@@ -66,7 +68,8 @@ export const clusterFacts = {
       isFreeOfLogText: true,
       when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
       passEvidence: forAllObjects<Quorum>(({ nodes, votes, tooFewVotes }) => ({
-        counts: nodes.length === 0 || (votes ?? tooFewVotes),
+        // A standalone node has no votes to count.
+        counts: nodes.length === 0 ? true : (votes ?? tooFewVotes),
       })),
     },
   ),

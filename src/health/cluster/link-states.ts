@@ -66,9 +66,11 @@ function lastLoggedState(journal: Journal | undefined, peer: CorosyncNode, link:
     skippedUntil = 0,
   } = journal;
   const toPeer = links.filter((state) => state.peer === peer.nodeId);
-  // A link that doesn't come up when corosync starts is never logged as down.
-  const neverUp = startedAt === undefined || toPeer.length === 0 ? undefined : { isUp: false, time: startedAt };
-  const last = toPeer.find((state) => state.link === link) ?? neverUp;
+  // A link that doesn't come up when corosync starts is never logged. So if the journal has that start, and lines about the
+  // peer's other links, silence means that this one has been down since.
+  const isSilenceConclusive = startedAt !== undefined && toPeer.length > 0;
+  const stateIfUnlogged = isSilenceConclusive ? { isUp: false, time: startedAt } : undefined;
+  const last = toPeer.find((state) => state.link === link) ?? stateIfUnlogged;
   // A network fault tends to flood the journal, and the link may have changed again among the lines that were skipped.
   return last === undefined || last.time < skippedUntil ? [] : [last];
 }

@@ -19,6 +19,7 @@ export const linkFacts = {
     isReadLast: true,
     isFreeOfLogText: true,
     when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
+    // A finding about a link counts as resolved only if that link is listed here, that is, known to be up.
     passEvidence: {
       mustList: 'node',
       objects: (connections: readonly CorosyncLink[]) =>

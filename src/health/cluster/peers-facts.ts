@@ -37,7 +37,7 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
     const { data: areAllRead, factGaps } = await readFullScan(context, details);
     const hasOtherNodes = node !== undefined && base.inventory.nodes.length > 1;
     const otherNodesGap = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
-    return { data: areAllRead && [], factGaps: hasOtherNodes ? [...factGaps, otherNodesGap] : factGaps };
+    return { data: areAllRead ? [] : undefined, factGaps: hasOtherNodes ? [...factGaps, otherNodesGap] : factGaps };
   }
   const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== subjectGuest);
   const guestsToRead = others

@@ -96,20 +96,9 @@ export const diskChecks: readonly Check[] = [
       judgeDisks(smart)
         .filter(({ failing, signs }) => !failing && signs.length > 0)
         .flatMap((judgedDisk): readonly Finding[] => {
-          const { on, signs } = judgedDisk;
           const zfsFaults = poolFaults(judgedDisk, zfsPools);
           const load = storageMap && loadOnDisk(storageMap, judgedDisk.node, judgedDisk.disk);
-          const remark = blamesCable(judgedDisk) ? CHECK_CABLE : withBootAdvice(load, WATCH);
-          // Even a low count matters if ZFS has errors on the same disk.
-          const alarms = signs.filter(({ severity }) => severity !== 'info');
-          const faults = alarms.length === 0 && zfsFaults.length > 0 ? signs : alarms;
-          const mildSigns = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
-          if (faults.length === 0) return [{ on, evidence: mildSigns.join(', '), severity: 'info', remark }];
-          const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
-          const advice = { remark: severity === 'critical' ? withBootAdvice(load, REPLACE) : remark };
-          return faults.map(({ what, text }) =>
-            withLoad({ on, fault: what, evidence: [text, ...mildSigns, ...zfsFaults].join('; '), severity, ...advice }, load),
-          );
+          return signFindings(judgedDisk, zfsFaults, load);
         }),
   }),
   defineCheck({
@@ -182,6 +171,27 @@ export const diskChecks: readonly Check[] = [
       ),
   }),
 ];
+
+/** Returns an alarm for each serious sign of a disk, or one info finding if all are mild. */
+function signFindings(judgedDisk: JudgedDisk, zfsFaults: readonly string[], load: Load | undefined): readonly Finding[] {
+  const { on, signs } = judgedDisk;
+  const seriousSigns = pickSeriousSigns(signs, zfsFaults);
+  const mildTexts = signs.filter((sign) => !seriousSigns.includes(sign)).map(({ text }) => text);
+  const watchAdvice = blamesCable(judgedDisk) ? CHECK_CABLE : withBootAdvice(load, WATCH);
+  if (seriousSigns.length === 0) return [{ on, evidence: mildTexts.join(', '), severity: 'info', remark: watchAdvice }];
+
+  const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
+  const remark = severity === 'critical' ? withBootAdvice(load, REPLACE) : watchAdvice;
+  return seriousSigns.map(({ what, text }) =>
+    withLoad({ on, fault: what, evidence: [text, ...mildTexts, ...zfsFaults].join('; '), severity, remark }, load),
+  );
+}
+
+function pickSeriousSigns(signs: DiskVerdict['signs'], zfsFaults: readonly string[]): DiskVerdict['signs'] {
+  const alarming = signs.filter(({ severity }) => severity !== 'info');
+  // Even a low count matters if ZFS has errors on the same disk.
+  return alarming.length === 0 && zfsFaults.length > 0 ? signs : alarming;
+}
 
 /** Adds what else it takes to replace a disk that holds the node's system. */
 function withBootAdvice(load: Load | undefined, remark: string): string {

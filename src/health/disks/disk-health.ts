@@ -174,7 +174,12 @@ function rawValuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
 function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
   return (smart?.attributes ?? [])
     .filter(({ name }) => FAILURE_COUNTERS.some(({ named }) => named.test(name)))
-    .filter(({ raw = '', value }) => parseCount(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
+    .filter(({ raw = '', value }) => {
+      // 2^16 real errors would have lowered the normalised value, and no disk counts billions.
+      const looksHealthy = Number(value) >= 100;
+      const implausibleCount = looksHealthy ? 2 ** 16 : 2 ** 32;
+      return parseCount(raw) >= implausibleCount;
+    });
 }
 
 /** Returns the raw values without the packed counters. */

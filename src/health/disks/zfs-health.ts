@@ -42,8 +42,8 @@ function faultyDevices(device: ZfsDevice): readonly ZfsDevice[] {
   const { state, children } = device;
   const faultyChildren = children.flatMap(faultyDevices);
   if (faultyChildren.length > 0) return faultyChildren;
-  // A group counts errors itself if ZFS can't tell which of its disks returned the bad data.
   const isOut = children.length === 0 && state !== undefined && state !== 'ONLINE' && state !== 'AVAIL';
+  // A group can be the lowest: it counts errors itself if ZFS can't tell which of its disks returned the bad data.
   return isOut || errorCounts(device).length > 0 ? [device] : [];
 }
 
@@ -92,7 +92,9 @@ export function lastScan({ detail }: ZfsPool): Scan | 'never' | undefined {
   // Take the first time, such as `Jan 12 00:24:01 2025`. The API appends further lines, such as the start of a paused scrub
   // or a warning about a checkpoint.
   const time = Date.parse(`${/\w{3} +\d+ \d\d:\d\d:\d\d \d{4}/.exec(scan)?.[0]} UTC`) / 1000;
-  return form === undefined || Number.isNaN(time) ? undefined : { kind: form[1], outcome: form[2], time };
+  if (form === undefined || Number.isNaN(time)) return undefined;
+  const [, kind, outcome] = form;
+  return { kind, outcome, time };
 }
 
 /** The state of a RAIDZ expansion that hasn't finished. It pauses after a disk's errors, until a resilver or a clear. */

@@ -70,6 +70,7 @@ export const firewallChecks: readonly Check[] = [
         if (levelEnabled('node', firewall.options)) return [];
         const nodeRuleCount = enabledRules(firewall.rules).length;
         const datacenterOn = clusterFirewall && levelEnabled('cluster', clusterFirewall.options);
+        const mayDatacenterBeOn = datacenterOn ?? true;
         const rules = [
           ...(nodeRuleCount === 0 ? [] : [counted(nodeRuleCount, 'node rule')]),
           // Report the node even if it has no rules, because disabling its firewall also bypasses the datacenter's default policy.
@@ -79,7 +80,7 @@ export const firewallChecks: readonly Check[] = [
         // Without any rule for nodes, the firewall is there for the guests alone.
         const hasRules = nodeRuleCount + enabledRules(clusterFirewall?.rules ?? []).length > 0;
         const [uplink] = publicUplinks(networks?.get(node));
-        const matters = datacenterOn !== false && (hasRules || uplink !== undefined);
+        const matters = mayDatacenterBeOn && (hasRules || uplink !== undefined);
         const evidence = `not applied: ${rules.join(', plus ')}${uplink === undefined ? '' : `; public address ${uplink.address}`}`;
         return [{ on: onNode(node), evidence, severity: matters ? 'warning' : 'info' }];
       }),

@@ -15,7 +15,7 @@ import {
   readSecurityGroups,
 } from '../../pve/firewall/read-rules.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
-import { clusterFact, type Facts, nodeFact, type PerNode, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
+import { clusterFact, type Facts, nodeFact, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
 import { readEveryFirewall } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
@@ -51,7 +51,7 @@ export const firewallFacts = {
     when: ofSafeguards,
     passEvidence: NODE_SETTINGS,
   }),
-  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, {
+  vnetFirewalls: clusterFact('VNet firewalls', 1 + MAX_VNETS, readVnetFirewalls, {
     isFreeOfLogText: true,
     when: 'never',
     passEvidence: COMPLETE,
@@ -94,7 +94,7 @@ async function readGuestFirewall(call: Call, { guest }: GuestDetail, { once }: R
 }
 
 /** Reads VNet firewalls (8.3 and later). Skips VNets that are pending creation or deletion. */
-async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<LevelRules> | undefined>> {
+async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<ReadonlyMap<string, LevelRules> | undefined>> {
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
   if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };

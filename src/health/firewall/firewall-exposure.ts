@@ -153,11 +153,13 @@ function nodeExposureFindings(
   const reaches = ({ rule: { iface } }: Opening): readonly Reach[] =>
     nodes.length === 0 ? [reachOf(undefined, iface)] : nodes.map(([, network]) => reachOf(network, iface));
   const openings = openingsIn(rules, names).filter((opening) => reaches(opening).some((reach) => reach !== 'inner'));
-  const limitsManagement = Array.isArray(names.set('dc', MANAGEMENT));
+  const hasManagementIpSet = Array.isArray(names.set('dc', MANAGEMENT));
   const isAlarming = (opening: Opening): boolean => {
-    if (opening.hasExceptions && hasSecondFactors && opening.ports.every((port) => LOGIN_PORTS.includes(port))) return false;
+    const isDeliberateAndGuarded =
+      opening.hasExceptions && hasSecondFactors && opening.ports.every((port) => LOGIN_PORTS.includes(port));
+    if (isDeliberateAndGuarded) return false;
     // On a private network, the node is no more open than by default, unless the owner has tried to limit it.
-    return reaches(opening).some(mayBePublic) || opening.undoesLimit || limitsManagement;
+    return reaches(opening).some(mayBePublic) || opening.undoesLimit || hasManagementIpSet;
   };
   const node = on.node ?? nodes[0]?.[0];
   return groupIntoFaults(openings).map(({ faultOpenings, ...fault }): Finding => {

@@ -231,7 +231,7 @@ export const haChecks: readonly Check[] = [
       const stoppedVmids = new Set(guests.filter((guest) => guest.status === 'stopped').map((guest) => guest.vmid));
       const vmidsWithTask = new Set(running.map(taskVmid));
       const deadLrms = managersWithRole(status, 'lrm').filter(
-        (manager) => noHeartbeatFindings(manager, status, undefined, context).length > 0,
+        (manager) => silentFor(manager, status, context.now * 1000) !== undefined,
       );
       const frozen = resourcesInStates(status, ['freeze']).filter(
         (resource) => resource.requested === 'started' && deadLrms.some((manager) => manager.node === resource.node),

@@ -126,7 +126,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'use a mapping or a shared storage that other nodes have too, or pin the guest to its node with a strict HA rule',
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, HARDWARE, 'lxc')),
+    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, hardwareTopics(recovery.guest))),
   }),
   defineCheck({
     id: 'PVE-G18',
@@ -140,7 +140,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'replicate its ZFS disks or move them to shared storage; a container must be stopped for the move',
     needs: ['placement'],
     undecided: underUnknownRules,
-    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, LOCAL_DISKS, 'qemu')),
+    judge: ({ placement }) => reportObstacles(placement, (recovery) => blockers(recovery, localDiskTopics(recovery.guest))),
   }),
   defineCheck({
     id: 'PVE-W20',
@@ -226,12 +226,17 @@ function pickRisks(...topics: readonly Topic[]): (recovery: Recovery) => readonl
     verdict === 'no' ? [] : obstacles.filter(({ what, recovery }) => recovery === 'risky' && topics.includes(what));
 }
 
-/**
- * Returns the obstacles on these topics that block a recovery.
- *
- * @param hostPathsOf the type of guest whose host paths count too: a VM's are disks, a container's are directories
- */
-function blockers({ guest, obstacles }: Recovery, topics: readonly Topic[], hostPathsOf: 'qemu' | 'lxc'): readonly Obstacle[] {
-  const allTopics = guest.type === hostPathsOf ? [...topics, 'host paths'] : topics;
-  return obstacles.filter(({ what, recovery }) => recovery === 'no' && allTopics.includes(what));
+/** Returns the obstacles on these topics that block a recovery. */
+function blockers({ obstacles }: Recovery, topics: readonly Topic[]): readonly Obstacle[] {
+  return obstacles.filter(({ what, recovery }) => recovery === 'no' && topics.includes(what));
+}
+
+/** A container's host paths are directories of its node, and count as hardware. */
+function hardwareTopics({ type }: Guest): readonly Topic[] {
+  return type === 'lxc' ? [...HARDWARE, 'host paths'] : HARDWARE;
+}
+
+/** A VM's host paths are disks. */
+function localDiskTopics({ type }: Guest): readonly Topic[] {
+  return type === 'qemu' ? [...LOCAL_DISKS, 'host paths'] : LOCAL_DISKS;
 }

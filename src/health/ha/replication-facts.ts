@@ -6,9 +6,11 @@ import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../p
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
 import { EXTRA } from '../engine/pass-evidence.ts';
 
+const REQUESTS_FOR_JOB_LIST = 1;
+
 const replication = clusterFact(
   'replication jobs',
-  1,
+  REQUESTS_FOR_JOB_LIST,
   async ({ call, base, node }) => {
     const { data, ...gaps } = await readReplication(call, base.inventory, node);
     return withGaps(data, gaps, base.guests);
@@ -16,6 +18,7 @@ const replication = clusterFact(
   {
     requestsPerNode: 1,
     when: 'at once',
+    // A finding counts as resolved only once its job has synced. Disabling the job resolves just those that need no `result`.
     passEvidence: {
       objects: ({ jobs }) =>
         jobs.map(({ job, state }) => ({ name: job.id, state: job.disabled || state?.lastSync, result: !job.disabled })),
@@ -28,7 +31,7 @@ export const replicationFacts = {
   /** The jobs' settings without their state, so that a node that is down leaves no gap. */
   replicationJobs: clusterFact(
     'replication jobs',
-    1,
+    REQUESTS_FOR_JOB_LIST,
     async ({ call, base: { inventory } }) => {
       const canReplicate = inventory.nodes.length > 1 && inventory.storages.some(({ plugin }) => plugin === 'zfspool');
       return withGaps(canReplicate ? await readReplicationJobs(call, inventory) : []);

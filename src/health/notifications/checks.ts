@@ -281,7 +281,8 @@ function lostTargetFindings(
   const working = workingMatchers(notifications);
   const isDelivered = working.includes(matcher) || working.some(({ when }) => when.kind === 'constant' && when.matches);
   if (isDelivered) return [{ ...finding, evidence: `${finding.evidence}; another target gets them`, severity: 'info' }];
-  return unknownFallbacks(matcher, notifications).length > 0 ? [] : [finding];
+  const mayBeDelivered = unknownFallbacks(matcher, notifications).length > 0;
+  return mayBeDelivered ? [] : [finding];
 }
 
 /** The matchers that may pass on everything in place of one that has no working target. */

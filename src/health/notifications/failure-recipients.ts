@@ -60,28 +60,42 @@ export function undecidedMatchers(job: FailingJob, notifications: Notifications)
 /** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
-  const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher.when, job) }));
-  const certainTargets = new Set(
-    answers.flatMap(({ matcher, sends }) => (sends === 'always' ? matcher.targets.filter((name) => !isOff(name)) : [])),
-  );
-  const anyHour = { ...job, schedule: undefined };
-  const conditional = answers.flatMap(({ matcher, sends }) => {
-    const others = matcher.targets.filter((name) => !certainTargets.has(name) && !isOff(name));
-    // If a matcher's schedule excludes the time when the job runs, still list its targets, because this misconfiguration is easy to
-    // overlook.
-    const isConditional = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher.when, anyHour) !== 'never');
-    return isConditional && others.length > 0
-      ? [{ sends, text: `${others.join(', ')} (${undecidedConditionsText(matcher, anyHour)})` }]
-      : [];
+  const verdicts = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher.when, job) }));
+
+  const alwaysSending = verdicts.filter(({ sends }) => sends === 'always');
+  const certainTargets = targetsOf(alwaysSending).filter((name) => !isOff(name));
+  const conditional = verdicts.flatMap((verdict) => {
+    const furtherTargets = verdict.matcher.targets.filter((name) => !certainTargets.includes(name) && !isOff(name));
+    return describeConditionalTargets(furtherTargets, verdict, job) ?? [];
   });
-  const mayReachSomeone = certainTargets.size > 0 || conditional.some(({ sends }) => sends === 'sometimes');
-  const parts = [
+  const disabledTargets = targetsOf(verdicts).filter(isOff);
+
+  const mayReachSomeone = certainTargets.length > 0 || conditional.some(({ sends }) => sends === 'sometimes');
+  return [
     ...(mayReachSomeone ? [] : ['nobody']),
-    ...(certainTargets.size > 0 ? [[...certainTargets].join(', ')] : []),
+    ...(certainTargets.length > 0 ? [certainTargets.join(', ')] : []),
     ...conditional.map(({ text }) => text),
-    ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} (disabled)`),
-  ];
-  return parts.join('; ');
+    ...disabledTargets.map((name) => `${name} (disabled)`),
+  ].join('; ');
+}
+
+interface MatcherVerdict {
+  readonly matcher: NotificationMatcher;
+  readonly sends: Coverage;
+}
+
+function targetsOf(verdicts: readonly MatcherVerdict[]): readonly string[] {
+  return [...new Set(verdicts.flatMap(({ matcher }) => matcher.targets))];
+}
+
+/** Names the targets with the condition under which the matcher sends to them. Undefined if there is no such condition. */
+function describeConditionalTargets(targets: readonly string[], { matcher, sends }: MatcherVerdict, job: FailingJob) {
+  const jobAtAnyHour = { ...job, schedule: undefined };
+  // A matcher whose hours exclude the job's schedule is listed too, because that mistake is easy to overlook.
+  const missesOnlyByHour = sends === 'never' && sendsFor(matcher.when, jobAtAnyHour) !== 'never';
+  const isConditional = sends === 'sometimes' || missesOnlyByHour;
+  if (!isConditional || targets.length === 0) return undefined;
+  return { sends, text: `${targets.join(', ')} (${undecidedConditionsText(matcher, jobAtAnyHour)})` };
 }
 
 /**

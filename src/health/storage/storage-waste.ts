@@ -24,13 +24,13 @@ export function wasteOn(
 ): { readonly evidence: string; readonly remark: string } | undefined {
   // On ZFS, a container has a dataset, which reserves nothing and frees deleted data without a trim.
   const usersOfBlockVolumes = users.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
-  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || usersOfBlockVolumes.length === 0;
+  const hasOnlyDatasets = usersOfBlockVolumes.length === 0;
+  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || hasOnlyDatasets;
   if (!isThin || !areAllUsersKnown || users.length === 0) return undefined;
   const neededBytes = sum(users.map((use) => maxBytesUsedBy(use, fileSystems)));
   if (neededBytes > used * (1 - MIN_WASTED_SHARE)) return undefined;
   const usageText = `its guests use at most ${formatBytes(neededBytes)}`;
-  if (usersOfBlockVolumes.length === 0)
-    return { evidence: `${usageText}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
+  if (hasOnlyDatasets) return { evidence: `${usageText}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
   const withoutDiscard = users.flatMap(({ guest, disks }) =>
     disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
   );

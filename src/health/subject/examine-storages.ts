@@ -4,7 +4,7 @@
  */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { checkContext, type RankedFinding } from '../../findings/check.ts';
+import { type CheckFinding, checkContext, type RankedFinding } from '../../findings/check.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
 import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -121,7 +121,7 @@ export async function examineStorages(
 }
 
 function collectWriteStops(
-  findings: Parameters<typeof writeStopsOf>[1],
+  findings: readonly CheckFinding[],
   pools: ReadonlyMap<string, Dependencies>,
   examined: Examined,
 ): readonly WriteStop[] {

@@ -37,7 +37,9 @@ export async function judgeTargets(
 export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
   const replicated = guests.filter(({ vmid }) => model.replicas.has(vmid));
   const replicas = replicated.flatMap(({ vmid }) => model.replicas.get(vmid) ?? []);
-  return judgeTargets(call, model, replicated, unique(replicas.flatMap(({ job }) => job.target ?? [])), true);
+  const targetNodes = unique(replicas.flatMap(({ job }) => job.target ?? []));
+  const isReplication = true;
+  return judgeTargets(call, model, replicated, targetNodes, isReplication);
 }
 
 export function storagesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {

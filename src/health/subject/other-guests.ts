@@ -19,7 +19,9 @@ type Configs = ConfigScan['configs'];
 /** The guests whose configurations these checks need, if any. */
 export function otherGuestsFor(checks: readonly Check[], findings: readonly RankedFinding[], inventory: Inventory) {
   const guests = readableGuests(inventory);
-  if (factsOf(checks).has('peers')) return guests;
+  const comparesGuests = factsOf(checks).has('peers');
+  if (comparesGuests) return guests;
+  // Otherwise only the possible users of a broken object matter.
   const findingsToGrade = findings.filter((finding) => checks.some((check) => check === finding.check && gradesByUsers(check)));
   if (!findingsToGrade.some(isFault)) return undefined;
   return guests.filter((guest) => findingsToGrade.some((finding) => canUse(guest, finding, inventory)));
@@ -69,6 +71,7 @@ export function withOtherGuests(facts: HealthFacts, others: Reading<Configs>): H
     ...facts,
     details: { ...details, data: new Map(allDetails.map((detail) => [detail.guest.vmid, detail])) },
     storageMap: { ...storageMap, data: map },
+    // The other guests are now in `details`, so `peers` carries only their gaps.
     peers: { data: [], factGaps: toFactGaps(others) },
   };
 }

@@ -114,9 +114,8 @@ export function isBackground(checkFinding: CheckFinding, subject: Subject): bool
 /** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
 export function isPressing(checkFinding: CheckFinding, subject: Subject): boolean {
   if (!isFault(checkFinding) || isBackground(checkFinding, subject)) return false;
-  return (
-    subject.guest === undefined || isOwn(checkFinding, subject) || checkFinding.severity === 'critical' || hinders(checkFinding)
-  );
+  if (subject.guest === undefined) return true;
+  return isOwn(checkFinding, subject) || checkFinding.severity === 'critical' || hinders(checkFinding);
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */

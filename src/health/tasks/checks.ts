@@ -31,7 +31,7 @@ interface TaskFault {
   readonly title?: string | undefined;
   readonly reason: string | undefined;
   /** Why it needs no action any more. */
-  readonly outcome?: string | undefined;
+  readonly whyHarmless?: string | undefined;
   readonly causedBy?: readonly Cause[] | undefined;
 }
 
@@ -54,7 +54,7 @@ export const taskChecks: readonly Check[] = [
       toFindings(
         streaksOf(ended, aftermath.latestTasks ?? [], 'failed')
           .flatMap((streak) => attributeFailure(toFault(streak, taskCauses), aftermath.failedRuns, guestOutcomes))
-          .map((failure) => ({ ...failure, outcome: whyNoActionNeeded(failure.streak, aftermath) })),
+          .map((failure) => ({ ...failure, whyHarmless: whyNoActionNeeded(failure.streak, aftermath) })),
       ),
   }),
   defineCheck({
@@ -211,11 +211,11 @@ function locksLeftBy(task: Task): readonly Cause[] {
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
 function toFindings(faults: readonly TaskFault[]): readonly Finding[] {
   return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((sameFaults) => {
-    const { streak, fault, title, reason, outcome, causedBy } =
-      sameFaults.find((entry) => entry.outcome === undefined) ?? sameFaults[0];
+    const { streak, fault, title, reason, whyHarmless, causedBy } =
+      sameFaults.find((entry) => entry.whyHarmless === undefined) ?? sameFaults[0];
     const { type, node } = streak.last;
     const count = sameFaults.reduce((sum, entry) => sum + entry.streak.count, 0);
-    const details = [count > 1 && `${count} times`, outcome];
+    const details = [count > 1 && `${count} times`, whyHarmless];
     return {
       on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
       fault,
@@ -224,7 +224,7 @@ function toFindings(faults: readonly TaskFault[]): readonly Finding[] {
       evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, MAX_REASON_CHARS)]),
       figures: withDetails(title ?? fault, details),
       reason,
-      ...(outcome === undefined ? { causedBy } : { severity: 'info' }),
+      ...(whyHarmless === undefined ? { causedBy } : { severity: 'info' }),
     };
   });
 }

@@ -88,10 +88,16 @@ function attributeToUnfinishedGuest(task: Task, log: BackupLog | undefined): rea
   return log?.guests.filter(({ result }) => result === 'unfinished').map(({ vmid }) => ({ ...task, id: String(vmid) })) ?? [];
 }
 
-const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
-  isFreeOfLogText: true,
-  ...LISTING,
-});
+const WITH_DESTINATIONS = false;
+const notifications = clusterFact(
+  'notification targets and matchers',
+  2,
+  ({ call }) => readNotifications(call, WITH_DESTINATIONS),
+  {
+    isFreeOfLogText: true,
+    ...LISTING,
+  },
+);
 const onlySendmailTargets = derivedFact(notifications, reliesOnLocalMail, { when: 'never', passEvidence: COMPLETE });
 
 export const taskFacts = {

@@ -9,9 +9,9 @@ import { MINUTE } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 
 /** Tasks that bring a guest into a state, with that state. */
-const INTENDED_STATES: readonly (readonly [readonly Action[], string])[] = [
-  [['start', 'resume', 'ha-start'], 'running'],
-  [['shutdown', 'stop', 'ha-stop'], 'stopped'],
+const INTENDED_STATES: readonly { readonly actions: readonly Action[]; readonly state: string }[] = [
+  { actions: ['start', 'resume', 'ha-start'], state: 'running' },
+  { actions: ['shutdown', 'stop', 'ha-stop'], state: 'stopped' },
 ];
 
 /** The status of a task that was stopped from outside. */
@@ -45,11 +45,11 @@ export function whyNoActionNeeded(
   );
   const isGone = allGuests !== undefined && !allGuests.some(isTaskGuest);
   if (isGone && laterSuccesses.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
-  const [similarActions, intendedState] = INTENDED_STATES.find(([actions]) => isTaskType(failedTask, ...actions)) ?? [];
-  if (similarActions === undefined) return undefined;
-  if (guests?.find(isTaskGuest)?.status === intendedState) return `${intendedState} now`;
+  const intent = INTENDED_STATES.find(({ actions }) => isTaskType(failedTask, ...actions));
+  if (intent === undefined) return undefined;
+  if (guests?.find(isTaskGuest)?.status === intent.state) return `${intent.state} now`;
   // HA's own task only leaves a request, so its success proves nothing.
-  return laterSuccesses.some((next) => isTaskType(next, ...similarActions) && !isHaRequest(next)) ? 'succeeded later' : undefined;
+  return laterSuccesses.some((next) => isTaskType(next, ...intent.actions) && !isHaRequest(next)) ? 'succeeded later' : undefined;
 }
 
 /** Whether a task ended while its node shut down. Such a task has the same status as one that its user stopped. */

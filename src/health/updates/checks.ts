@@ -35,11 +35,12 @@ export const updateChecks: readonly Check[] = [
       [...updates].flatMap(([node, list]): Finding[] => {
         const fixes = list.filter(isDebianFix).map((update) => update.name);
         if (fixes.length === 0) return [];
-        const isBacklog = fixes.length >= MIN_UPDATE_BACKLOG && overdueUptime(node, nodes) !== undefined;
-        const isNeglected = fixes.length >= MIN_NEGLECTED_UPDATES && isPastFirstMaintenance(certificates?.get(node), now);
-        // A point release of Debian brings dozens at once, also to a node that is updated every week.
-        const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= MIN_UPDATE_BACKLOG;
-        const severity = (isBacklog || isNeglected) && !isKeptUp ? 'warning' : 'info';
+        // Some waiting fixes suggest neglect only with a long uptime, and many do on any but a fresh installation.
+        const hasMissedMaintenance = fixes.length >= MIN_UPDATE_BACKLOG && overdueUptime(node, nodes) !== undefined;
+        const hasVeryMany = fixes.length >= MIN_NEGLECTED_UPDATES && isPastFirstMaintenance(certificates?.get(node), now);
+        // A recent upgrade excuses both, because a point release of Debian brings dozens at once.
+        const wasUpgradedLately = (recentUpgrades?.get(node) ?? 0) >= MIN_UPDATE_BACKLOG;
+        const severity = (hasMissedMaintenance || hasVeryMany) && !wasUpgradedLately ? 'warning' : 'info';
         return [{ on: onNode(node), evidence: shortList(fixes), severity, change: upgradeAdvice(node) }];
       }),
   }),

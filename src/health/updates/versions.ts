@@ -167,10 +167,12 @@ function laggingNodeFindings({ name, versions }: Drift): readonly Finding[] {
 function catchUpAdvice(node: string, version: string, newest: string): Omit<Finding, 'on' | 'evidence'> {
   const differsIn = (part: RegExp): boolean => part.exec(version)?.[0] !== part.exec(newest)?.[0];
   const command = overSsh(node, 'pveversion');
-  if (differsIn(/^\d+/))
+  const isMajorReleaseBehind = differsIn(/^\d+/);
+  if (isMajorReleaseBehind)
     return { command, remark: "follow Proxmox's upgrade guide: apt alone doesn't lead to the next major release" };
   // Nodes are updated one after the other, so patch levels such as 9.2.10 and 9.2.11 differ all the time.
-  return { command, change: upgradeAdvice(node), severity: differsIn(/^\d+\.\d+/) ? 'warning' : 'info' };
+  const isMinorReleaseBehind = differsIn(/^\d+\.\d+/);
+  return { command, change: upgradeAdvice(node), severity: isMinorReleaseBehind ? 'warning' : 'info' };
 }
 
 function driftText(drift: Drift): string {

@@ -1,0 +1,185 @@
+/**
+ * Judges a storage that is full or nearly so (PVE-S03). Its *outlook* holds its free bytes and its forecast. Its `known` users are
+ * the guests whose configurations were read; `isWhole` means that there can be no others.
+ */
+
+import { formatBytes, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import { type Cause, type Finding, type FindingTarget, onPart, onStorage, type StateAdvice } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { DATASTORE_FILLING, FREE_ZFS_SPACE, POOL_HAS_ROOM, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
+import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
+import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { poolUnder } from '../../models/storage-map/storage-map.ts';
+import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { FactData } from '../all-facts.ts';
+import { whenFull } from '../engine/define-check.ts';
+import { withAmpleRoom } from './ample-room.ts';
+import { ALL_ALLOCATED, FULL, NEARLY_FULL, THIN_POOL_FULL } from './space-states.ts';
+import { type StorageUsers, usersOf } from './storage-users.ts';
+import { wasteOn } from './storage-waste.ts';
+
+const GIB = 2 ** 30;
+/** With this much room and no forecast against it, a high percentage is less urgent. */
+const AMPLE_FREE_BYTES = 1024 * GIB;
+/** The kinds of content that guests and jobs write. The others are uploaded by hand. */
+const GROWING_CONTENT: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'backup']);
+
+type FullnessFacts = Pick<FactData, 'nodes'> & {
+  readonly [K in 'fillings' | 'storageMap' | 'allGuests' | 'fileSystems' | 'replicationJobs']: FactData[K] | undefined;
+};
+
+/** Reports a storage that is full or nearly so. Space that is only set aside for guests' disks is less urgent than written data. */
+export function fullnessFinding(storage: Storage, facts: FullnessFacts, context: CheckContext): Finding | undefined {
+  const { nodes, storageMap } = facts;
+  const outlook = outlookOf(storage, facts.fillings);
+  const severityByShare = fullnessOf(storage, outlook?.free, context.threshold);
+  // The root file system has its own check.
+  if (severityByShare === undefined || isOnRoot(storage, nodes)) return undefined;
+
+  const on = storageTarget(storage, nodes);
+  const users = usersOf(storage.storage, storage.nodes, facts);
+  const usage = `${wholePercent(shareOf(storage.used, storage.total))} of ${formatBytes(storage.total ?? 0)}`;
+  const pool = storageMap?.zfsPools?.get(storage.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(storage));
+  const poolHasRoom = isFullerThanPool(storage, pool);
+  const isReserved = poolHasRoom && reservesDisks(storage, users);
+  const advice = zfsAdvice(storage, isReserved, poolHasRoom);
+
+  // Plain (thick) LVM allocates each disk in full, so its guests can always write. The same goes for reserved ZFS volumes.
+  const guestsHaveTheirSpace = isThick(storage) || (isReserved && hasOnlyVmDisks(users));
+  if (guestsHaveTheirSpace) {
+    const replicated = severityByShare === 'critical' ? replicatedVmids(users, facts.replicationJobs) : [];
+    const allocation = isReserved
+      ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
+      : 'allocated';
+    return { on, ...gradeAllocation(`${usage} ${allocation}`, replicated), ...ALL_ALLOCATED, ...advice };
+  }
+
+  const fillText = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, context)].join(', ');
+  const waste = wasteOn(storage, users, facts.fileSystems);
+  const isFull = isUsedUp(storage.used, storage.total) || outlook?.free === 0;
+  return {
+    on,
+    severity: gradeFullness(storage, severityByShare, outlook, users, context),
+    evidence: waste === undefined ? fillText : `${fillText}; ${waste.evidence}`,
+    ...advice,
+    remark: waste?.remark ?? advice.remark,
+    ...(isFull ? FULL : NEARLY_FULL),
+    ...fullStorageAdvice(storage, outlook?.free, isReserved),
+    causedBy: fullPoolCauses(storage, storageMap?.definitions, storageMap),
+  };
+}
+
+export type Grade = Pick<Finding, 'severity' | 'evidence'>;
+
+/** Grades a storage whose space is set aside for its guests. That is a warning only if it endangers their replication. */
+function gradeAllocation(usage: string, replicated: readonly number[]): Grade {
+  if (replicated.length === 0)
+    return { severity: 'info', evidence: `${usage}; that stops new disks and snapshots, but no guest` };
+  return { severity: 'warning', evidence: `${usage}; replication of ${shortList(replicated)} needs room for snapshots` };
+}
+
+/** Finds a storage's forecast. Facts are read separately, so the same storage is a different object in each. */
+export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[] = []): StorageForecast | undefined {
+  return outlooks.find(
+    (candidate) => candidate.storage.storage === storage.storage && candidate.storage.nodes[0] === storage.nodes[0],
+  );
+}
+
+/**
+ * Says which writes fail on a storage, with any advice that is particular to its type.
+ *
+ * @param isReserved whether VM disks have their space set aside, and so can still be written
+ */
+function fullStorageAdvice({ plugin, used, total }: Storage, free: number | undefined, isReserved: boolean): StateAdvice {
+  const pluginAdvice = plugin === 'pbs' ? DATASTORE_FILLING : {};
+  // With no free bytes but less than 100% used, only some writes fail: root may still write to the file system's reserve.
+  if (!isUsedUp(used, total)) return free === 0 ? { ...pluginAdvice, stopsWrites: 'some' } : pluginAdvice;
+  if (plugin === 'lvmthin') return THIN_POOL_FULL;
+  return { ...pluginAdvice, stopsWrites: isReserved ? 'some' : 'all' };
+}
+
+/** Adjusts the severity that the percentage alone gives, by the storage's content, its forecast and its free bytes. */
+function gradeFullness(
+  { content, used = 0, total = 0 }: Storage,
+  severityByShare: 'critical' | 'warning',
+  outlook: StorageForecast | undefined,
+  { known }: StorageUsers,
+  context: CheckContext,
+): Severity {
+  const hasBindMount = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
+  const hasOnlyUploads = content.length > 0 && !content.some((kind) => GROWING_CONTENT.has(kind)) && !hasBindMount;
+  if (hasOnlyUploads) return 'info';
+  const urgency = severityByForecast(outlook, context);
+  if (urgency === 'critical') return 'critical';
+  const isFillingSoon = urgency !== undefined;
+  const freeBytes = outlook?.free ?? total - used;
+  if (isFillingSoon || freeBytes < AMPLE_FREE_BYTES) return severityByShare;
+  return withAmpleRoom(severityByShare, 'storage', context);
+}
+
+/** Unless it is sparse, a ZFS storage reserves a VM's disk in full, so it can be full while its pool has room. */
+function reservesDisks({ sparse }: Storage, { known }: StorageUsers): boolean {
+  return sparse !== true && known.some(({ guest }) => guest.type === 'qemu');
+}
+
+function zfsAdvice(storage: Storage, isReserved: boolean, poolHasRoom: boolean): StateAdvice {
+  const pool = zfsPoolOf(storage);
+  if (pool === undefined) return {};
+  const command = overSsh(storage.nodes[0] ?? '', 'zfs', 'list', '-o', 'space', '-r', pool);
+  if (isReserved) return { command, remark: RELEASE_RESERVATION };
+  return { command, remark: poolHasRoom ? POOL_HAS_ROOM : FREE_ZFS_SPACE };
+}
+
+function replicatedVmids({ known }: StorageUsers, jobs: FactData['replicationJobs'] = []): readonly number[] {
+  const copied = known.filter(({ disks }) => disks.some(({ options }) => !options.includes('replicate=0')));
+  return copied.map(({ guest }) => guest.vmid).filter((vmid) => jobs.some((job) => job.vmid === vmid && !job.disabled));
+}
+
+/** Whether only VMs use the storage. Nothing is reserved for a container, so it gets only what is left. */
+function hasOnlyVmDisks({ known, isWhole }: StorageUsers): boolean {
+  return isWhole && known.every(({ guest }) => guest.type === 'qemu');
+}
+
+/** Points to the findings that the datastore, Ceph pool or ZFS pool which a storage takes its space from is filling up. */
+export function fullPoolCauses(
+  storage: Storage,
+  definitions: FactData['definitions'] = [],
+  map?: FactData['storageMap'],
+): readonly Cause[] {
+  const definition = definitions.find((candidate) => candidate.storage === storage.storage);
+  if (definition?.backupServer !== undefined) return [{ check: 'PBS-D03', object: definition.backupServer.datastore }];
+  if (storage.plugin === 'rbd' || storage.plugin === 'cephfs') {
+    if (definition?.externalMonitors !== undefined) return [];
+    return [
+      { check: 'PVE-E07', storage: storage.storage },
+      { check: 'PVE-E07', name: `Ceph pool ${storage.place}` },
+      { check: 'PVE-E07', name: 'Ceph' },
+    ];
+  }
+  const [node = ''] = storage.nodes;
+  const underlying = map && definition && poolUnder(map, node, definition);
+  const pool = underlying?.kind === 'ZFS pool' ? underlying.name : zfsPoolOf(storage);
+  return pool === undefined ? [] : [{ check: 'PVE-D04', name: onPart(node, pool).name }];
+}
+
+export function severityByForecast(
+  outlook: StorageForecast | undefined,
+  context: CheckContext,
+): 'critical' | 'warning' | undefined {
+  const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
+  if (seconds === undefined || seconds > context.threshold('forecast-warning') * DAY) return undefined;
+  return seconds <= context.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
+}
+
+export function storageTarget(storage: Storage, nodes: readonly Node[]): FindingTarget {
+  return {
+    ...onStorage(storage.storage, storage.shared ? undefined : storage.nodes[0]),
+    nodes: storage.nodes.filter((node) => isOnline(nodes, node) && !storage.unreachableFrom.includes(node)),
+  };
+}
