@@ -160,6 +160,7 @@ export const accessChecks: readonly Check[] = [
     needs: ['access', 'users'],
     uses: ['networks', 'clusterFirewall', 'nodeFirewalls', 'securityGroups', 'firewallNames'],
     judge: ({ access, ...defences }) =>
+      /** Regrade the review's findings by whether a node's login page is open to the internet. */
       withOpenLogins(access.findings, openLogins(defences))
         .filter(({ code }) => code === PASSWORD_ONLY)
         .map((finding) => toHealthFinding(finding, access.findings)),

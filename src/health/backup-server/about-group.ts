@@ -1,4 +1,4 @@
-/** The parts that all findings about a backup group share. */
+/** The parts that all findings about a backup group (one guest's or host's snapshots) share. */
 
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';

@@ -1,4 +1,8 @@
-/** Checks the backup groups on a backup server. A group holds the snapshots (backups) of one guest or host. */
+/**
+ * Checks the backup groups on a backup server. A group holds the snapshots (backups) of one guest or host. It is `stale`
+ * once its next backup is overdue, and `dormant` once backups have stopped for long. The `survey` lists the server's jobs
+ * and groups.
+ */
 
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import type { Severity } from '../../findings/severity.ts';
@@ -195,7 +199,7 @@ function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): Ba
       remark: 'read its log; if it is stuck, stop the task on the backup server',
     };
   }
-  // A group also stays when all of its snapshots are deleted by hand.
+  // An empty group proves no failure by itself: it also stays when all of its snapshots are deleted by hand.
   if (state === 'empty')
     return { what: 'the group is empty', suffix: '', severity: failedTask === undefined ? 'info' : 'warning' };
   const suffix = `; ${fallbackText(verdict, context)}`;
@@ -254,8 +258,8 @@ function uncoveredNamespaceFindings(
 }
 
 /**
- * Whether a snapshot was never verified on this datastore. New ones don't count: a datastore can verify them on arrival,
- * which takes a while.
+ * Whether a snapshot was verified `never`, or only `elsewhere` before it was synced here. New ones don't count: a datastore
+ * can verify them on arrival, which takes a while.
  */
 function hasUnverifiedSnapshot({ verified }: GroupVerdict, { now }: ServerCheckContext): boolean {
   return [...verified].some(
@@ -296,15 +300,15 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
 }
 
 /**
- * Whether a group's recent backups go unverified. Without a job, they can still be verified on arrival, by hand, or before
- * they are synced here.
+ * Whether the newest snapshot that has had time to be verified never was. Even without a job, it could have been verified on
+ * arrival, by hand, or before it was synced here.
  */
 function isNobodyVerifying({ verified }: GroupVerdict, context: ServerCheckContext): boolean {
   const [, verification] = [...verified].find(([{ time }]) => context.now - time > USUAL_BACKUP_S) ?? [];
   return verification === 'never';
 }
 
-/** Whether a datastore is still in its grace period. Its oldest snapshot tells its age only while nothing is pruned. */
+/** Whether a datastore is still in its grace period, going by its usage history and its oldest snapshot. */
 function isNewDatastore(
   { datastore, space }: DatastoreReport,
   { groups, survey }: ServerReport,

@@ -1,3 +1,8 @@
+/**
+ * Reports damaged snapshots in a backup group (one guest's or host's backups). Snapshots share their data in chunks, so one
+ * bad chunk can spoil others too. `newestWritten` is the newest complete snapshot, whether or not it is damaged.
+ */
+
 import { isoTime, shortList } from '../../answer/units.ts';
 import { related } from '../../findings/finding.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
@@ -122,6 +127,7 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
 
 /** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
 function isNewestLost({ damaged, doubtful: possiblyDamaged, newestWritten }: GroupVerdict): boolean {
+  // If the chunk was missing from a snapshot that has since been removed, it is only a guess that this one needs it.
   const certainlyDamaged = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
   if (newestWritten === undefined) return false;
   return certainlyDamaged.includes(newestWritten) || (possiblyDamaged.has(newestWritten) && certainlyDamaged.some(lacksChunk));

@@ -104,7 +104,7 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
         reason,
       },
     ];
-  // Disks that have to spin up look the same as a dead mount.
+  // This is only a warning, because disks that have to spin up look the same as a dead mount.
   if (isSilent)
     return [
       {
@@ -162,6 +162,7 @@ function fillFindings(
   if (space === undefined || isS3) return [];
   const severity = fillSeverity(space, context);
   if (severity === undefined) return [];
+  // Only a token with this privilege sees all the datastore's prune jobs.
   const isUnpruned =
     survey.rights.has('Datastore.Audit', `/datastore/${datastore}`) &&
     survey.pruneJobs?.every((job) => job.datastore !== datastore || !isScheduled(job));
@@ -172,6 +173,7 @@ function fillFindings(
     garbageCollection !== undefined && !isScheduled(garbageCollection.job) && 'no garbage collection is scheduled',
     garbageCollection?.state === 'failed' && 'its garbage collection fails',
   ];
+  // Datastores on one file system fill together. Each points only to those before it, so that the first leads.
   const earlierStores = datastores.slice(0, datastores.indexOf(store));
   const onSameFileSystem = earlierStores.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
   // Garbage collection is missing (D04) or fails (S01), or another datastore fills the same file system.

@@ -53,7 +53,8 @@ export function jobValues(report: ServerReport): readonly ObjectValues[] {
 export function groupValues({ survey, groups }: ServerReport): readonly ObjectValues[] {
   return groups.map((verdict) => {
     const { group, state, snapshots, writing } = verdict;
-    // A stale copy is reported only while its original can't be seen. Seeing the original again repairs nothing.
+    // An out-of-date synced copy loses its finding once its original can be seen (`isCopy`). That is no repair, so its age
+    // is given as missing.
     const isStaleCopy = (state === 'stale' || state === 'dormant') && isCopy(verdict);
     const hasLastBackupEnded = writing === undefined;
     return {

@@ -1,4 +1,4 @@
-/** Checks a backup server's jobs: verify, sync, prune, tape and garbage collection (`gc`). */
+/** Checks a backup server's jobs: verify, sync, prune, tape and garbage collection (`gc`). A group holds one guest's backups. */
 
 import { shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
@@ -131,6 +131,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
   const { job, state, reasons: errorLines } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
+  // A job that pushes to a remote writes there, so this datastore can't be what ran full.
   const isPush = job.kind === 'sync' && job.target.remote !== undefined;
   const spaceCauses = causedBySpace(job.datastore, isPush ? [] : [status, ...errorLines]);
   const outcome = state === 'failed' ? 'failed' : 'warned';
@@ -149,7 +150,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
     evidence: `${ended}: ${index === 0 ? reason : furtherFaultText(fault)}`,
     figures: fault === outcome ? ended : `${ended}: ${fault}`,
     reason,
-    // The last result of a job that is only started by hand stays for ever.
+    // An old failure of a job without a schedule is only info, because that result stays for ever.
     severity: isScheduled(job) || context.now - (end ?? context.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
     causedBy: [
       ...(groupCause === undefined ? [] : [{ check: groupCause.check, on: groupText(groupCause.group) }]),
@@ -205,7 +206,10 @@ function isLeftBehind({ state, isFiltered, isOverdue: hasJobMissedItsChance, obs
   return hasJobMissedItsChance && ['ok', 'running'].includes(outcomeOf(job.last?.status));
 }
 
-/** The groups in use that a sync job leaves without a current copy, unless another job makes one. */
+/**
+ * Returns an entry for each synced copy that `isSkipped` selects. It covers only the groups that still get backups, and that
+ * have no copy which is current or may be (`unseen`).
+ */
 function findUncopiedGroups({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCopy) => boolean) {
   const uncopied = groups.filter(
     (verdict) => isCurrent(verdict) && !verdict.copies.synced.some(({ state }) => state === 'current' || state === 'unseen'),

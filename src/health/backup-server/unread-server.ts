@@ -36,6 +36,7 @@ function findingOn(
   expected: ExpectedBackups = { storages: [], overdue: [] },
 ): Finding {
   const evidence = asClause(reason).toString();
+  // `figures` replaces the evidence in a mail, which mustn't quote the server's error.
   const finding = { on: { name: server, object: '', server }, evidence, figures: errorKind, remark: REMARKS[errorKind] };
   if (errorKind === 'unauthenticated') return { ...finding, severity: 'critical' };
   if (errorKind === 'forbidden') return { ...finding, severity: 'warning' };

@@ -281,6 +281,7 @@ function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice 
   const groups = parsePgLines(lines);
   if (groups.some(({ state }) => state.includes('unfound'))) return UNFOUND;
   const inconsistent = groups.filter(({ state }) => state.includes('inconsistent'));
+  // Prefer a PG whose repair has neither begun nor failed.
   const group = inconsistent.find(({ state }) => !state.includes('repair')) ?? inconsistent[0];
   if (group === undefined) return groups.length === 0 ? DAMAGED : undefined;
   const { id, state, pool } = group;

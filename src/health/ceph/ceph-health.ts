@@ -1,6 +1,9 @@
 /**
- * Turns Ceph's own health checks (`CephCheck`, with a code such as `OSD_DOWN`) into findings of PVE-E01: one for each part
- * (daemon, pool or file system) that a check's details are about.
+ * Turns Ceph's own health checks into findings of PVE-E01: one for each part (daemon, pool or file system) that a check's
+ * details are about, or else one for Ceph as a whole.
+ *
+ * The field `check` has two meanings. In a `CephCheck` it is Ceph's code, such as `OSD_DOWN`. In a `Cause` it is the id of
+ * one of our checks.
  */
 
 import { shortList } from '../../answer/units.ts';
@@ -70,8 +73,8 @@ interface NamedParts {
 
 export function cephCheckFindings(ceph: CephInUse, check: CephCheck): readonly Finding[] {
   const { parts, isCut } = affectedCephParts(check, ceph.pools);
-  // If Ceph has cut a list of placement groups (PGs) short, any pool may be affected, so its pools get no findings of their
-  // own.
+  // If Ceph has cut a list of placement groups (PGs) short, any pool may be affected. So keep only the parts that a line
+  // names outright, and drop the pools that are known only through their PGs.
   const reportedParts = isCut ? parts.filter(({ lines }) => PART_NAME.test(lines[0] ?? '')) : parts;
   const namedParts = { parts, reportedParts, isCut };
   const next = cephDetailsCall(ceph, check);

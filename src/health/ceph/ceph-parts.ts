@@ -50,6 +50,8 @@ export function withAffectedStorages<F extends Pick<Finding, 'on'>>(map: CephInU
 export function withAffectedInEvidence(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
   const affected = findAffected(map, parts);
   if (affected === undefined) return finding;
+  // Don't claim that no storage is affected while some name their own monitors: they count as external, but may use this
+  // Ceph.
   if (affected.storages.length === 0 && hasExternalMonitors(map.definitions ?? []))
     return withAffectedStorages(map, parts, finding);
   return withAffectedStorages(map, parts, {

@@ -81,7 +81,7 @@ export const cephChecks: readonly Check[] = [
       const { osds, osdsUp } = ceph.status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
       const downText = `${osds - osdsUp} of ${osds} down`;
-      // Without their names, only their number tells one OSD that is down from two.
+      // The fault to use if the OSDs' names are unknown. It holds their number, so that a further OSD counts as a change.
       const countFault = `${osds - osdsUp} down`;
       const down = downOsds(ceph);
       if (down.length === 0) return [{ on: CEPH, fault: countFault, headline: 'Ceph has OSDs down', evidence: downText }];
@@ -377,7 +377,7 @@ interface CephCheckDefinition
   readonly command: string;
   /** True if the findings are about pools or daemons, so that the facts about those must be read too. */
   readonly hasParts?: true;
-  /** Whether some parts are at fault that the check can't name. No part passes then. */
+  /** Whether some parts are at fault that the check can't name. No earlier finding then counts as resolved. */
   lacksNames?(ceph: CephInUse): boolean;
   judge(ceph: CephFacts & CephInUse): readonly Finding[];
 }

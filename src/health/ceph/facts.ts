@@ -1,4 +1,7 @@
-/** Facts about Ceph. */
+/**
+ * Facts about Ceph. The fact `ceph` is `absent` if the cluster has none, and undefined if it couldn't be read. The number
+ * after a fact's description is how many requests it is budgeted.
+ */
 
 import { attempt, complete, gather, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { poolRisks } from '../../models/placement/ceph-risks.ts';
@@ -110,6 +113,7 @@ async function readGuestConfigs(context: ReadContext): Promise<ConfigScan['confi
 async function readSilentMonitors(context: ReadContext): Promise<Reading<readonly CephDaemon[]>> {
   const { call, once } = context;
   if ((await once(ceph.read)).data !== undefined) return complete([]);
+  // The fact `ceph` failed, but keeps no error object, so ask again to see whether the monitors were silent.
   const status = await readCephStatus(call, nodesToAsk(context)).catch(catchCephSilence);
   if (!(status instanceof CephSilent)) return complete([]);
   const { data, ...gaps } = await readStorageDefinitions(call);

@@ -19,8 +19,9 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { CorosyncLink } from './link-states.ts';
 
 /**
- * The fault of an offline node without guests, so that accepting it doesn't cover the node once it has some. An accepted or
- * saved finding without this fault covers both cases, so nothing new is announced when the last guest leaves.
+ * An offline node without guests has a fault of its own, so that accepting it doesn't cover the node once it has guests. The
+ * empty `formerFault` lets it match an earlier finding without a fault, so that nothing is announced when the last guest
+ * leaves.
  */
 const WITHOUT_GUESTS = { fault: 'no-guests', faultTitle: 'no guests', formerFault: '' };
 
@@ -60,6 +61,7 @@ export const clusterChecks: readonly Check[] = [
         .map((state): Finding => {
           const { node, responds } = state;
           const guestLabels = (allGuests ?? guests).filter((guest) => guest.node === node && !guest.template).map(labelOf);
+          // `allGuests` is only set if none is hidden from the token.
           const isEmpty = allGuests !== undefined && guestLabels.length === 0;
           const isEntryNodeCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
           const lastedSeconds = ha && secondsSinceHeartbeat(node, ha.status, context);

@@ -1,4 +1,7 @@
-/** Facts about nodes, membership and votes. */
+/**
+ * Facts about nodes, membership and votes. The number after a fact's description is how many requests it is budgeted. In
+ * `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ */
 
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';

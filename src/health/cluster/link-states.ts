@@ -5,7 +5,7 @@ import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
-/** One link between two members of the cluster. */
+/** A connection: one numbered link between one pair of members. */
 export interface CorosyncLink {
   readonly link: number;
   readonly ends: readonly [CorosyncNode, CorosyncNode];
@@ -50,6 +50,7 @@ function connectionsBetween(
     const [newest, older] = loggedStates.sort((a, b) => b.time - a.time);
     if (newest === undefined) return { link, ends, state: 'unknown' };
     if (newest.isUp) return { link, ends, state: 'up' };
+    // If both ends logged it as down, it has been so since the earlier line.
     return { link, ends, state: 'down', since: older?.isUp === false ? older.time : newest.time };
   });
   // Members reach each other, so their links can't all be down: a line must be missing.
@@ -71,7 +72,8 @@ function lastLoggedState(journal: Journal | undefined, peer: CorosyncNode, link:
   const isSilenceConclusive = startedAt !== undefined && toPeer.length > 0;
   const stateIfUnlogged = isSilenceConclusive ? { isUp: false, time: startedAt } : undefined;
   const last = toPeer.find((state) => state.link === link) ?? stateIfUnlogged;
-  // A network fault tends to flood the journal, and the link may have changed again among the lines that were skipped.
+  // Distrust a state from before the lines that were skipped: a network fault floods the journal, and it may have changed
+  // there.
   return last === undefined || last.time < skippedUntil ? [] : [last];
 }
 

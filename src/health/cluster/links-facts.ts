@@ -47,7 +47,7 @@ async function readLinks(context: ReadContext): Promise<Fact<readonly CorosyncLi
     return connectionsOf(members, new Map(digests.data.map((digest) => [digest.node, digest])));
   };
   const linksInScope = await readLinksFromJournals(nodesInScope(context));
-  // Only the peer's journal shows at which end a link has failed.
+  // Read again with the journals of both ends of each link that is down: only the peer's shows at which end it has failed.
   const endsOfDownLinks = linksInScope.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
   const data = await readLinksFromJournals(unique([...nodesInScope(context), ...endsOfDownLinks]));
   const why = "what was read of the journals doesn't show the state of every link";

@@ -33,7 +33,8 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   const { call, base, node, vmid } = context;
   const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);
   if (subjectGuest === undefined) {
-    // Without a guest in focus, `details` has all the configurations, so the list is empty.
+    // Without a guest in focus, `details` has all the configurations. So the list is empty if they were all read, and
+    // otherwise missing.
     const { data: areAllRead, factGaps } = await readFullScan(context, details);
     const hasOtherNodes = node !== undefined && base.inventory.nodes.length > 1;
     const otherNodesGap = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;

@@ -1,3 +1,8 @@
+/**
+ * Checks disks and volume groups. A disk's *signs* are the problems in its SMART data, such as pending sectors. Its *load*
+ * is what it holds: pools, storages and guests. `withLoad` adds that to a finding's evidence.
+ */
+
 import { counted, shortList } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Finding, type FindingTarget, onDisk, onNode, onPart, related, type StateAdvice } from '../../findings/finding.ts';

@@ -1,4 +1,7 @@
-/** Judges a disk by its SMART data. Most dying disks still say PASSED, so the counters matter more than that word. */
+/**
+ * Judges a disk by its SMART data. Most dying disks still say PASSED, so the counters matter more than that word. An
+ * attribute has a `raw` value, usually a count, and a normalised `value`, which falls below 100 as the disk degrades.
+ */
 
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import type { Smart, SmartAttribute } from '../../pve/nodes/read-smart.ts';
@@ -89,7 +92,10 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   };
 }
 
-/** Names (by `what`) the signs for which the disk has a SMART value, good or bad. Whether it has any other sign is unknown. */
+/**
+ * Returns the `what` of every sign that the disk's SMART data could show. Only for those does a missing sign mean that all
+ * is well.
+ */
 export function measuredSigns({ smart }: Disk): readonly string[] {
   const names = [...rawValuesWithoutPacked(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
   return [
@@ -167,9 +173,8 @@ function rawValuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
 }
 
 /**
- * Returns the error counters whose raw value is not a count, because the firmware packs several figures, a rate or a filler
- * into it. They are told by their size: 2^16 errors would have lowered the normalised value below 100, and no disk counts
- * billions.
+ * Returns the error counters whose raw value is too large to be a count, because the firmware packs several figures, a rate
+ * or a filler into it.
  */
 function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
   return (smart?.attributes ?? [])
@@ -182,7 +187,6 @@ function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
     });
 }
 
-/** Returns the raw values without the packed counters. */
 function rawValuesWithoutPacked(smart: Smart | undefined): ReadonlyMap<string, string> {
   const packed = packedCounters(smart);
   return new Map([...rawValuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));

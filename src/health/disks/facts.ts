@@ -1,4 +1,7 @@
-/** Facts about disks, ZFS pools and thin pools. */
+/**
+ * Facts about disks, ZFS pools and thin pools. In `passEvidence`, a value that is undefined or false keeps a finding from
+ * counting as resolved.
+ */
 
 import { shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
@@ -91,7 +94,7 @@ export const diskFacts = {
       const { data = [], factGaps } = await readNodes(context, [...byNode.keys()], (call, node) =>
         withSmart(call, node, byNode.get(node) ?? []),
       );
-      // If the time has run out, the values that came with the disks' health still count.
+      // Fall back on the SMART values that came with `disks`, for any node that there was no time to read again.
       const alreadyRead = [...byNode].filter(([, list]) => list.some(({ smart }) => smart !== undefined));
       return unknownIfEmpty({ data: new Map([...alreadyRead, ...data]), factGaps: [...disksFact.factGaps, ...factGaps] });
     },
@@ -99,12 +102,12 @@ export const diskFacts = {
 } as const satisfies Facts;
 
 /**
- * A page normally continues after a vmid. To continue with each node's disks, its position is a disk's index plus this
- * number, which is above `GROUP_PAGES` too.
+ * A health check that runs out of time continues on a further page, whose position (`after`) is normally a vmid. To continue
+ * with the disks, the position is a disk's index plus this number, which is above every other kind of position.
  */
 export const DISK_PAGES = 2_000_000_000;
 
-/** Where the page after the one at `position` begins, if time ran out. Every page gets further. */
+/** Returns the position of the first disk that time ran out for, if any. It is always past `position`, so that paging ends. */
 export function nextDiskPage(byNode: PerNode<readonly CheckedDisk[]> | undefined, position: number): number | undefined {
   const firstUnreadIndexes = [...(byNode?.values() ?? [])]
     .map((list) => list.findIndex(({ isLate }) => isLate))
@@ -142,7 +145,7 @@ async function readNodes<T>(context: ReadContext, nodes: readonly string[], read
 
 function whenToReadDisks(subject: SubjectOutline): When {
   const { isNode, guest, list: dependencies } = subject;
-  // A finding about a disk names its node and its guests, but no storage.
+  // Read the disks only for a node, or a guest on a pool: a finding about a disk names those, but no storage.
   const isOnPool = guest !== undefined && dependencies.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
   return onlyIf(isNode || isOnPool, ofStorage(subject));
 }

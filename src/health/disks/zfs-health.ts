@@ -1,4 +1,9 @@
-/** Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong. */
+/**
+ * Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong.
+ *
+ * A pool's `tree` mirrors `zpool status`. Its top level has the pool itself, then headings such as `logs`, which have no
+ * state. Below those are single disks, and groups such as `mirror-0`.
+ */
 
 import { inSentence, sum } from '../../answer/units.ts';
 import { hasStopped } from '../../findings/zfs-advice.ts';
@@ -59,10 +64,13 @@ function unprotectedDevices(tree: readonly ZfsDevice[]): readonly ZfsDevice[] {
   const isRedundant = ({ name }: ZfsDevice): boolean => /^(?:mirror|raidz|draid)/.test(name);
   // A pool whose data disks are all single has no redundancy on purpose.
   if (tree[0]?.children.some(isRedundant) !== true) return [];
-  return tree
-    .filter(({ name, state }) => state !== undefined || !EXPENDABLE_HEADINGS.has(name))
-    .flatMap(({ children }) => children)
-    .filter((device) => !isRedundant(device) && !device.name.startsWith('indirect-'));
+  return (
+    tree
+      .filter(({ name, state }) => state !== undefined || !EXPENDABLE_HEADINGS.has(name))
+      .flatMap(({ children }) => children)
+      // An `indirect-` entry stands for a device that was removed.
+      .filter((device) => !isRedundant(device) && !device.name.startsWith('indirect-'))
+  );
 }
 
 /** A pool's last scan. ZFS keeps only that one, so any but a finished scrub hides when the last full scrub was. */

@@ -54,6 +54,7 @@ export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   if (stopped !== undefined) return { ...stopped, change: pool.health === 'FAULTED' ? undefined : RESUME };
   const { resilvering, faults: faultyDevices } = judgePool(pool);
   if (resilvering) return { why: REDUNDANCY_REDUCED, remark: withBootStep(RESILVERING, pool.name) };
+  // A faulty device is a disk, or a group such as a mirror. A spare that is in use is listed among them too.
   const faultyDisks = faultyDevices.filter(({ children }) => children.length === 0);
   const faultyDataDisks = faultyDisks.filter((disk) => !isExpendable(pool, disk));
   const sparesInUse = faultyDisks.filter(({ state }) => state === 'INUSE');

@@ -48,7 +48,8 @@ export const zfsChecks: readonly Check[] = [
         };
         const deviceFindings = faultyDevices.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
         if (deviceFindings.length === 0) return [{ fault: badState, evidence: state, ...advice }];
-        // A pool that has stopped is a new fault, also if the same devices are to blame.
+        // Any state worse than DEGRADED becomes part of the fault, so that a report announces it even if the same devices
+        // are to blame.
         return badState === 'DEGRADED'
           ? deviceFindings
           : deviceFindings.map((finding) => ({ ...finding, fault: `${badState} ${finding.fault}` }));
@@ -106,7 +107,7 @@ export const zfsChecks: readonly Check[] = [
     judge: (facts) =>
       eachPool(facts, ({ node, pool, dataErrors, faults: faultyDevices, disks }) => {
         if (dataErrors === undefined) return [];
-        // A new disk doesn't bring the data back, so no finding about a disk explains these.
+        // Clear the devices' causes: a new disk doesn't bring the data back, so no finding about a disk explains these.
         const deviceFindings = faultyDevices.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
         return [{ fault: 'data', evidence: dataErrors }, ...deviceFindings].map((finding) => ({
           ...finding,
@@ -228,7 +229,7 @@ function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], ev
   const disk = diskNamed(device.name, disks);
   return {
     fault: nameInPool(device),
-    // ZFS calls a working disk DEGRADED for the number of its errors.
+    // A disk that still works (ONLINE or DEGRADED) is faulted only for its error counts, and a reboot resets those.
     fadesWith: device.state === 'ONLINE' || device.state === 'DEGRADED' ? 'reboot' : undefined,
     evidence: `${evidencePrefix}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
     // The disk's SMART data (D01, D06), or its errors in the journal (N18).

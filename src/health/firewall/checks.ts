@@ -16,7 +16,10 @@ import { hasFirewallOn, isOff, judgeGuestFirewalls } from './firewall-state.ts';
 
 const ON_PUBLIC_NETWORK = ', on a public network';
 
-/** Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. */
+/**
+ * Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. For a guest, `reach` says who
+ * can get to it, and `isChoice` lowers a fault to info because it seems deliberate.
+ */
 export const firewallChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-F01',
@@ -77,7 +80,8 @@ export const firewallChecks: readonly Check[] = [
           ...(datacenterOn === true ? ["the datacenter's rules and policy"] : []),
         ];
         if (rules.length === 0) return [];
-        // Without any rule for nodes, the firewall is there for the guests alone.
+        // Without any rule for nodes, the firewall is there for the guests alone, so only a public address makes this a
+        // warning.
         const hasRules = nodeRuleCount + enabledRules(clusterFirewall?.rules ?? []).length > 0;
         const [uplink] = publicUplinks(networks?.get(node));
         const matters = mayDatacenterBeOn && (hasRules || uplink !== undefined);
@@ -234,7 +238,8 @@ export const firewallChecks: readonly Check[] = [
     judge: ({ clusterFirewall, networks, access }) => {
       if (levelEnabled('cluster', clusterFirewall.options) || enabledRules(clusterFirewall.rules).length > 0) return [];
       const publicAddresses = openLogins({ clusterFirewall, networks });
-      // Second factors show an owner who has thought about it, and the provider may have a firewall of its own.
+      // Warn only if an administrator also lacks a second factor: otherwise the owner has thought about it, and the provider
+      // may have a firewall of its own.
       const passwordOnlyAdmins = publicAddresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
       const evidence = [
         'off, no datacenter rules',

@@ -1,4 +1,7 @@
-/** Facts about firewalls. */
+/**
+ * Facts about firewalls. The number after a fact's description is how many requests it is budgeted, for the cluster or for
+ * each guest.
+ */
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';

@@ -1,6 +1,10 @@
 /**
- * Checks for ports that the firewall opens to everyone. An `Opening` is a rule that does so, and an interface's `Reach` says
- * who can get to it: from `public` (the internet) to `inner` (only a VPN or a network without a gateway).
+ * Checks for ports that the firewall opens to everyone.
+ * - An `Opening` is a rule that does so. It `undoesLimit` if another rule allows the same port for some sources only, and
+ *   `hasExceptions` if an earlier rule keeps some sources out.
+ * - An interface's `Reach` says who can get to it: from `public` (the internet) to `inner` (only a VPN or a network without
+ *   a gateway).
+ * - *Names* are aliases and IP sets. `namesOf` takes the datacenter's, and then a guest's own, if those apply.
  */
 
 import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject, related } from '../../findings/finding.ts';
@@ -140,6 +144,7 @@ function rulesOfGroup(
   referringRules: readonly FirewallRule[],
 ): readonly FirewallRule[] {
   const references = referringRules.filter(({ enabled, type, action }) => enabled && type === 'group' && action === name);
+  // References with the same interface and the same unknown settings insert the same rules, so one of each is enough.
   return [...groupBy(references, ({ iface, unknown }) => `${iface} ${unknown}`).values()].flatMap(([reference]) =>
     insertedBy(reference, rules),
   );

@@ -1,6 +1,10 @@
 /**
- * Checks for an inbound policy of ACCEPT, which lets in all that no rule drops. The rules show how the policy is used
- * (`PolicyUse`): it is `mistaken`, for example, if they allow ports as if the rest were closed.
+ * Checks for an inbound policy of ACCEPT, which lets in all that no rule drops. The rules show how it is used (`PolicyUse`):
+ * - `mistaken`: they allow ports as if the rest were closed
+ * - `open`: at most, they keep some sources out
+ * - `selective`: they close some ports, so the rest is meant to be open
+ * - `closed`: they drop all the rest, so the policy doesn't matter
+ * - `unknown`: a rule that we can't evaluate may do that
  */
 
 import { boolOf } from '../../api/lenient.ts';
@@ -79,6 +83,7 @@ export const policyChecks: readonly Check[] = [
         const nodeFirewall = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
         return levelEnabled('node', nodeFirewall.options) ? [policyUseOn(nodeFirewall.rules, networks?.get(node))] : [];
       });
+      // If no node's firewall is known to be on, judge the datacenter's rules alone.
       const uses = nodeUses.length > 0 ? nodeUses : [policyUseOn([], undefined)];
       const worstUse = (['mistaken', 'open', 'selective'] as const).find((candidate) => uses.includes(candidate));
       if (worstUse === undefined) return [];

@@ -337,6 +337,7 @@ function noHeartbeatFindings(
   return [{ on: onNode(node), evidence: `no heartbeat for ${formatDuration(age)}`, causedBy }];
 }
 
+/** Reports the HA rules and groups that the online nodes can't satisfy. A `sid` is a resource's id, such as `vm:100`. */
 function unmetRules({ rules, groups, status }: FactData['ha'], nodes: FactData['nodes']): readonly Finding[] {
   // A guest that is meant to be off needs no node.
   const startedResources = status.resources.filter(({ requested = 'started' }) => requested === 'started');

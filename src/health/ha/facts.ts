@@ -1,4 +1,7 @@
-/** Facts about high availability. */
+/**
+ * Facts about high availability. The number after a fact's description is how many requests it is budgeted. In
+ * `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { capGaps, withGaps } from '../../api/reading.ts';
@@ -43,9 +46,11 @@ export const haFacts = {
       const guests = inventory.guests.filter(
         (guest) => (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid),
       );
+      // Undefined leaves the reader's default limit in place.
       const maxGuests = call.readsAll || node !== undefined ? guests.length : undefined;
       const review = await readHaReview(call, inventory, guests, judgeReplicas, maxGuests);
       // A recovery that is unknown although everything was read becomes a gap, so that the checks don't count as complete.
+      // `ownRecovery` ignores the obstacles that concern the whole cluster.
       const undecided = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isUndecided) : [];
       const why = `can't tell whether HA could recover ${shortList(undecided.map(({ guest }) => guest.vmid))}`;
       return withGaps(review.data, review, capGaps(undecided.length > 0, 'HA recovery', why));

@@ -182,12 +182,15 @@ function maintenanceClause({ model: { ha } }: HaReview, vmid = 0): readonly stri
   return nodes.length === 0 ? [] : [maintenanceText(nodes)];
 }
 
-/** Reports each guest for which `pick` returns obstacles. */
+/**
+ * Reports each guest for which `pick` returns obstacles. Those that concern the whole cluster are dropped first
+ * (`ownRecovery`).
+ */
 function reportObstacles({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {
   return recoveries.map(ownRecovery).flatMap((recovery): Finding[] => {
     const guestFindings = findingPerFault(recovery.guest, pick(recovery));
     if (guestFindings.length === 0) return [];
-    // A guest that is tied to its node, and pinned there too, is under HA only to be restarted in place.
+    // A guest that can't run elsewhere, and that a rule pins to its node, is under HA only to be restarted in place.
     const cannotRunElsewhere = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
     return cannotRunElsewhere && isPinned(model, recovery.guest)
       ? guestFindings.map((finding) => ({ ...finding, severity: 'info' }))

@@ -55,7 +55,8 @@ export const replicationChecks: readonly Check[] = [
           figures,
           severity: isRecent ? 'warning' : 'critical',
           lastedSeconds: secondsOverdue(entry, replication, context),
-          // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
+          // After a single recent failure, the first retry may still fix it. That comes after five minutes, which is just
+          // too late for a report that starts with the failed run.
           isBeingFixed: isRecent && failCount === 1,
           ...advice,
           causedBy: [...offlineNodeCauses(entry), ...(advice.causedBy ?? [])],
@@ -168,7 +169,7 @@ export const replicationChecks: readonly Check[] = [
         const duration = entry.state?.duration;
         if (duration === undefined || entry.interval === undefined || duration < entry.interval) return [];
         const evidence = `takes ${formatDuration(duration)}, due every ${formatDuration(entry.interval)}`;
-        // Any burst of writes makes one run overrun a short interval.
+        // Warn only if a run takes several intervals, since any burst of writes makes one overrun a short interval.
         const isLate = duration > entry.interval * context.threshold('replication-intervals');
         return [{ on: onJob(entry), evidence, severity: isLate ? 'warning' : 'info' }];
       }),

@@ -158,6 +158,7 @@ interface InterfaceUse {
   readonly isSpare: boolean;
 }
 
+/** Finds what depends on the faulty interface, directly or through others, as a bridge does on its bond. */
 function findInterfaceUse(
   { iface }: NetworkFault,
   node: string,

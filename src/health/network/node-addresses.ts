@@ -38,7 +38,8 @@ export const nodeAddressChecks: readonly Check[] = [
       return quorum.nodes.flatMap(({ node, links }) => {
         const network = networks.get(node);
         return [...links].flatMap(([link, address]) => {
-          // Without another address in its subnet, the link may run over a VPN or a fabric, which the list doesn't show.
+          // Report a link only if the node has another address in its subnet. Otherwise it may run over a VPN or a fabric,
+          // which the API doesn't list.
           const addressInSameSubnet = neighbourOf(address, node, addresses);
           const surelyLacksAddress =
             network !== undefined && addressInSameSubnet !== undefined && hasAddress(network, address) === false;
@@ -67,8 +68,8 @@ export const nodeAddressChecks: readonly Check[] = [
         if (network === undefined || ip === undefined || hasAddress(network, ip) !== false) return [];
         const nodeAddresses = network.interfaces.flatMap((iface) => iface.addresses);
         const evidence = `it resolves to ${ip}; its interfaces have ${shortList(nodeAddresses, 2)}`;
-        // An address in 100.64.0.0/10 may be on a VPN such as Tailscale, whose interface the API doesn't list. But some
-        // providers number their own networks from that range.
+        // An address in 100.64.0.0/10 is only info, as it may be on a VPN such as Tailscale, which the API doesn't list.
+        // That excuse fails if the node's own interfaces are in that range, as with some providers.
         const isInCgnatRange = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
         const severity = isInCgnatRange(ip) && !nodeAddresses.some(isInCgnatRange) ? 'info' : 'warning';
         return nodeAddresses.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];
@@ -113,7 +114,7 @@ export const nodeAddressChecks: readonly Check[] = [
             evidence: `MTU ${outlier.mtu} on ${placeOf(outlier)}; ${others}`,
           }));
       });
-      // An interface with addresses of both families is in two subnets.
+      // Keep one finding for each interface: with both IPv4 and IPv6, it is in two subnets.
       return [...groupBy(findings, ({ on }) => on.name).values()].map(([first]) => first);
     },
   }),

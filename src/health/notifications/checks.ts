@@ -24,7 +24,10 @@ const STUCK_MAIL_S = 2 * DAY;
 
 const SWITCH_ON = "switch the job's notifications on under Datacenter > Backup, unless something else watches it";
 
-/** Health checks for notification targets, matchers and metric servers. */
+/**
+ * Health checks for notifications and metric servers. A matcher sends the notifications that fit its filter (`when`) to its
+ * targets. It is *working* if it and at least one of its targets are enabled.
+ */
 export const notificationChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-M01',
@@ -285,7 +288,10 @@ function lostTargetFindings(
   return mayBeDelivered ? [] : [finding];
 }
 
-/** The matchers that may pass on everything in place of one that has no working target. */
+/**
+ * Returns why a matcher without a working target can't be judged: another matcher has a filter that we can't evaluate, and
+ * may pass on everything in its place.
+ */
 function unknownFallbacks(matcher: NotificationMatcher, notifications: Notifications): readonly Undecided[] {
   const working = workingMatchers(notifications);
   if (!matcher.enabled || working.includes(matcher)) return [];

@@ -51,7 +51,10 @@ export function isUnheard(job: FailingJob, notifications: Notifications): boolea
   return workingMatchers(notifications).every((matcher) => sendsFor(matcher.when, job) === 'never');
 }
 
-/** The matchers whose unknown settings decide whether anyone hears of the job's failure. */
+/**
+ * Returns the matchers that may pass on the job's failure, but only if every one of them depends on settings that we don't
+ * know.
+ */
 export function undecidedMatchers(job: FailingJob, notifications: Notifications): readonly NotificationMatcher[] {
   const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, job) !== 'never');
   return possible.every(({ when }) => unknownExpressionSettings(undecidedPart(when, job)).length > 0) ? possible : [];
@@ -129,6 +132,8 @@ function sendsFor(when: Expression, job: FailingJob): Coverage {
   if (when.kind === 'constant') return when.matches ? 'always' : 'never';
   if (when.kind === 'not') return OPPOSITE[sendsFor(when.part, job)];
   if ('value' in when) return evaluateCondition(when, job);
+  // `all-of`, `any-of` and `one-of` each allow a range for the number of matching parts. The actual number lies between
+  // `certain` and `possible`.
   const answers = when.parts.map((part) => sendsFor(part, job));
   const certain = answers.filter((answer) => answer === 'always').length;
   const possible = answers.filter((answer) => answer !== 'never').length;

@@ -15,7 +15,11 @@ import type { HealthFacts } from '../all-facts.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
 import type { Check } from '../engine/define-check.ts';
 
-/** Each place is a storage, or one node's part of a local storage, with how its backups were read. */
+/**
+ * Each place is a storage, or one node's part of a local storage. Logs replace its list in two cases:
+ * - `state` is `logs`: the token was refused the list
+ * - `standIn` is set: the storage is switched off as usual, or a hanging request blocks its node
+ */
 type Places = ClusterBackups['places'];
 
 export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, context: CheckContext): LoggedBackups | undefined {

@@ -1,4 +1,7 @@
-/** Facts about storages and what is on them. */
+/**
+ * Facts about storages and what is on them. The number after a fact's description is how many requests it is budgeted for
+ * the cluster. In `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ */
 
 import { shareOf } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -73,6 +76,7 @@ export const storageFacts = {
     },
   }),
   definitions,
+  /** `definitions` without its gaps, for checks that use it only to word a finding. */
   storageSettings: detailOnly(definitions),
   /** Only set if the token is known to see every storage. */
   allStorages: completeOnly(definitions),
@@ -92,6 +96,7 @@ export const storageFacts = {
     ...EXTRA,
   }),
   fillings,
+  /** Likewise, `fillings` without its gaps. */
   storageOutlooks: detailOnly(fillings),
   containerOutlooks: detailOnly(
     clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
@@ -127,7 +132,7 @@ async function readForecasts({ call, base, node, subject, once }: ReadContext): 
   const wantedNames = subject?.storages ?? 'all';
   const storages = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
   const rootLimit = thresholdOf(call.session.health.thresholds, 'root-warning') / 100;
-  // A full root file system concerns all that is on its node, and takes its forecast from the storages on it.
+  // The storages on a nearly full root file system are always read, because that file system takes its forecast from them.
   const fullRoots = base.inventory.nodes.filter(({ disk, maxDisk }) => (shareOf(disk, maxDisk) ?? 0) >= rootLimit);
   const isNeeded = (storage: Storage): boolean =>
     wantedNames === 'all' || wantedNames.includes(storage.storage) || isOnRoot(storage, fullRoots);
@@ -159,7 +164,7 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
 
 async function readSilentStorages({ call, base, node }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
   const { inventory } = base;
-  // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
+  // Skip the nodes with a storage that is known to be dead: they would only wait for it again, and another check reports it.
   const rows = inventory.storages.filter(
     (row) => (node === undefined || row.node === node) && !hasDeadStorage(row.node, inventory),
   );

@@ -55,8 +55,8 @@ export const sameDisksCheck = defineCheck({
 });
 
 /**
- * Whether a backup is recent by the schedules of the jobs that write there, even disabled ones. A script's schedule isn't
- * known.
+ * Whether a backup is recent by the schedules of the jobs that write there, even if they are disabled or tied to another
+ * node. Without such a job, as for a script's backup, the default limit `UNKNOWN_SCHEDULE` applies.
  */
 function isRecent({ storage, time = 0 }: BackupCopy, guest: Guest, jobs: readonly BackupJob[], now: number): boolean {
   const writingJobs = jobs.filter(

@@ -57,13 +57,14 @@ export const storageSpaceChecks: readonly Check[] = [
     uses: ['definitions'],
     thresholds: ['forecast-warning', 'forecast-critical'],
     judge: ({ fillings: outlooks, nodes, definitions }, context) => {
-      // A storage that is nearly full already has its forecast in that finding.
+      // PVE-S03 reports a storage that is nearly full already, with its forecast, unless it is on the root file system.
       const isReported = ({ storage, free }: StorageForecast) =>
         fullnessOf(storage, free, context.threshold) !== undefined && !isOnRoot(storage, nodes);
       const soonFull = outlooks.filter(
         (candidate) =>
           severityByForecast(candidate, context) !== undefined && !isReported(candidate) && !isThick(candidate.storage),
       );
+      // Storages on one file system fill together, so only the first of each is reported.
       return byFileSystem(soonFull.map(({ storage }) => storage)).map(([storage]): Finding => {
         const outlook = outlookOf(storage, soonFull);
         const onRoot = isOnRoot(storage, nodes);

@@ -29,6 +29,7 @@ export function otherGuestsFor(checks: readonly Check[], findings: readonly Rank
 
 /** Whether a check's severity depends on the guests that use its object: a storage, a pool or a bridge. */
 function gradesByUsers(check: Check): boolean {
+  // A check about guests has no such object, except that of the journal (in `nodes`), which also finds faults of disks.
   if (check.about === 'guest' && check.area !== 'nodes') return false;
   const facts = factsOf([check]);
   return facts.has('details') || facts.has('storageMap');

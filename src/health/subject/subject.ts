@@ -1,6 +1,16 @@
 /**
  * A subject is the one guest, node, task or storage that an answer is about. This file decides which checks and findings
  * concern it.
+ *
+ * How closely a finding is tied to the subject:
+ * - `isOwn`: it is on the subject itself
+ * - `isAbout`: it is on one given dependency
+ * - `concerns`: it is on the subject or any dependency
+ *
+ * How much it matters:
+ * - `isFault`: something is broken or about to break
+ * - `hinders`: that also stops or slows what depends on it
+ * - `isPressing`: the fault justifies further reads for this subject
  */
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
@@ -181,6 +191,7 @@ export function isAbout(
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:
+      // A pool or a similar part is matched by name, unless the finding is on a storage or node of that name.
       return on.storage === undefined && on.name !== node && object === name;
   }
 }

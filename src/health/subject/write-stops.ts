@@ -24,6 +24,7 @@ export function withWriteStops(dependencies: Dependencies, findings: readonly Ch
     if (dependency.kind !== 'storage') return dependency;
     const writeStop = worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops);
     if (writeStop === undefined) return dependency;
+    // Where the stop has a word of its own, that is shown in place of the storage's figures.
     return { ...dependency, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? dependency.figures };
   });
 }

@@ -85,6 +85,7 @@ export const taskChecks: readonly Check[] = [
     judge: ({ running }, context) => {
       const ageOf = ({ start = context.now }: Task): number => context.now - start;
       const longTasks = running.filter((task) => hadStartedBy(task, context.now - context.threshold('task-hours') * HOUR));
+      // Tasks of the same name on one node are numbered, the oldest first, so that each has a fault of its own.
       const byNameAndNode = groupBy(longTasks.sort(newestTaskFirst).reverse(), (task) => `${taskName(task)} ${task.node}`);
       return [...byNameAndNode.values()].flatMap((tasks) =>
         tasks.map((task, index) => ({
@@ -112,7 +113,7 @@ export const taskChecks: readonly Check[] = [
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes'],
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
-        // A later backup of a guest may have gone to another storage.
+        // A later success (`recovery`) settles it, except for a backup: the later one may have gone to another storage.
         ({ last, recovery }) => movesData(last) && (recovery === undefined || isTaskType(last, 'backup')),
       );
       const faults = died.flatMap((streak) => splitByGuest(toFault(streak, taskCauses), guestOutcomes));
@@ -197,8 +198,8 @@ function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[
 }
 
 /**
- * Relates a task to the stale locks (PVE-G01) that it may have left. The lock leads the problem, because it lasts, and says
- * what to do.
+ * Relates a task to the stale locks (PVE-G01) that it may have left. The lock's finding is shown first, because it lasts and
+ * says what to do.
  */
 function locksLeftBy(task: Task): readonly Cause[] {
   const vmid = taskVmid(task);

@@ -1,4 +1,4 @@
-/** Facts about recent tasks and notifications. */
+/** Facts about recent tasks and notifications. The number after a fact's description is how many requests it is budgeted. */
 
 import { capFor } from '../../api/call.ts';
 import { eachOnItsNode } from '../../api/fan-out.ts';
@@ -60,6 +60,7 @@ const failureLogs = sysAuditFact(
   { dependsOn: [tasks], ...SOURCE_ONLY },
 );
 
+/** Reads the tasks that ended without a result (`unknown`), on the nodes that have a guest with a stale lock. */
 async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: ReadContext): Promise<Reading<readonly Task[]>> {
   const { running = [] } = (await once(tasks.read)).data ?? {};
   const inScope = inventory.guests.filter(
@@ -129,6 +130,7 @@ export const taskFacts = {
     }),
   ),
   notifications,
+  /** Whether all notifications depend on the node's own mail server. */
   onlyLocalMail: {
     ...onlySendmailTargets,
     async read(context: ReadContext): Promise<Fact<boolean>> {

@@ -21,6 +21,7 @@ const INTERRUPTED = /interrupted by signal|received interrupt/;
 const SHUTDOWN_S = 5 * MINUTE;
 
 export interface Aftermath {
+  /** The same as `guests`, but only set if none is hidden from the token. */
   readonly allGuests: FactData['allGuests'] | undefined;
   readonly guests: FactData['guests'] | undefined;
   readonly latestTasks: FactData['latestTasks'] | undefined;
