@@ -8,7 +8,7 @@ import type { BackupHistory } from '../../models/backups/history/history.ts';
 import { type FailedRuns, findFailingJobs, findWorkingJobIds } from '../../models/backups/history/job-results.ts';
 import { searchLastJobRun } from '../../models/backups/history/logs-for-jobs.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
-import { type ClusterBackups } from '../../models/backups/read-coverage.ts';
+import type { ClusterBackups } from '../../models/backups/read-coverage.ts';
 import { MAX_LOOKUPS } from '../../models/backups/read-creation-times.ts';
 import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../models/backups/skipped-volumes.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';

@@ -27,9 +27,9 @@ import { readCreationTimes } from '../../models/backups/read-creation-times.ts';
 import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
-import { type Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { type Fact, type ReadContext } from '../engine/define-fact.ts';
+import type { Fact, ReadContext } from '../engine/define-fact.ts';
 import { withFreshLists } from './fresh-lists.ts';
 import { readGroupFilter } from './server-facts.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { formatDuration, inSentence } from '../../answer/units.ts';
-import { type Finding } from '../../findings/finding.ts';
+import type { Finding } from '../../findings/finding.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { FAULTS, isOfFileSystem } from '../../logs/faults.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

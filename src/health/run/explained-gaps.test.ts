@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { onNode } from '../../findings/finding.ts';
 import { factDefinitionOf } from '../all-facts.ts';
-import { splitByPlace } from './blind-spots.ts';
 import { separateExplainedGaps } from './explained-gaps.ts';
+import { splitByPlace } from './gap-causes.ts';
 import { checkOf } from './select-checks.ts';
 
 const DISKS = { check: checkOf('D01'), what: factDefinitionOf('disks').what, kind: 'timeout', nodes: ['n1'] };

@@ -3,7 +3,7 @@
 import type { Where } from '../../api/reading.ts';
 import type { CheckFinding } from '../../findings/check.ts';
 import { type FactName, factDefinitionOf } from '../all-facts.ts';
-import { type CheckGap } from '../engine/missing-data.ts';
+import type { CheckGap } from '../engine/missing-data.ts';
 
 /** A gap in a single place: a node, storage, guest, server or datastore. */
 export interface PlacedGap extends CheckGap {

@@ -11,7 +11,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
-import { outlookOf } from './storage-space.ts';
+import { outlookOf } from './storage-fullness.ts';
 import { holdsDisks, unreachableStorageChecks } from './unreachable-storages.ts';
 
 export const storageChecks: readonly Check[] = [

@@ -3,7 +3,7 @@
 import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { type Cause, type Finding, onPart, onStorage, related, sameFault } from '../../findings/finding.ts';
-import { type StorageForecast } from '../../models/metrics/forecast.ts';
+import type { StorageForecast } from '../../models/metrics/forecast.ts';
 import { provisionedSize, storagesOn } from '../../models/metrics/read-thin-pool-use.ts';
 import { createVolumeJudge, isOrphan, useText } from '../../models/placement/volume-use.ts';
 import { fullnessOf, isThick } from '../../models/storage/storage-health.ts';
