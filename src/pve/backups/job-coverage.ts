@@ -18,7 +18,7 @@ type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
  */
 export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefined {
   const selects = knownSettingsSelect(job, guest);
-  return selects === false && isSelectionUncertain(job, guest) ? undefined : selects;
+  return selects === false && mayUnknownSettingApply(job, guest) ? undefined : selects;
 }
 
 /** Like `jobSelects`, but ignores unknown settings. */
@@ -34,7 +34,7 @@ export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean |
  * Whether an unknown setting of the job could add or remove the guest. An unknown setting is not taken to overrule the job's
  * node, or a VMID that it lists or excludes.
  */
-function isSelectionUncertain({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
+function mayUnknownSettingApply({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
   if (unknown === undefined) return false;
   if (node !== undefined && node !== guest.node) return false;
   if (selection.kind === 'pool') return true;
@@ -45,8 +45,8 @@ function isSelectionUncertain({ unknown, node, selection }: BackupJob, guest: Ca
 /** Returns a job whose unknown settings leave it uncertain whether any enabled job selects the guest. */
 export function undecidedJob(jobs: readonly BackupJob[], guest: Candidate): BackupJob | undefined {
   const possibleJobs = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
-  const isCertainlySelected = possibleJobs.some((job) => jobSelects(job, guest) === true && !isSelectionUncertain(job, guest));
-  return isCertainlySelected ? undefined : possibleJobs.find((job) => isSelectionUncertain(job, guest));
+  const isCertainlySelected = possibleJobs.some((job) => jobSelects(job, guest) === true && !mayUnknownSettingApply(job, guest));
+  return isCertainlySelected ? undefined : possibleJobs.find((job) => mayUnknownSettingApply(job, guest));
 }
 
 export function unknownJobText({ id, unknown = [] }: BackupJob): string {

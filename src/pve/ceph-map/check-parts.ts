@@ -28,28 +28,28 @@ export interface CheckParts {
 
 /** The default of `mon_health_max_detail`. */
 const MAX_DETAILS = 50;
-const CUT_MARK = /left out for brevity|more pgs|\.\.\.|^Truncated/;
+const TRUNCATION_NOTICE = /left out for brevity|more pgs|\.\.\.|^Truncated/;
 /** Captures the pool's number in `pg 1.2f`. */
 const PG = /\bpg (\d+)\.[\da-f]+/;
 const DAEMON = /\b(osd|mon|mgr|mds)\.([\w-]+)/g;
 
 export function affectedCephParts({ summary, details }: CephCheck, pools: readonly CephPool[] = []): CheckParts {
   const attributedLines = details.flatMap((line) => {
-    const part = subjectOf(line, pools);
+    const part = findPartInLine(line, pools);
     return part === undefined ? [] : [{ ...part, line }];
   });
   const pgLines = details.filter((line) => PG.test(line));
   const pgCounts = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
   const lacksPgLines = pgLines.length >= MAX_DETAILS || pgLines.length < Math.max(0, ...pgCounts);
-  const hasUnknownPool = pgLines.some((line) => subjectOf(line, pools) === undefined);
+  const hasUnknownPool = pgLines.some((line) => findPartInLine(line, pools) === undefined);
   const byPart = [...groupBy(attributedLines, ({ kind, name }) => `${kind} ${name}`).values()];
   return {
     parts: byPart.map((same) => ({ kind: same[0].kind, name: same[0].name, lines: same.map(({ line }) => line) })),
-    isCut: lacksPgLines || hasUnknownPool || [summary, ...details].some((line) => CUT_MARK.test(line)),
+    isCut: lacksPgLines || hasUnknownPool || [summary, ...details].some((line) => TRUNCATION_NOTICE.test(line)),
   };
 }
 
-function subjectOf(line: string, pools: readonly CephPool[]): CephPart | undefined {
+function findPartInLine(line: string, pools: readonly CephPool[]): CephPart | undefined {
   const [, kind, daemon] = /^(osd|mon|mgr|mds)\.([\w-]+)/.exec(line) ?? [];
   if (kind !== undefined && daemon !== undefined) return { kind, name: daemon };
   const fileSystem = /^fs (\S+) /.exec(line)?.[1];

@@ -62,9 +62,10 @@ function judgePauseFlags({ summary }: CephCheck): readonly Stoppage[] {
  * GiB (max 10 GiB)`.
  */
 function judgeFullPools(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
-  const { parts } = affectedCephParts(check, map.pools);
-  if (parts.length === 0) return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
-  const fullPools = parts.filter(
+  const { parts: namedPools } = affectedCephParts(check, map.pools);
+  if (namedPools.length === 0)
+    return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
+  const fullPools = namedPools.filter(
     (part) => storageMayDependOn(map, place, part) && part.lines.some((line) => line.includes("' is full")),
   );
   return fullPools.map(({ name, lines }) => ({

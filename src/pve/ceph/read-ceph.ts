@@ -78,15 +78,15 @@ const findNodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly 
   const members = await attempt({}, () => call.get('/cluster/status', {}));
   const entryNode = textOf(rowsOf(members.data?.data).find(({ local }) => boolOf(local) === true)?.['name']);
   const nodes = [...online.filter((node) => node !== entryNode), ...online.filter((node) => node === entryNode)];
-  const { data: retry } = await attempt({}, () =>
+  const { data: monitorList } = await attempt({}, () =>
     firstWithCeph(call, nodes, async (node) => {
       const { data } = await call.get('/nodes/{node}/ceph/mon', { node });
       return { node, monitors: parseCephDaemons('mon', data) };
     }),
   );
   // A configuration without monitors of its own is that of an external Ceph.
-  if (retry?.state !== 'present' || retry.data.monitors.length === 0) throw timeout;
-  const { node, monitors } = retry.data;
+  if (monitorList?.state !== 'present' || monitorList.data.monitors.length === 0) throw timeout;
+  const { node, monitors } = monitorList.data;
   if (monitors.every(({ state }) => state === 'unknown')) throw new CephSilent(monitors);
   return node;
 });
@@ -134,12 +134,12 @@ export async function firstWithCeph<T>(
 ): Promise<CephReading<T>> {
   const nodesWithoutCeph: string[] = [];
   const silentNodes: string[] = [];
-  let failure: ApiError | undefined;
-  let reason: string | undefined;
+  let firstError: ApiError | undefined;
+  let whyAbsent: string | undefined;
   for (const node of nodes.slice(0, MAX_NODES_TRIED)) {
     // Try the first node even if time is up, because its response may be cached.
     if (node !== nodes[0] && call.remaining() <= 0) {
-      failure ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
+      firstError ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
       break;
     }
     try {
@@ -150,14 +150,14 @@ export async function firstWithCeph<T>(
       if (error.kind === 'cancelled' || error.kind === 'forbidden' || error.kind === 'unauthenticated') throw error;
       if (isAbsent(error)) {
         nodesWithoutCeph.push(node);
-        reason = error.reason;
+        whyAbsent = error.reason;
       } else {
         silentNodes.push(node);
-        failure ??= error;
+        firstError ??= error;
         if (silentNodes.length >= MAX_SILENT_NODES) break;
       }
     }
   }
-  if (failure !== undefined) throw failure;
-  return { state: 'absent', reason, asked: nodesWithoutCeph };
+  if (firstError !== undefined) throw firstError;
+  return { state: 'absent', reason: whyAbsent, asked: nodesWithoutCeph };
 }

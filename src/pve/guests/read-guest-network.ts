@@ -254,9 +254,9 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   // These names come from the guest, so quote them to set them apart from our own text.
   const names = [...unmatchedInterfaces].map((name) => JSON.stringify(name)).join(', ');
   if (network.nicsKnown && names !== '') notes.push(`Interfaces with no matching network device in the configuration: ${names}.`);
-  const unknown = network.liveSource === undefined ? nicsWithoutLease(network) : [];
+  const nicsWithUnknownLease = network.liveSource === undefined ? nicsWithoutLease(network) : [];
   const whileOff = guest.status === 'running' ? '' : ' while the guest is not running';
-  if (unknown.length > 0) notes.push(`No DHCP address is known for ${unknown.join(', ')}${whileOff}.`);
+  if (nicsWithUnknownLease.length > 0) notes.push(`No DHCP address is known for ${nicsWithUnknownLease.join(', ')}${whileOff}.`);
   // Mention omitted addresses only if the guest reported no others: a link-local address alone shows that DHCP has failed.
   if (network.leftOut > 0 && network.addresses.every(({ source }) => source === 'config'))
     notes.push(`${counted(network.leftOut, 'loopback or link-local address', 'loopback and link-local addresses')} omitted.`);

@@ -53,7 +53,7 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   const inquorate = { ...claimed, clustered: true, quorate: false };
   if (!claimed.clustered) return { ...inquorate, lacksCorosync: true };
   const entryNode = claimed.members.find(({ local }) => local);
-  const isStopped = entryNode && (await isCorosyncStopped(call, entryNode.node));
+  const isStopped = entryNode && (await readIsServiceStopped(call, entryNode.node));
   // If the services can't be read, look for a status that contradicts the loss of quorum: without corosync, it stays as it
   // last was.
   const isStale = claimed.quorate === true || claimed.members.every(({ online }) => online);
@@ -61,7 +61,7 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
 }
 
 /** Returns undefined if corosync's state can't be read. The service checks report the reason. */
-const isCorosyncStopped = oncePerCall(
+const readIsServiceStopped = oncePerCall(
   async (call: Call, node: string): Promise<boolean | undefined> => {
     const read = attempt({ node }, () => readServices(call, node));
     const services = await withTimeout(call, LIMIT_MS.services).wait(read);

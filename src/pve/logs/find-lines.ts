@@ -92,7 +92,7 @@ export function splitSearchWords(text: string): readonly string[] {
  * Source: GET /nodes/{node}/journal (Sys.Syslog on the node).
  */
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
-  const isOfService = search.service === undefined ? () => true : await createServiceFilter(search.service, shownText);
+  const isOfService = search.service === undefined ? () => true : await createServiceFilter(search.service, quotedText);
   const match = createMatcher(search);
   const hits: Hit<FoundLine>[] = [];
   const programs = new Set<string>();
@@ -163,7 +163,7 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
 function matchesPattern(line: Searchable, pattern: Pattern): boolean {
   const mentionsPid = /\w\\\[/.test(pattern.source);
   const prefixes = mentionsPid ? [`${line.program}: `, programPrefix(line)] : [`${line.program}: `];
-  return hasPattern(line, pattern, prefixes, shownText);
+  return hasPattern(line, pattern, prefixes, quotedText);
 }
 
 function filterForWords(text: string): LineFilter<Searchable> {
@@ -175,13 +175,13 @@ function filterForWords(text: string): LineFilter<Searchable> {
 function filterForWord(word: string): LineFilter<Searchable> {
   // The PID is searched only for a word such as `sshd[` or `[912]`.
   const mentionsPid = /\w\[|\[\d/.test(word);
-  const contains = containing(word, shownText, mentionsPid ? programPrefix : ({ program }) => `${program}: `);
+  const contains = containing(word, quotedText, mentionsPid ? programPrefix : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
   const wholeNumber = new RegExp(`(?<!\\d)${word}(?!\\d)`);
-  return (line) => contains(line) && wholeNumber.test(shownText(line));
+  return (line) => contains(line) && wholeNumber.test(quotedText(line));
 }
 
-function shownText(line: Searchable): string {
+function quotedText(line: Searchable): string {
   return line.shown().text ?? '';
 }
 

@@ -53,14 +53,14 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
   const query = { node, since: since ?? 0, until, maxLines: isTail ? lines : maxLines, onlyKernel: service === 'kernel' };
   const hits: Hit<JournalEntry>[] = [];
   const programs = new Set<string>();
-  let hasService = service === undefined;
+  let hasSeenService = service === undefined;
   let searched = 0;
   const reach = await readJournal(call, query, (entries) => {
     for (const entry of entries) {
       searched += 1;
       if (programs.size < MAX_PROGRAMS) programs.add(entry.program);
       if (!isOfService(entry)) continue;
-      hasService = true;
+      hasSeenService = true;
       const hit = grep === undefined ? { line: entry, asText: [], asPattern: [] } : match(entry);
       if (hit !== undefined) hits.push(hit);
       if (hits.length === MAX_MATCHES) return 'enough';
@@ -68,7 +68,7 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
     return undefined;
   });
   const { lines: matches, matched } = preferLiteralHits(hits);
-  const notes = hasService ? grepNotes(alternatives, [matched]) : noServiceNotes(programs);
+  const notes = hasSeenService ? grepNotes(alternatives, [matched]) : noServiceNotes(programs);
   return { shown: matches.slice(0, lines), following: matches[lines], found: matches.length, searched, notes, reach };
 }
 

@@ -22,17 +22,17 @@ export function programPrefix({ program, pid }: JournalEntry): string {
 }
 
 /** Returns a filter for the lines that contain the text, ignoring case and the amount of white space. */
-export function containing<E extends JournalEntry>(grep: string, shownOf: ShownOf<E>, shownHead = programPrefix): LineFilter<E> {
+export function containing<E extends JournalEntry>(grep: string, shownOf: ShownOf<E>, prefixOf = programPrefix): LineFilter<E> {
   const wanted = grep.toLowerCase();
   const words = wanted.split(/\s+/).filter((word) => word !== '');
   const phrase = wanted.replace(/\s+/g, ' ');
   // Include a line's time only if the search looks like one (`06:00`), because formatting it is slow.
   const mayBeTime = /\d[-:t]\d/.test(wanted);
   return (entry) => {
-    const head = ((mayBeTime ? timePrefix(entry) : '') + shownHead(entry)).toLowerCase();
+    const prefix = ((mayBeTime ? timePrefix(entry) : '') + prefixOf(entry)).toLowerCase();
     // Redaction is costly, so first rule out the lines whose raw text lacks a word.
-    if (!words.every((word) => head.includes(word) || entry.message.includes(word))) return false;
-    return (head + lineOf(shownOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
+    if (!words.every((word) => prefix.includes(word) || entry.message.includes(word))) return false;
+    return (prefix + lineOf(shownOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
   };
 }
 
@@ -40,21 +40,21 @@ export function containing<E extends JournalEntry>(grep: string, shownOf: ShownO
  * Whether the shown part of an entry matches a regular expression. The expression is never run on the raw text, even to rule
  * a line out: `key=(a|\[redacted)` would then show whether the secret begins with `a`.
  *
- * @param heads the prefixes to try before the message, such as `sshd[912]: `
+ * @param prefixes the prefixes to try before the message, such as `sshd[912]: `
  */
 export function hasPattern<E extends JournalEntry>(
   entry: E,
   pattern: Pattern,
-  heads: readonly string[],
+  prefixes: readonly string[],
   shownOf: ShownOf<E>,
 ): boolean {
   if (pattern.problem !== undefined) return false;
   // Every match contains `pattern.word`, so lines without it are ruled out cheaply.
-  const isInHead = entry.program.toLowerCase().includes(pattern.word);
-  if (!isInHead && !entry.message.includes(pattern.word)) return false;
+  const isWordInProgramName = entry.program.toLowerCase().includes(pattern.word);
+  if (!isWordInProgramName && !entry.message.includes(pattern.word)) return false;
   const message = lineOf(shownOf(entry), Number.POSITIVE_INFINITY);
   // Check the shown text too, because the word could be in a withheld part, which must not affect the result.
-  if (!isInHead && !message.toLowerCase().includes(pattern.word)) return false;
+  if (!isWordInProgramName && !message.toLowerCase().includes(pattern.word)) return false;
   if (pattern.source.includes('^') && pattern.test(message)) return true;
-  return heads.some((head) => pattern.test(head + message));
+  return prefixes.some((prefix) => pattern.test(prefix + message));
 }

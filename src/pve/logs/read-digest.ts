@@ -170,15 +170,19 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
 /** How much of a period a read has covered, with a gap for each part that it hasn't. */
 export function extentOf(node: string, reach: JournalReach, period: Period): Reading<Extent> {
   const from = Math.max(reach.reached, period.from);
-  const skipped = reach.skipped.filter(({ to }) => to > period.from);
-  const isCut = from > period.from || isBlank(reach);
-  const hasReachedStart = !isCut || reach.stop === 'journal-start';
-  const isWhole = skipped.length === 0 && !isBlank(reach) && hasReachedStart;
+  const skippedFloods = reach.skipped.filter(({ to }) => to > period.from);
+  const lacksStartOfPeriod = from > period.from || isBlank(reach);
+  const hasReachedStart = !lacksStartOfPeriod || reach.stop === 'journal-start';
+  const isWhole = skippedFloods.length === 0 && !isBlank(reach) && hasReachedStart;
   return withGaps(
     { node, from, isWhole },
-    isCut ? reach.gaps : NO_GAPS,
-    truncationGaps(isCut, cutText(node, reach), `${node}'s journal${isBlank(reach) ? '' : ` before ${isoTime(reach.reached)}`}`),
-    ...skipped.map((part) => capGaps(true, 'part of the journal', skippedText(node, part, period))),
+    lacksStartOfPeriod ? reach.gaps : NO_GAPS,
+    truncationGaps(
+      lacksStartOfPeriod,
+      describeMissingStart(node, reach),
+      `${node}'s journal${isBlank(reach) ? '' : ` before ${isoTime(reach.reached)}`}`,
+    ),
+    ...skippedFloods.map((part) => capGaps(true, 'part of the journal', skippedText(node, part, period))),
   );
 }
 
@@ -190,7 +194,7 @@ function isBlank({ stop, lines }: JournalReach): boolean {
   return stop === 'journal-start' && lines === 0;
 }
 
-function cutText(node: string, reach: JournalReach): string {
+function describeMissingStart(node: string, reach: JournalReach): string {
   if (isBlank(reach)) return `the journal of ${node} gave no lines: it begins later, or its reader failed`;
   const { stop, reached } = reach;
   return stop === 'journal-start' ? lateStartText(node, reached) : `the journal of ${node} was read back to ${isoTime(reached)}`;

@@ -27,8 +27,8 @@ export async function createServiceFilter<E extends JournalEntry>(services: stri
 
 async function filterForService<E extends JournalEntry>(service: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
   const unit = service.replace(/@?\.service$|[@:]$/, '');
-  const isUnit = await compileGlob(unit);
-  const isTemplate = await compileGlob(unit.startsWith('*@') ? unit : withoutInstance(unit));
+  const matchesUnit = await compileGlob(unit);
+  const matchesTemplate = await compileGlob(unit.startsWith('*@') ? unit : withoutInstance(unit));
   // The part before the first wildcard: `pve` of `pve*`.
   const literalPrefix = unit.replace(/\.?[*?[].*/, '');
   const matchByProgram = new Map<string, boolean>();
@@ -38,12 +38,12 @@ async function filterForService<E extends JournalEntry>(service: string, shownOf
     const prefixes = [...program.matchAll(/[/@-]|$/g)].map(({ index }) => program.slice(0, index));
     const names = [...prefixes, ...prefixes.flatMap(servicesOf), program.replace(/^\/.*\//, '')];
     // Most programs don't log their instance, so `ceph-osd@3` has to match plain `ceph-osd`.
-    return names.some(program.includes('@') ? isUnit : isTemplate);
+    return names.some(program.includes('@') ? matchesUnit : matchesTemplate);
   }
 
   function namesUnit(word: string): boolean {
     const name = word.replace(/\.service$/, '');
-    return UNIT_SUFFIX.test(word) && (isUnit(name) || isUnit(withoutInstance(name)));
+    return UNIT_SUFFIX.test(word) && (matchesUnit(name) || matchesUnit(withoutInstance(name)));
   }
 
   return (entry) => {

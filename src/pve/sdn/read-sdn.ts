@@ -55,36 +55,36 @@ export interface Sdn {
  * with pending=1, and /cluster/sdn/{ipams,dns}; rows filtered by SDN.Audit.
  */
 export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Promise<Reading<Sdn>> {
-  const has = (section: SdnSection) => sections.has(section);
-  const fabricsKnown = !has('fabrics') || atLeast(await call.release(), '9.0');
-  const pending = { pending: 1 };
+  const wants = (section: SdnSection) => sections.has(section);
+  const fabricsKnown = !wants('fabrics') || atLeast(await call.release(), '9.0');
+  const withPendingChanges = { pending: 1 };
   const { data, ...gaps } = await gather({
     coverage: sdnCoverage(call, sections),
-    zones: readSection(has('zones'), async () =>
-      parseSdnObjects((await call.get('/cluster/sdn/zones', {}, pending)).data, 'zone'),
+    zones: readSection(wants('zones'), async () =>
+      parseSdnObjects((await call.get('/cluster/sdn/zones', {}, withPendingChanges)).data, 'zone'),
     ),
-    vnets: readSection(has('vnets') || has('subnets'), async () =>
-      parseSdnObjects((await call.get('/cluster/sdn/vnets', {}, pending)).data, 'vnet'),
+    vnets: readSection(wants('vnets') || wants('subnets'), async () =>
+      parseSdnObjects((await call.get('/cluster/sdn/vnets', {}, withPendingChanges)).data, 'vnet'),
     ),
-    controllers: readSection(has('controllers'), async () =>
-      parseSdnObjects((await call.get('/cluster/sdn/controllers', {}, pending)).data, 'controller'),
+    controllers: readSection(wants('controllers'), async () =>
+      parseSdnObjects((await call.get('/cluster/sdn/controllers', {}, withPendingChanges)).data, 'controller'),
     ),
-    ipams: readSection(has('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
-    dns: readSection(has('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
-    fabrics: readSection(has('fabrics') && fabricsKnown, async () =>
-      parseSdnFabrics((await call.get('/cluster/sdn/fabrics/all', {}, pending)).data),
+    ipams: readSection(wants('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
+    dns: readSection(wants('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
+    fabrics: readSection(wants('fabrics') && fabricsKnown, async () =>
+      parseSdnFabrics((await call.get('/cluster/sdn/fabrics/all', {}, withPendingChanges)).data),
     ),
   });
   const requested = Object.values(data).filter((section) => section?.asked);
   if (requested.length > 0 && requested.every((section) => section?.missing))
     return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
   const { zones, vnets, controllers, ipams, dns, fabrics } = data;
-  const subnets = has('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
+  const subnets = wants('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
   return {
     data: {
       installed: true,
       zones: zones.data,
-      vnets: has('vnets') ? vnets.data : undefined,
+      vnets: wants('vnets') ? vnets.data : undefined,
       subnets: vnets.data === undefined ? undefined : subnets?.data,
       vnetsLeft: subnets?.left ?? 0,
       fabricsKnown,

@@ -42,15 +42,15 @@ export async function askStorage<T>(
   const choice: NodeChoice = { call, where, storages, sharedRows, otherNodes };
 
   // Stay with a node that has an overdue request for this storage. Only there can hang-gate.ts tell whether it has ended.
-  const waitingNode = findWaitingNode(choice);
-  if (waitingNode !== undefined) return ask({ storage, node: waitingNode });
+  const stuckNode = findNodeStuckOnStorage(choice);
+  if (stuckNode !== undefined) return ask({ storage, node: stuckNode });
   if (otherNodes.length === 0) return ask({ storage, node });
 
   try {
     // A request that leaves the node's queue fails unsent, and is retried below.
     return await ask(where, { leavesQueue: () => shouldSwitchNode(choice) });
   } catch (thrown) {
-    if (!isFaultOfNode(thrown, choice) || findWaitingNode(choice) !== undefined) throw thrown;
+    if (!isFaultOfNode(thrown, choice) || findNodeStuckOnStorage(choice) !== undefined) throw thrown;
     const fallbackNode = findFreeNode(choice) ?? otherNodes[0];
     if (fallbackNode === undefined) throw thrown;
     return ask({ storage, node: fallbackNode });
@@ -71,7 +71,7 @@ interface NodeChoice {
 }
 
 /** Returns a node that shares the storage, and has an overdue request for it. */
-function findWaitingNode({ call, where, sharedRows }: NodeChoice): string | undefined {
+function findNodeStuckOnStorage({ call, where, sharedRows }: NodeChoice): string | undefined {
   return nodesWaitingFor(call, where.storage).find((node) => sharedRows.some((row) => row.node === node));
 }
 
@@ -85,7 +85,7 @@ function shouldSwitchNode(choice: NodeChoice): boolean {
   const { call, where } = choice;
   const isBusy = overdueRequestsOn(call.session, where.node, BUSY_MS).some(({ status }) => status === 'pending');
   if (!isBusy || isStorageSuspect(choice)) return false;
-  return findWaitingNode(choice) === undefined && findFreeNode(choice) !== undefined;
+  return findNodeStuckOnStorage(choice) === undefined && findFreeNode(choice) !== undefined;
 }
 
 /** Whether an overdue request on the first node may hang on this storage, or on its server. */

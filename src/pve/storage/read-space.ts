@@ -114,12 +114,12 @@ export function hasDeadStorage(node: string, { storages }: Inventory): boolean {
 
 /** Corrects the inventory's state of a storage by what its nodes have just said. */
 export function withLiveState(storage: Storage, silent: readonly SilentStorage[]): Storage {
-  const report = silent.find(
+  const silence = silent.find(
     ({ node, suspects }) => storage.nodes.includes(node) && suspects.some((suspect) => suspect.storage === storage.storage),
   );
-  if (report === undefined) return storage;
-  if (report.how !== 'inactive') return { ...storage, state: 'unknown' };
-  const unreachableFrom = [...storage.unreachableFrom, report.node];
+  if (silence === undefined) return storage;
+  if (silence.how !== 'inactive') return { ...storage, state: 'unknown' };
+  const unreachableFrom = [...storage.unreachableFrom, silence.node];
   if (unreachableFrom.length < storage.nodes.length) return { ...storage, unreachableFrom };
   return { ...storage, state: 'inactive', unreachableFrom: [], used: undefined, total: undefined };
 }

@@ -40,20 +40,20 @@ export function takeoversIn(tasks: readonly Task[]): readonly Takeover[] {
 
 function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Takeover[] {
   const takeovers: Takeover[] = [];
-  let lastRunNode: string | undefined;
-  let lastAttemptNode: string | undefined;
+  let nodeOfLastSuccess: string | undefined;
+  let nodeOfLastAttempt: string | undefined;
   for (const task of tasks.toSorted(newestTaskFirst).reverse()) {
     const { node, start: time = 0 } = task;
     const mayRelocate = isTaskType(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running');
     // The guest's node is then unknown until its next start.
-    if (mayRelocate) lastRunNode = undefined;
+    if (mayRelocate) nodeOfLastSuccess = undefined;
     if (!isTaskType(task, 'start')) continue;
     const migration = migrationBehind(task, tasks);
     if (migration !== undefined && !hasSucceeded(migration)) continue;
-    if (lastRunNode !== undefined && node !== lastRunNode && node !== lastAttemptNode)
-      takeovers.push({ vmid, from: lastRunNode, to: node, time, start: task });
-    lastAttemptNode = node;
-    if (hasSucceeded(task)) lastRunNode = node;
+    if (nodeOfLastSuccess !== undefined && node !== nodeOfLastSuccess && node !== nodeOfLastAttempt)
+      takeovers.push({ vmid, from: nodeOfLastSuccess, to: node, time, start: task });
+    nodeOfLastAttempt = node;
+    if (hasSucceeded(task)) nodeOfLastSuccess = node;
   }
   return takeovers;
 }

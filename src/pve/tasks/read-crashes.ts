@@ -25,8 +25,8 @@ export function crashesIn(tasks: readonly Task[], lastBoot: number): readonly nu
   const boots = findBoots(tasks, lastBoot);
   return boots.filter((boot, index) => {
     const previousBoot = boots[index + 1] ?? 0;
-    const tasksBefore = tasks.filter(({ start = 0 }) => start < boot && start >= previousBoot);
-    return tasksBefore.length > 0 && !tasksBefore.some((task) => isTaskType(task, 'stop-all'));
+    const tasksOfPreviousBoot = tasks.filter(({ start = 0 }) => start < boot && start >= previousBoot);
+    return tasksOfPreviousBoot.length > 0 && !tasksOfPreviousBoot.some((task) => isTaskType(task, 'stop-all'));
   });
 }
 
@@ -62,8 +62,8 @@ export async function readCrashes(
       completeSince: now - CRASH_SPAN,
       perNode: MAX_TASKS,
     });
-    const { tasks, more } = reading.data;
-    const lacksTasksBeforeBoot = more && tasks.every(({ start = 0 }) => start >= boot);
+    const { tasks, more: hasOlderTasks } = reading.data;
+    const lacksTasksBeforeBoot = hasOlderTasks && tasks.every(({ start = 0 }) => start >= boot);
     const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
     return withGaps(
       crashes,

@@ -24,7 +24,7 @@ export async function readGuestTasks(
   inventory: Inventory,
 ): Promise<Reading<readonly Task[] | undefined>> {
   const { node, vmid } = guest;
-  const read = await attempt({ node, vmid }, async () => {
+  const taskList = await attempt({ node, vmid }, async () => {
     const guestTasks = await withLiveStates(call, await readTasksOn(call, node, vmid));
     if (!hasLeftOverLock(guest, guestTasks.filter(isRunning))) return guestTasks;
     // A backup job is not listed under the guests that it locks.
@@ -35,11 +35,14 @@ export async function readGuestTasks(
   // If the inventory has this node's metrics, the token must have Sys.Audit on it. An explicit check is only needed if the node has
   // stopped reporting.
   const guestNode = inventory.nodes.find((n) => n.node === node);
-  const seesAll =
+  const seesAllUsers =
     guestNode?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : guestNode?.hasMetrics === true;
-  const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
-  const dropped = read.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, read.data);
-  return { ...read, ...mergeGaps(read, dropped, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
+  const hidden: Hidden[] = seesAllUsers ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
+  const droppedGaps = taskList.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, taskList.data);
+  return {
+    ...taskList,
+    ...mergeGaps(taskList, droppedGaps, { problems: [], coverage: seesAllUsers ? 'complete' : 'partial', hidden }),
+  };
 }
 
 /** Returns a gap if the node has dropped the tasks that would show who recently started or stopped the guest. */

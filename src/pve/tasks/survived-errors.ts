@@ -85,7 +85,7 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   const errors: SurvivedError[] = [];
   // A backup's log has a section for each guest, whose last line names the guest and its result.
   let errorsInSection: SurvivedError[] = [];
-  let lastStep = '';
+  let lastOrdinaryLine = '';
   for (const { n, text } of lines) {
     const boundary = backupStepOf(text);
     if (boundary !== undefined) {
@@ -95,11 +95,11 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
           : errorsInSection;
       for (const error of kept) errors.push(boundary.step === 'started' ? error : { ...error, vmid: boundary.vmid });
       errorsInSection = [];
-      lastStep = text;
+      lastOrdinaryLine = text;
       continue;
     }
-    const kind = classifyLine(text, lastStep);
-    if (kind === undefined) lastStep = text;
+    const kind = classifyLine(text, lastOrdinaryLine);
+    if (kind === undefined) lastOrdinaryLine = text;
     else errorsInSection.push({ kind, ...KINDS[kind], line: { n, text: shortenError(text, MAX_STATUS_CHARS) }, vmid: undefined });
   }
   const order = Object.keys(KINDS);
@@ -117,11 +117,11 @@ function outlastsFailure({ bearsOn, line }: SurvivedError, failure: string): boo
 }
 
 /** Returns the kind of error that a line reports, or undefined if it reports none. */
-function classifyLine(line: string, step: string): Kind | undefined {
+function classifyLine(line: string, lastOrdinaryLine: string): Kind | undefined {
   const isFromPve = PVE_ERROR.test(line) || UNMARKED_ERRORS.some((words) => words.test(line));
   if (!isFromPve) return isErrorOfOtherProgram(line) ? 'program' : undefined;
   const message = messageOf(line);
-  const match = BY_WORDS.find(([words]) => words.test(message)) ?? BY_STEP.find(([words]) => words.test(step));
+  const match = BY_WORDS.find(([words]) => words.test(message)) ?? BY_STEP.find(([words]) => words.test(lastOrdinaryLine));
   return match?.[1] ?? 'error';
 }
 

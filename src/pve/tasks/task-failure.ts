@@ -204,26 +204,28 @@ const MIN_REASON_CHARS = 50;
  */
 export function describeFailedGuests(
   outcomes: readonly GuestOutcome[],
-  isWhole: boolean,
+  isLogWhole: boolean,
   guests: readonly Guest[],
 ): string | undefined {
   const missedGuests = outcomes.filter(({ result }) => result !== 'ok');
-  const reasons = [...groupBy(missedGuests, reasonForAnyGuest)];
-  const groups = reasons.slice(0, MAX_REASONS).map(([why, sameReason]) => ({
+  const guestsByReason = [...groupBy(missedGuests, reasonForAnyGuest)];
+  const listedGroups = guestsByReason.slice(0, MAX_REASONS).map(([why, sameReason]) => ({
     who: shortList(
       sameReason.map(({ vmid }) => labelled(vmid, guests)),
       MAX_GUESTS,
     ),
     why: sameReason.length === 1 ? (sameReason[0].why ?? why) : why,
   }));
-  const others = reasons.slice(MAX_REASONS).flatMap(([, sameReason]) => sameReason);
+  const unlistedGuests = guestsByReason.slice(MAX_REASONS).flatMap(([, sameReason]) => sameReason);
   const remarks = [
-    ...(others.length > 0 ? [`${others.length} more for other reasons`] : []),
-    ...(isWhole ? [] : ['its log is long, and only part of it was read']),
+    ...(unlistedGuests.length > 0 ? [`${unlistedGuests.length} more for other reasons`] : []),
+    ...(isLogWhole ? [] : ['its log is long, and only part of it was read']),
   ];
-  const usedChars = [...groups.map(({ who }) => `${who}: `), ...remarks].join('; ').length;
-  const charsPerReason = Math.max(MIN_REASON_CHARS, Math.floor((MAX_STATUS_CHARS - usedChars) / groups.length));
-  return [...groups.map(({ who, why }) => `${who}: ${shortenError(why, charsPerReason)}`), ...remarks].join('; ') || undefined;
+  const usedChars = [...listedGroups.map(({ who }) => `${who}: `), ...remarks].join('; ').length;
+  const charsPerReason = Math.max(MIN_REASON_CHARS, Math.floor((MAX_STATUS_CHARS - usedChars) / listedGroups.length));
+  return (
+    [...listedGroups.map(({ who, why }) => `${who}: ${shortenError(why, charsPerReason)}`), ...remarks].join('; ') || undefined
+  );
 }
 
 /**
