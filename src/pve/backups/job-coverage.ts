@@ -17,8 +17,17 @@ type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
  * unknown setting could add the guest.
  */
 export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefined {
-  const selects = knownSettingsSelect(job, guest);
-  return selects === false && mayUnknownSettingApply(job, guest) ? undefined : selects;
+  const byKnownSettings = knownSettingsSelect(job, guest);
+  const mayBeAdded = byKnownSettings === false && mayUnknownSettingApply(job, guest);
+  return mayBeAdded ? undefined : byKnownSettings;
+}
+
+function certainlyOmits(job: BackupJob, guest: Candidate): boolean {
+  return jobSelects(job, guest) === false;
+}
+
+function certainlySelects(job: BackupJob, guest: Candidate): boolean {
+  return knownSettingsSelect(job, guest) === true && !mayUnknownSettingApply(job, guest);
 }
 
 /** Like `jobSelects`, but ignores unknown settings. */
@@ -27,7 +36,8 @@ export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean |
   if (job.node !== undefined && job.node !== guest.node) return false;
   if (selection.kind === 'all') return !selection.exclude.includes(guest.vmid);
   if (selection.kind === 'guests') return selection.vmids.includes(guest.vmid);
-  return guest.pool === undefined && selection.hidden ? undefined : guest.pool === selection.pool;
+  const mayBeInHiddenPool = guest.pool === undefined && selection.hidden;
+  return mayBeInHiddenPool ? undefined : guest.pool === selection.pool;
 }
 
 /**
@@ -44,9 +54,9 @@ function mayUnknownSettingApply({ unknown, node, selection }: BackupJob, guest: 
 
 /** Returns a job whose unknown settings leave it uncertain whether any enabled job selects the guest. */
 export function undecidedJob(jobs: readonly BackupJob[], guest: Candidate): BackupJob | undefined {
-  const possibleJobs = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
-  const isCertainlySelected = possibleJobs.some((job) => jobSelects(job, guest) === true && !mayUnknownSettingApply(job, guest));
-  return isCertainlySelected ? undefined : possibleJobs.find((job) => mayUnknownSettingApply(job, guest));
+  const enabledJobs = jobs.filter((job) => job.enabled);
+  if (enabledJobs.some((job) => certainlySelects(job, guest))) return undefined;
+  return enabledJobs.find((job) => mayUnknownSettingApply(job, guest));
 }
 
 export function unknownJobText({ id, unknown = [] }: BackupJob): string {
@@ -78,7 +88,7 @@ export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]
       return missingVmids.length === 0 ? [] : [[job, missingVmids] as const];
     }),
   );
-  const unselected = guests.filter((guest) => enabled.every((job) => jobSelects(job, guest) === false));
+  const unselected = guests.filter((guest) => enabled.every((job) => certainlyOmits(job, guest)));
   return {
     uncovered: unselected.filter((guest) => !guest.template),
     templates: unselected.filter((guest) => guest.template),

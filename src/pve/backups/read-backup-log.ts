@@ -45,7 +45,8 @@ const recordCaches = createCallerCache<LRUCache<string, Promise<TaskRecord | und
 export const readBackupLog = oncePerCall(readThroughCache, ({ upid }) => upid);
 
 async function readThroughCache(call: Call, task: Task): Promise<TaskRecord> {
-  if (task.end === undefined) return readRecord(call, task);
+  const isStillRunning = task.end === undefined;
+  if (isStillRunning) return readRecord(call, task);
   const cache = recordCaches.get(call) ?? new LRUCache({ maxSize: MAX_CACHED_LINES });
   recordCaches.set(call, cache);
   const earlierRead = cache.get(task.upid);
@@ -59,6 +60,7 @@ async function readThroughCache(call: Call, task: Task): Promise<TaskRecord> {
     { size: RECORD_OVERHEAD_LINES },
   );
   const record = await read;
+  // Set the entry again, now that its size is known.
   cache.set(task.upid, Promise.resolve(ifCacheable(record)), { size: RECORD_OVERHEAD_LINES + record.length });
   return record;
 }
@@ -69,7 +71,8 @@ function ifCacheable(record: TaskRecord): TaskRecord | undefined {
 }
 
 async function readRecord(call: Call, task: Task): Promise<TaskRecord> {
-  const log = await readTaskLogUpTo(sharingLogOf(call, task), task.node, task.upid, MAX_BACKUP_LINES);
+  const cachingCall = sharingLogOf(call, task);
+  const log = await readTaskLogUpTo(cachingCall, task.node, task.upid, MAX_BACKUP_LINES);
   return { ...parseBackupLog(log, task), volume: isTaskType(task, 'backup') ? undefined : findVolume(log, task) };
 }
 

@@ -38,15 +38,20 @@ export function affectedCephParts({ summary, details }: CephCheck, pools: readon
     const part = findPartInLine(line, pools);
     return part === undefined ? [] : [{ ...part, line }];
   });
-  const pgLines = details.filter((line) => PG.test(line));
-  const pgCounts = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
-  const lacksPgLines = pgLines.length >= MAX_DETAILS || pgLines.length < Math.max(0, ...pgCounts);
-  const hasUnknownPool = pgLines.some((line) => findPartInLine(line, pools) === undefined);
   const byPart = [...groupBy(attributedLines, ({ kind, name }) => `${kind} ${name}`).values()];
   return {
-    parts: byPart.map((same) => ({ kind: same[0].kind, name: same[0].name, lines: same.map(({ line }) => line) })),
-    isCut: lacksPgLines || hasUnknownPool || [summary, ...details].some((line) => TRUNCATION_NOTICE.test(line)),
+    parts: byPart.map((group) => ({ kind: group[0].kind, name: group[0].name, lines: group.map(({ line }) => line) })),
+    isCut: mayAffectOtherParts(summary, details, pools),
   };
+}
+
+function mayAffectOtherParts(summary: string, details: readonly string[], pools: readonly CephPool[]): boolean {
+  const pgLines = details.filter((line) => PG.test(line));
+  // A summary counts the PGs, as in `12 pgs inactive`, and each should have a detail line.
+  const countsInSummary = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
+  const lacksPgLines = pgLines.length >= MAX_DETAILS || countsInSummary.some((count) => count > pgLines.length);
+  const hasUnknownPool = pgLines.some((line) => findPartInLine(line, pools) === undefined);
+  return lacksPgLines || hasUnknownPool || [summary, ...details].some((line) => TRUNCATION_NOTICE.test(line));
 }
 
 function findPartInLine(line: string, pools: readonly CephPool[]): CephPart | undefined {

@@ -85,20 +85,23 @@ function hasUnreportedInactive({ status }: CephMap): boolean {
 }
 
 function judgeInactivePgs(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
-  const { parts, isCut } = affectedCephParts(check, map.pools);
   const inactiveStates = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
-  const inactiveCount = inactiveStates.reduce((sum, state) => sum + state.count, 0);
-  if (inactiveCount === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
-  const affectedPool = parts.find((part) => storageMayDependOn(map, place, part));
-  if (affectedPool !== undefined && arePoolsKnown(map, place)) {
-    const pool = map.pools?.find(({ name }) => name === affectedPool.name);
-    // The check has a line for each inactive PG.
-    const isPartial = affectedPool.lines.length !== pool?.groups;
+  const inactivePgs = inactiveStates.reduce((sum, state) => sum + state.count, 0);
+  const totalPgs = map.status.groups;
+  if (inactivePgs === totalPgs) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
+  if (!arePoolsKnown(map, place)) return [INACTIVE_SOMEWHERE];
+
+  // The check has a line for each inactive PG, which shows its pool.
+  const { parts: namedPools, isCut } = affectedCephParts(check, map.pools);
+  const affectedPool = namedPools.find((part) => storageMayDependOn(map, place, part));
+  if (affectedPool !== undefined) {
+    const pgsInPool = map.pools?.find(({ name }) => name === affectedPool.name)?.groups;
+    const isPartial = affectedPool.lines.length !== pgsInPool;
     return [{ why: `Ceph pool ${affectedPool.name} has inactive PGs`, isCertain: true, stopsReads: true, isPartial }];
   }
-  const areAllNamed = !isCut && parts.length > 0 && check.details.length >= inactiveCount;
-  if (areAllNamed && arePoolsKnown(map, place)) return [];
-  return [INACTIVE_SOMEWHERE];
+  // The storage's pools aren't named, which clears it only if the list is complete.
+  const listsEveryInactivePg = !isCut && namedPools.length > 0 && check.details.length >= inactivePgs;
+  return listsEveryInactivePg ? [] : [INACTIVE_SOMEWHERE];
 }
 
 /** Returns a judge that applies the stoppage to a CephFS storage, unless the check names only other file systems. */
@@ -107,15 +110,16 @@ function fileSystemJudge(stoppage: Stoppage): Judge {
     if (place.kind !== 'cephfs') return [];
     const namedFileSystems = affectedCephParts(check).parts.filter(({ kind }) => kind === 'fs');
     if (namedFileSystems.length > 0 && !namedFileSystems.some((part) => storageMayDependOn(map, place, part))) return [];
-    return [{ ...stoppage, isCertain: stoppage.isCertain && (place.fileSystem !== undefined || arePoolsKnown(map, place)) }];
+    const isFileSystemKnown = place.fileSystem !== undefined || arePoolsKnown(map, place);
+    return [{ ...stoppage, isCertain: stoppage.isCertain && isFileSystemKnown }];
   };
 }
 
 /** Whether a storage's pools are known. A CephFS storage that names no file system can be on any of several. */
 function arePoolsKnown({ pools = [] }: CephMap, place: CephPlace): boolean {
   const storagePools = pools.filter((pool) => isOnPool(place, pool));
-  return (
-    storagePools.length > 0 &&
-    (place.kind === 'rbd' || storagePools.every(({ fileSystem }) => mayBeSame(fileSystem, storagePools[0]?.fileSystem)))
-  );
+  const [firstPool] = storagePools;
+  if (firstPool === undefined) return false;
+  if (place.kind === 'rbd') return true;
+  return storagePools.every(({ fileSystem }) => mayBeSame(fileSystem, firstPool.fileSystem));
 }

@@ -54,16 +54,24 @@ export class CephSilent extends ApiError {
  */
 export async function readCephStatus(call: Call, online: readonly string[]): Promise<CephReading<CephStatus>> {
   const readOn = async (node: string) => parseCephStatus((await call.get('/nodes/{node}/ceph/status', { node })).data);
+  const retryAfterTimeout = async (error: ApiError) => {
+    const node = await findNodeThatReachesCeph(call, online, error);
+    return firstWithCeph(call, [node], readOn);
+  };
   try {
     return { state: 'present', data: parseCephStatus((await call.get('/cluster/ceph/status', {})).data), notes: [] };
   } catch (thrown) {
     const error = toApiError(thrown);
-    if (isCephTimeout(error)) return firstWithCeph(call, [await findNodeThatReachesCeph(call, online, error)], readOn);
+    if (isCephTimeout(error)) return retryAfterTimeout(error);
     if (!isAbsent(error)) throw error;
-    return firstWithCeph(call, online, readOn).catch(async (fallbackError: unknown) => {
-      if (!isCephTimeout(toApiError(fallbackError))) throw fallbackError;
-      return firstWithCeph(call, [await findNodeThatReachesCeph(call, online, toApiError(fallbackError))], readOn);
-    });
+  }
+  // The entry node has no Ceph, but another node may.
+  try {
+    return await firstWithCeph(call, online, readOn);
+  } catch (thrown) {
+    const error = toApiError(thrown);
+    if (isCephTimeout(error)) return retryAfterTimeout(error);
+    throw thrown;
   }
 }
 

@@ -137,9 +137,11 @@ export async function readAgentClock(call: Call, guest: Guest): Promise<number |
   const sentAtMs = call.now();
   const response = await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-time');
   if (response.clockOffset === undefined) return undefined;
-  // The response's Date header is truncated to whole seconds, so add half a second to compensate.
   const tookMs = call.now() - sentAtMs;
-  return parseAgentClock(response.data, sentAtMs + tookMs / 2 + response.clockOffset + 500, tookMs);
+  const midRequestMs = sentAtMs + tookMs / 2;
+  // The offset comes from the Date header, which is truncated to whole seconds, so add half a second to compensate.
+  const nodeTimeMs = midRequestMs + response.clockOffset + 500;
+  return parseAgentClock(response.data, nodeTimeMs, tookMs);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-vcpus. */

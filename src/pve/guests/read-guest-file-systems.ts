@@ -40,26 +40,21 @@ export async function readGuestFileSystems(
   const containers = active.filter((g) => g.type === 'lxc');
   const runningVms = active.filter((g) => g.type === 'qemu' && g.status === 'running');
   const agentAccess = runningVms.length === 0 ? undefined : await agentPrivilege(call);
-  const queriedVms = agentAccess?.held === false ? [] : runningVms;
-  const scan = await readByGuest(call, queriedVms, (guest) => tryReadFileSystems(call, guest), { maxGuests: MAX_QUERIED_VMS });
-  const vmidsWith = (why: string): readonly number[] =>
-    scan.results.flatMap(({ guest, data }) => (data === why ? guest.vmid : []));
+  const isDenied = agentAccess?.held === false;
+  const queriedVms = isDenied ? [] : runningVms;
+  const { data: vmFileSystems, ...agentGaps } = await readFromAgents(call, queriedVms);
   const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
   const fileSystems = [
     ...containers.flatMap((guest): GuestFileSystem[] =>
       toGuestFileSystem(guest, { mount: '/', used: guest.disk, total: guest.maxDisk }),
     ),
-    ...scan.results.flatMap(({ guest, data }) => (typeof data === 'string' ? [] : pickNoteworthy(guest, data))),
+    ...vmFileSystems,
   ];
   return {
     data: fileSystems,
     ...mergeGaps(
-      unreadGuestGaps(scan.stoppedAfter, queriedVms),
-      scan.gaps,
-      agentAccess?.held === false ? agentPrivilegeGaps(agentAccess.privilege, runningVms.length) : NO_GAPS,
-      unmeasuredGaps('agent not responding', vmidsWith('silent')),
-      unmeasuredGaps(AGENT_SPARED, vmidsWith('spared')),
-      unmeasuredGaps('no agent', vmidsWith('none')),
+      agentGaps,
+      isDenied ? agentPrivilegeGaps(agentAccess.privilege, runningVms.length) : NO_GAPS,
       unmeasuredGaps('paused or suspended', haltedVms),
       truncationGaps(
         containers.length > 0,
@@ -70,18 +65,40 @@ export async function readGuestFileSystems(
   };
 }
 
+/** Asks each VM's agent. The gaps name the VMs whose agents gave nothing, grouped by the reason. */
+async function readFromAgents(call: Call, vms: readonly Guest[]): Promise<Reading<readonly GuestFileSystem[]>> {
+  const scan = await readByGuest(call, vms, (guest) => tryReadFileSystems(call, guest), { maxGuests: MAX_QUERIED_VMS });
+  const vmidsWith = (reason: AgentReply['whyEmpty']): readonly number[] =>
+    scan.results.filter(({ data }) => data.whyEmpty === reason).map(({ guest }) => guest.vmid);
+  return {
+    data: scan.results.flatMap(({ guest, data }) => pickNoteworthy(guest, data.fileSystems)),
+    ...mergeGaps(
+      unreadGuestGaps(scan.stoppedAfter, vms),
+      scan.gaps,
+      unmeasuredGaps('agent not responding', vmidsWith('silent')),
+      // An agent is spared (not asked) during a backup, snapshot or clone.
+      unmeasuredGaps(AGENT_SPARED, vmidsWith('spared')),
+      unmeasuredGaps('no agent', vmidsWith('none')),
+    ),
+  };
+}
+
 /** From a VM's file systems, which are sorted fullest first, picks the fullest and any others that are nearly full. */
 function pickNoteworthy(guest: Guest, fileSystems: readonly FileSystem[]): readonly GuestFileSystem[] {
   const measured = fileSystems.flatMap((system) => (fullness(system) === undefined ? [] : toGuestFileSystem(guest, system)));
   return measured.filter(({ used }, index) => index === 0 || used >= NOTEWORTHY_USAGE);
 }
 
-/** Returns the file systems, or a string that says why the agent gave none. */
-async function tryReadFileSystems(call: Call, guest: Guest) {
+interface AgentReply {
+  readonly fileSystems: readonly FileSystem[];
+  readonly whyEmpty?: ReturnType<typeof whyNoAnswer>;
+}
+
+async function tryReadFileSystems(call: Call, guest: Guest): Promise<AgentReply> {
   try {
-    return await readFileSystems(call, guest);
+    return { fileSystems: await readFileSystems(call, guest) };
   } catch (thrown) {
-    return whyNoAnswer(thrown);
+    return { fileSystems: [], whyEmpty: whyNoAnswer(thrown) };
   }
 }
 

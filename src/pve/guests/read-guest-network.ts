@@ -85,8 +85,11 @@ export async function readVmAddresses(
   config: GuestConfig | undefined,
 ): Promise<Reading<LiveInterfaces | undefined>> {
   const enabled = agentEnabled(config?.values.get('agent'));
-  if (!canQueryAgent(guest, enabled))
-    return { data: undefined, ...(config === undefined || isIsolated(config) ? NO_GAPS : noLiveAddressGaps(guest)) };
+  if (!canQueryAgent(guest, enabled)) {
+    // An unreadable configuration has a gap of its own.
+    const needsGap = config !== undefined && !isIsolated(config);
+    return { data: undefined, ...(needsGap ? noLiveAddressGaps(guest) : NO_GAPS) };
+  }
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
     source: 'agent' as const,
     interfaces: await readAgentInterfaces(call, guest),
@@ -224,9 +227,13 @@ export function isLocal(ip: string): boolean {
   return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);
 }
 
+function hasLiveAddresses({ liveSource }: GuestNetwork): boolean {
+  return liveSource !== undefined;
+}
+
 /** Names the addresses that a guest should have, but doesn't report. */
 export function missingAddressNotes(network: GuestNetwork): readonly string[] {
-  if (network.liveSource === undefined) return [];
+  if (!hasLiveAddresses(network)) return [];
   const unreported = network.addresses.filter((a) => a.source === 'config').map((a) => `${a.address} (${a.nic})`);
   const unleasedNics = nicsWithoutLease(network);
   return [
@@ -236,7 +243,7 @@ export function missingAddressNotes(network: GuestNetwork): readonly string[] {
 }
 
 export function dhcp6Notes(network: GuestNetwork): readonly string[] {
-  const unleasedNics = network.liveSource === undefined ? [] : nicsWithoutLease(network, 6);
+  const unleasedNics = hasLiveAddresses(network) ? nicsWithoutLease(network, 6) : [];
   return unleasedNics.length === 0 ? [] : [`No DHCPv6 address is currently assigned to ${unleasedNics.join(', ')} (ip6=dhcp).`];
 }
 
@@ -254,7 +261,7 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   // These names come from the guest, so quote them to set them apart from our own text.
   const names = [...unmatchedInterfaces].map((name) => JSON.stringify(name)).join(', ');
   if (network.nicsKnown && names !== '') notes.push(`Interfaces with no matching network device in the configuration: ${names}.`);
-  const nicsWithUnknownLease = network.liveSource === undefined ? nicsWithoutLease(network) : [];
+  const nicsWithUnknownLease = hasLiveAddresses(network) ? [] : nicsWithoutLease(network);
   const whileOff = guest.status === 'running' ? '' : ' while the guest is not running';
   if (nicsWithUnknownLease.length > 0) notes.push(`No DHCP address is known for ${nicsWithUnknownLease.join(', ')}${whileOff}.`);
   // Mention omitted addresses only if the guest reported no others: a link-local address alone shows that DHCP has failed.

@@ -56,7 +56,9 @@ export function createInsideReader(call: Call, parts: readonly InsidePart[]): In
     if (config === undefined) return withGaps({});
     if (!agentEnabled(config.values.get('agent'))) return withGaps({ why: 'no agent' });
     const { privilege, held } = await agentPrivilege(call);
-    if (held === false) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
+    const isKnownToBeDenied = held === false;
+    if (isKnownToBeDenied) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
+    // `SLOTS` is the number of a node's workers that our requests can occupy at once.
     const queue = queuesByNode.get(guest.node) ?? pLimit(SLOTS);
     queuesByNode.set(guest.node, queue);
     return queue(async () => {
@@ -87,8 +89,9 @@ async function askAgent(call: Call, guest: Guest, commands: readonly InsidePart[
       if (thrown instanceof AgentSpared) inside = { ...inside, why: AGENT_SPARED };
       if (isAgentSilent(thrown)) return withGaps({ ...inside, responds: false, why: 'agent not responding' }, ...gaps);
       gaps.push(gapFrom(thrown, { node: guest.node, vmid: guest.vmid }));
-      // An agent that refuses one command may still accept the others.
-      if (toApiError(thrown).kind !== 'upstream') break;
+      // Go on only after a refusal, because an agent that refuses one command may still accept the others.
+      const mayBeRefusal = toApiError(thrown).kind === 'upstream';
+      if (!mayBeRefusal) break;
     }
   }
   return withGaps(inside, ...gaps);

@@ -99,8 +99,11 @@ export async function readHa(call: Call, groupScope: 'all' | 'used' = 'used'): P
   const isPve9 = atLeast(await call.release(), '9.0');
   const pendingStatus = attempt({}, () => readHaStatus(call));
   const readGroups = async (): Promise<readonly HaGroup[]> => {
-    const resources = isPve9 && groupScope === 'used' ? (await pendingStatus).data?.resources : undefined;
-    if (resources?.every(({ group }) => group === undefined) === true) return [];
+    if (isPve9 && groupScope === 'used') {
+      const { data: haStatus } = await pendingStatus;
+      const usesNoGroup = haStatus?.resources.every(({ group }) => group === undefined) === true;
+      if (usesNoGroup) return [];
+    }
     return parseHaGroups((await call.get('/cluster/ha/groups', {})).data);
   };
   const { data, ...gaps } = await gather({
@@ -112,7 +115,8 @@ export async function readHa(call: Call, groupScope: 'all' | 'used' = 'used'): P
   });
   const { status, rules, groups } = data;
   const [firstProblem] = gaps.problems;
-  if (status === undefined && rules.data === undefined && groups.data === undefined && firstProblem !== undefined) {
+  const wasNothingRead = status === undefined && rules.data === undefined && groups.data === undefined;
+  if (wasNothingRead && firstProblem !== undefined) {
     throw errorOf(firstProblem, 'HA status');
   }
   return withGaps({ status, rules: rules.data, groups: groups.data, placement: placementOf(isPve9, rules.data, groups) }, gaps);

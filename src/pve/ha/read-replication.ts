@@ -64,17 +64,7 @@ export async function readReplication(
   const jobs = configured.data;
   const sources = sourceNodes(jobs, inventory).filter((node) => onlyNode === undefined || node === onlyNode);
   const nodeStates = await readStates(call, sources, jobs ?? []);
-  // The nodes' responses take precedence, because the configuration still lists the old source for a while after a guest has moved.
-  const states = nodeStates.data.flatMap(({ node, rows }) =>
-    rows.flatMap((row) =>
-      parseReplicationRow(row).map((replication) => ({ ...replication, job: { ...replication.job, source: node } })),
-    ),
-  );
-  const byJobId = new Map<string, JobAndState>(states.map((replication) => [replication.job.id, replication]));
-  for (const job of jobs ?? []) {
-    if (!byJobId.has(job.id)) byJobId.set(job.id, { job, state: undefined });
-  }
-  const wanted = [...byJobId.values()].filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
+  const wanted = mergeJobs(jobs ?? [], nodeStates.data).filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
   return withGaps(
     {
       jobs: wanted
@@ -86,6 +76,21 @@ export async function readReplication(
     nodeStates,
     offlineGaps(inventory, new Set(wanted.flatMap(({ job }) => job.source ?? []))),
   );
+}
+
+/**
+ * Returns the jobs that the nodes report, plus the other configured ones, without a state. The nodes take precedence,
+ * because the configuration still lists the old source for a while after a guest has moved.
+ */
+function mergeJobs(configuredJobs: readonly ReplicationJob[], nodeStates: readonly NodeStates[]): readonly JobAndState[] {
+  const byJobId = new Map<string, JobAndState>();
+  for (const { node, rows } of nodeStates) {
+    for (const { job, state } of rows.flatMap(parseReplicationRow)) byJobId.set(job.id, { job: { ...job, source: node }, state });
+  }
+  for (const job of configuredJobs) {
+    if (!byJobId.has(job.id)) byJobId.set(job.id, { job, state: undefined });
+  }
+  return [...byJobId.values()];
 }
 
 /** Reads the jobs' configuration without their state, so no source node is queried. */
@@ -113,16 +118,17 @@ async function readStates(call: Call, nodes: readonly string[], jobs: readonly R
   const perNode = await eachNode(call, nodes, (_, node) =>
     read(node).catch((thrown: unknown) => {
       if (toApiError(thrown).kind !== 'forbidden' || guestsOn(node).length === 0) throw thrown;
-      return undefined;
+      return 'refused' as const;
     }),
   );
+  const refusingNodes = perNode.results.filter(({ data }) => data === 'refused').map(({ item }) => item);
   const perGuest = await eachOnItsNode(
     call,
-    perNode.results.flatMap(({ item: node, data }) => (data === undefined ? guestsOn(node).map((vmid) => ({ node, vmid })) : [])),
+    refusingNodes.flatMap((node) => guestsOn(node).map((vmid) => ({ node, vmid }))),
     (_, { node, vmid }) => read(node, vmid),
   );
   return withGaps(
-    [...perNode.results, ...perGuest.results].flatMap(({ data }) => data ?? []),
+    [...perNode.results, ...perGuest.results].flatMap(({ data }) => (data === 'refused' ? [] : [data])),
     perNode.gaps,
     perGuest.gaps,
   );

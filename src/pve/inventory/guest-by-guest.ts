@@ -84,23 +84,36 @@ export async function readByGuest<G extends Guest, T>(
     const batchCall: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
     const outcome = await fanOut(batchCall, batch, ({ node, vmid }) => ({ node, vmid }), read);
     const [firstUnread] = outcome.left;
-    // If time ran out, the page ends before the first unread guest. If that is the page's first guest, it is skipped
-    // instead.
-    const lastCovered =
-      firstUnread === undefined ? batch.at(-1) : (batch[batch.indexOf(firstUnread) - 1] ?? previousGuest ?? firstUnread);
-    const coveredCount = lastCovered === undefined ? 0 : batch.indexOf(lastCovered) + 1;
-    const coveredVmids = new Set(batch.slice(0, coveredCount).map(({ vmid }) => vmid));
-    const isCovered = (vmid: number | undefined): boolean => vmid === undefined || coveredVmids.has(vmid);
-    results.push(...outcome.results.filter(({ item }) => isCovered(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
-    const problems = outcome.gaps.problems.filter((problem) => isCovered(problem.where.vmid));
-    // If time ran out, don't report the remaining guests as missing: they will be read on the next page.
-    gaps.push({ ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' });
-    if (firstUnread === undefined) continue;
-    if (firstUnread === lastCovered) gaps.push(skippedGuestGaps(firstUnread));
-    stoppedAfter = lastCovered?.vmid;
-    break;
+    const isOutOfTime = firstUnread !== undefined;
+    // The page ends before the first unread guest. But it must advance, so its very first guest is skipped instead.
+    const skipsFirstGuest = isOutOfTime && firstUnread === wanted[0];
+    const readInTime = isOutOfTime ? batch.slice(0, batch.indexOf(firstUnread)) : batch;
+    const guestsOnPage = skipsFirstGuest ? [firstUnread] : readInTime;
+    const pagePart = keepOnly(guestsOnPage, outcome);
+    results.push(...pagePart.results);
+    gaps.push(pagePart.gaps);
+    if (skipsFirstGuest) gaps.push(skippedGuestGaps(firstUnread));
+    if (isOutOfTime) {
+      stoppedAfter = (guestsOnPage.at(-1) ?? previousGuest)?.vmid;
+      break;
+    }
   }
   return { results, gaps: mergeGaps(NO_GAPS, ...gaps), stoppedAfter };
+}
+
+interface BatchOutcome<G, T> {
+  readonly results: readonly { readonly item: G; readonly data: T }[];
+  readonly gaps: Gaps;
+}
+
+/** Drops the results and problems of a batch's other guests. They don't count as missing, because the next page reads them. */
+function keepOnly<G extends Guest, T>(guests: readonly G[], outcome: BatchOutcome<G, T>): Omit<GuestScan<G, T>, 'stoppedAfter'> {
+  const vmids = new Set(guests.map(({ vmid }) => vmid));
+  const problems = outcome.gaps.problems.filter(({ where }) => where.vmid === undefined || vmids.has(where.vmid));
+  return {
+    results: outcome.results.filter(({ item }) => vmids.has(item.vmid)).map(({ item, data }) => ({ guest: item, data })),
+    gaps: { ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' },
+  };
 }
 
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */

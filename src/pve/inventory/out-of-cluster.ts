@@ -29,7 +29,8 @@ export async function readInventoryAbout(call: Call, node: string): Promise<Inve
  */
 async function probeUnlessOnline(call: Call, node: string): Promise<void> {
   const listedNode = (await readInventory(call)).nodes.find((n) => n.node === node);
-  if (listedNode === undefined || listedNode.status === 'online' || listedNode.responds !== undefined) return;
+  const wasProbed = listedNode?.responds !== undefined;
+  if (listedNode === undefined || listedNode.status === 'online' || wasProbed) return;
   // The entry node checks privileges before it relays, so a refusal would say nothing about the other node.
   const seesStatus = await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
   const path = seesStatus.data === true ? '/nodes/{node}/status' : '/nodes/{node}/subscription';

@@ -51,13 +51,18 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   const lacksQuorum = quorateIn(ha.data) === false || claimed.quorate === false;
   if (!lacksQuorum) return claimed;
   const inquorate = { ...claimed, clustered: true, quorate: false };
-  if (!claimed.clustered) return { ...inquorate, lacksCorosync: true };
+  return (await isCorosyncDown(call, claimed)) ? { ...inquorate, lacksCorosync: true } : inquorate;
+}
+
+/** For an entry node without quorum: whether its own corosync is the reason. */
+async function isCorosyncDown(call: Call, claimed: ClusterStatus): Promise<boolean> {
+  // A node that is really standalone always has quorum, so this one is a member whose corosync never started.
+  if (!claimed.clustered) return true;
   const entryNode = claimed.members.find(({ local }) => local);
   const isStopped = entryNode && (await readIsServiceStopped(call, entryNode.node));
-  // If the services can't be read, look for a status that contradicts the loss of quorum: without corosync, it stays as it
-  // last was.
-  const isStale = claimed.quorate === true || claimed.members.every(({ online }) => online);
-  return (isStopped ?? isStale) ? { ...inquorate, lacksCorosync: true } : inquorate;
+  if (isStopped !== undefined) return isStopped;
+  // The services can't be read. Without corosync the status stays as it last was, so see whether it still looks healthy.
+  return claimed.quorate === true || claimed.members.every(({ online }) => online);
 }
 
 /** Returns undefined if corosync's state can't be read. The service checks report the reason. */

@@ -167,9 +167,9 @@ export function markStaleNodes(
     if (uptime === undefined || !reports) continue;
     const liveUptime = liveUptimes.get(node);
     const reference = liveUptime === undefined ? samples.get(node) : { started: at - liveUptime, uptime, at };
-    const staleness = metricsAge(reference, uptime, at);
-    samples.set(node, staleness.seen);
-    if (staleness.age !== undefined) staleAges.set(node, staleness.age);
+    const { age: staleForSeconds, seen: newSample } = metricsAge(reference, uptime, at);
+    samples.set(node, newSample);
+    if (staleForSeconds !== undefined) staleAges.set(node, staleForSeconds);
   }
   if (staleAges.size === 0) return inventory;
   const nodes = inventory.nodes.map((n) => {
@@ -448,16 +448,16 @@ function notReporting(node: string, age?: string): Outage {
 export function staleInventoryGaps(inventory: Inventory, onlyNodes?: ReadonlySet<string>): Gaps {
   const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
     const isInScope = onlyNodes === undefined || onlyNodes.has(node);
-    const isCurrent = reports && reportedAgo === undefined;
-    if (status !== 'online' || isCurrent || !isInScope) return [];
-    const [message, broken] =
-      reportedAgo === undefined
-        ? ["Online, but not reporting: its guests' names, status and usage are missing.", notReporting(node)]
-        : [
-            `Its usage data and guest status are ${formatDuration(reportedAgo)} old.`,
-            notReporting(node, formatDuration(reportedAgo)),
-          ];
-    return [{ where: { node }, kind: 'timeout', message, broken }];
+    if (status !== 'online' || !isInScope) return [];
+    const isStale = reportedAgo !== undefined;
+    if (isStale) {
+      const age = formatDuration(reportedAgo);
+      const message = `Its usage data and guest status are ${age} old.`;
+      return [{ where: { node }, kind: 'timeout', message, broken: notReporting(node, age) }];
+    }
+    if (reports) return [];
+    const message = "Online, but not reporting: its guests' names, status and usage are missing.";
+    return [{ where: { node }, kind: 'timeout', message, broken: notReporting(node) }];
   });
   return mergeGaps(offlineGaps(inventory, onlyNodes), {
     problems,

@@ -94,12 +94,13 @@ export function splitSearchWords(text: string): readonly string[] {
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
   const isOfService = search.service === undefined ? () => true : await createServiceFilter(search.service, quotedText);
   const match = createMatcher(search);
-  const hits: Hit<FoundLine>[] = [];
-  const programs = new Set<string>();
-  let hasSeenService = search.service === undefined;
-  const kinds = new Set<string | undefined>();
   const deadline = call.now() + maxMs;
+  const hits: Hit<FoundLine>[] = [];
+  const kinds = new Set<string | undefined>();
   const unquoted = new Set<string>();
+  // Until the service has a line, collect the programs that do, to suggest them instead.
+  let hasSeenService = search.service === undefined;
+  const programs = new Set<string>();
   const reach = await readJournal(call, buildJournalQuery(call, node, search, maxMs), (entries) => {
     for (const line of entries.map(toSearchable)) {
       if (!hasSeenService) programs.add(line.program);
@@ -150,8 +151,9 @@ function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searc
   const isProgramRequested = ({ program }: Searchable): boolean =>
     service !== undefined || words.some((word) => program.toLowerCase().startsWith(word));
   return (line) => {
-    // A line that isn't quoted could have the words, so it is counted if its program was asked for.
-    if (isProgramRequested(line) && line.shown().text === undefined) return { line, asText: [], asPattern: [] };
+    // We can't search a line that isn't quoted. If its program was asked for, it counts as a hit of no particular word.
+    const isPossibleHit = isProgramRequested(line) && line.shown().text === undefined;
+    if (isPossibleHit) return { line, asText: [], asPattern: [] };
     return hasVmid(line) ? match(line) : undefined;
   };
 }

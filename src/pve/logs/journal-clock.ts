@@ -18,6 +18,7 @@ export interface PageSpan {
 /** Lines can be this far out of order although the clock hasn't changed. */
 const MAX_DISORDER_S = MINUTE;
 
+/** The day that a line was logged on, by the node's clock. */
 interface LocalDay {
   /** For example, `Nov 30`. */
   readonly date: string;
@@ -50,7 +51,8 @@ export function pageClock(span: PageSpan, zone: TimeZone | undefined): (stamp: s
   }
 
   return (stamp, isHourly = false) => {
-    if (day.date === '' || !stamp.startsWith(day.date)) day = startDay(stamp);
+    const isNewDay = day.date === '' || !stamp.startsWith(day.date);
+    if (isNewDay) day = startDay(stamp);
     const local = day.midnight + secondsSinceMidnight(stamp);
     const [offset = 0, newOffset] = day.offsets;
     const notBefore = Math.max(previousTime ?? span.first, isHourly ? nextHourlyTime : 0);
@@ -66,16 +68,16 @@ function secondsSinceMidnight(stamp: string): number {
   return Number(stamp.slice(7, 9)) * 3600 + Number(stamp.slice(10, 12)) * 60 + Number(stamp.slice(13, 15));
 }
 
-/**
- * Returns the start of a date that has no year. The date's year is that of the previous line, or else the latest that the
- * page allows, since a clock can be set years ahead. A date outside the page comes from a wrong clock, and gets the nearest
- * year.
- */
-function midnightOf(date: string, previous: number, span: PageSpan): number {
-  const [nearest = previous] = midnightsAround(date, previous).sort((a, b) => Math.abs(a - previous) - Math.abs(b - previous));
-  if (Math.abs(nearest - previous) < 2 * DAY) return nearest;
-  const onPage = midnightsAround(date, span.last).findLast((midnight) => midnight > previous && midnight < span.last + DAY);
-  return onPage ?? nearest;
+/** Guesses the year of a date such as `Nov 30`, and returns that day's start. */
+function midnightOf(date: string, previousLineTime: number, span: PageSpan): number {
+  const distance = (midnight: number): number => Math.abs(midnight - previousLineTime);
+  const [nearest = previousLineTime] = midnightsAround(date, previousLineTime).sort((a, b) => distance(a) - distance(b));
+  if (distance(nearest) < 2 * DAY) return nearest;
+  // The date has jumped, and a clock can be set years ahead, so take the latest year that fits the page.
+  const fitsPage = (midnight: number): boolean => midnight > previousLineTime && midnight < span.last + DAY;
+  const latestOnPage = midnightsAround(date, span.last).findLast(fitsPage);
+  // If no year fits, the date comes from a wrong clock.
+  return latestOnPage ?? nearest;
 }
 
 /** Returns the start of a date in the year of `time`, the year before and the year after. */

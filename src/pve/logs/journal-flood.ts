@@ -30,8 +30,10 @@ export interface Progress {
 
 /** Whether only the reserved time is left, and at the pace so far it is too short for the lines that are needed. */
 export function runsOutOfTime(linesNeeded: number, { lines, msUsed, msLeft }: Progress): boolean {
-  if (msLeft >= (msUsed + msLeft) * RESERVED_TIME_SHARE) return false;
-  return linesNeeded > (lines / msUsed) * msLeft;
+  const reservedMs = (msUsed + msLeft) * RESERVED_TIME_SHARE;
+  if (msLeft >= reservedMs) return false;
+  const linesPerMs = lines / msUsed;
+  return linesNeeded > linesPerMs * msLeft;
 }
 
 export interface Flood {
@@ -64,13 +66,16 @@ export async function findFloodStart(
     return probedRate >= floodRate * MIN_RATE_SHARE ? oldest : undefined;
   }
 
-  const maxProbes = Math.min(MAX_PROBES, Math.floor(linesLeft / 2 / PROBE_LINES));
+  const linesForProbes = linesLeft / 2;
+  const maxProbes = Math.min(MAX_PROBES, Math.floor(linesForProbes / PROBE_LINES));
   if (maxProbes < 1) return undefined;
+  // The flood's start lies between these two, and each probe halves the distance.
   let earliestInFlood = await probe(since);
   let lastQuietTime = since;
   for (let probes = 1; probes < maxProbes; probes += 1) {
     const unsearchedSeconds = (earliestInFlood ?? end).time - lastQuietTime;
-    if (unsearchedSeconds < 2 || unsearchedSeconds * rate <= linesLeft / 10) break;
+    const isRestCheapToRead = unsearchedSeconds * rate <= linesLeft / 10;
+    if (unsearchedSeconds < 2 || isRestCheapToRead) break;
     const middle = Math.round(lastQuietTime + unsearchedSeconds / 2);
     const entry = await probe(middle);
     if (entry === undefined) lastQuietTime = middle;

@@ -52,10 +52,10 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
       const query = { lastentries: lines, ...end, structured: hasFilters || undefined, ...filterQuery };
       const { data } = await call.get('/nodes/{node}/journal', { node }, query);
       if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the journal is not a list.');
+      const continuesFromCursor = typeof before === 'object';
       // The node has just returned this cursor, so an empty response means that its journal reader failed.
-      if (data.length === 0 && typeof before === 'object')
-        throw new ApiError('upstream', 'The journal changed while it was read.');
-      return parsePage(data, zone, boot, typeof before === 'object');
+      if (data.length === 0 && continuesFromCursor) throw new ApiError('upstream', 'The journal changed while it was read.');
+      return parsePage(data, zone, boot, continuesFromCursor);
     },
   };
 }

@@ -9,11 +9,9 @@ import { type JournalReach, readJournal } from './read-journal.ts';
 import { cleanLine, type LogQuery } from './read-node-log.ts';
 import { createServiceFilter, noServiceNotes } from './service-filter.ts';
 
-/**
- * Maximum number of lines that a search reads: `period` with `since`, and `open` without, when nobody has asked to go far
- * back.
- */
-const MAX_LINES = { period: 300_000, open: 20_000 };
+const MAX_LINES_WITH_SINCE = 300_000;
+/** Without `since`, nobody has asked to go far back. */
+const MAX_LINES_WITHOUT_SINCE = 20_000;
 /** Counting stops here, because each match has to be redacted first, which is costly. */
 const MAX_MATCHES = 2_000;
 const MAX_PROGRAMS = 30;
@@ -48,9 +46,7 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
     (text) => containing(text, shownMessage),
     (entry, pattern) => hasPattern(entry, pattern, searchablePrefixes(entry, pattern.source), shownMessage),
   );
-  const isTail = [grep, service, since].every((given) => given === undefined);
-  const maxLines = since === undefined ? MAX_LINES.open : MAX_LINES.period;
-  const query = { node, since: since ?? 0, until, maxLines: isTail ? lines : maxLines, onlyKernel: service === 'kernel' };
+  const query = { node, since: since ?? 0, until, maxLines: chooseLineLimit(search), onlyKernel: service === 'kernel' };
   const hits: Hit<JournalEntry>[] = [];
   const programs = new Set<string>();
   let hasSeenService = service === undefined;
@@ -70,6 +66,12 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
   const { lines: matches, matched } = preferLiteralHits(hits);
   const notes = hasSeenService ? grepNotes(alternatives, [matched]) : noServiceNotes(programs);
   return { shown: matches.slice(0, lines), following: matches[lines], found: matches.length, searched, notes, reach };
+}
+
+function chooseLineLimit({ grep, service, since, lines }: JournalSearch): number {
+  if (since !== undefined) return MAX_LINES_WITH_SINCE;
+  const isFiltered = grep !== undefined || service !== undefined;
+  return isFiltered ? MAX_LINES_WITHOUT_SINCE : lines;
 }
 
 /**

@@ -63,7 +63,10 @@ export function readSharingTime<T>(
 ): Promise<Reading<readonly T[]>> {
   const enqueue = createReadQueue();
   return readPermittedJournals(call, nodes, (node, nodesLeft) =>
-    enqueue(() => read(node, call.remaining() / Math.ceil(nodesLeft / NODES_AT_A_TIME))),
+    enqueue(() => {
+      const roundsLeft = Math.ceil(nodesLeft / NODES_AT_A_TIME);
+      return read(node, call.remaining() / roundsLeft);
+    }),
   );
 }
 
@@ -96,10 +99,11 @@ type ReadQueue = <T>(read: () => Promise<T>) => Promise<T>;
 
 /** Returns a queue that runs `NODES_AT_A_TIME` reads at once. Each read waits for the one that many places ahead of it. */
 function createReadQueue(): ReadQueue {
-  const lanes: Promise<unknown>[] = Array.from({ length: NODES_AT_A_TIME }, () => Promise.resolve());
+  const latestReads: Promise<unknown>[] = Array.from({ length: NODES_AT_A_TIME }, () => Promise.resolve());
   return (read) => {
-    const result = Promise.allSettled([lanes.shift()]).then(read);
-    lanes.push(result);
+    const readAhead = latestReads.shift();
+    const result = Promise.allSettled([readAhead]).then(read);
+    latestReads.push(result);
     return result;
   };
 }
@@ -172,8 +176,8 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
   const from = Math.max(reach.reached, period.from);
   const skippedFloods = reach.skipped.filter(({ to }) => to > period.from);
   const lacksStartOfPeriod = from > period.from || isBlank(reach);
-  const hasReachedStart = !lacksStartOfPeriod || reach.stop === 'journal-start';
-  const isWhole = skippedFloods.length === 0 && !isBlank(reach) && hasReachedStart;
+  const leftOlderLinesUnread = lacksStartOfPeriod && reach.stop !== 'journal-start';
+  const isWhole = !leftOlderLinesUnread && skippedFloods.length === 0 && !isBlank(reach);
   return withGaps(
     { node, from, isWhole },
     lacksStartOfPeriod ? reach.gaps : NO_GAPS,

@@ -14,6 +14,7 @@ import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
+import { JournalBudget, MAX_PAGE_LINES, MIN_PAGE_LINES } from './journal-budget.ts';
 import {
   chooseFloodFilters,
   type FloodFilters,
@@ -21,7 +22,6 @@ import {
   linesBetween,
   linesPerSecond,
   NO_FLOOD_FILTERS,
-  runsOutOfTime,
 } from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
 import { PeriodStart } from './journal-period.ts';
@@ -29,17 +29,12 @@ import { fairShare, readWhenSlotIsFree } from './journal-queue.ts';
 
 /** Most of a quiet node's day. Later pages are sized by how fast the lines came. */
 const FIRST_PAGE_LINES = 2_000;
-const MIN_PAGE_LINES = 500;
-/** About 1.5 MB, a tenth of what a response can hold. */
-const MAX_PAGE_LINES = 10_000;
 /** A page asks for this many times the estimated number of lines. */
 const PAGE_MARGIN = 1.1;
 /** If a response is too large, the request is repeated for a page that is smaller by this factor. */
 const PAGE_SHRINK_FACTOR = 10;
 /** The consumer gets this many entries at a time. */
 const PORTION_LINES = 200;
-/** The share of the lines that a flood can use up. The rest is for what came before it. */
-const FLOOD_SHARE = 0.7;
 /** The share of the call's remaining time that one read can take. */
 const TIME_SHARE = 0.8;
 /** After this share, a read ends even within a page. If it outlasted its call, the answer would lose all that it has read. */
@@ -98,7 +93,13 @@ export type JournalConsumer = (entries: readonly JournalEntry[]) => unknown;
 /** Hands over the entries of a period, newest page first. Throws only if nothing could be read. Needs Sys.Syslog on the node. */
 export async function readJournal(call: Call, query: JournalQuery, consume: JournalConsumer): Promise<JournalReach> {
   const deadline = call.now() + Math.min(query.maxMs ?? Number.POSITIVE_INFINITY, call.remaining() * TIME_SHARE);
-  const read = new BackwardRead(call, await openJournal(call, query.node), query, consume, () => deadline - call.now());
+  const source = await openJournal(call, query.node);
+  const budget = new JournalBudget({
+    maxLines: query.maxLines,
+    msLeft: () => deadline - call.now(),
+    keepsReserve: query.skipsFloods === true && !query.onlyKernel,
+  });
+  const read = new BackwardRead(call, source, query, consume, budget);
   return read.run();
 }
 
@@ -116,33 +117,28 @@ class BackwardRead {
    */
   readonly #periodStart: PeriodStart;
   readonly #consume: JournalConsumer;
-  readonly #msLeft: () => number;
+  readonly #budget: JournalBudget;
   readonly #skipped: Skipped[] = [];
-  #linesLeft: number;
+  /** Lowered if a response was too large. */
   #maxPageLines = MAX_PAGE_LINES;
-  #handedOver = 0;
-  #hasEnough = false;
-  /** The time of the last entry that was handed over. */
-  #lastTime: number | undefined;
-  /** Set once `run` has stopped waiting, so that the unfinished read hands over nothing more. */
-  #isCutShort = false;
-  /** The oldest entry so far, and its boot. */
-  #oldest: Cursor | undefined;
+  /** The oldest entry that has been fetched or skipped to. The next page ends before it. */
+  #position: Cursor | undefined;
+  /** How many reboots the read has passed. */
   #boot = 0;
-  /** The part of the line budget that a flood can't use. 0 if floods aren't skipped. */
-  #reservedLines = 0;
-  /** The budget that was left when the reserve was set, for measuring the pace since. */
-  #budgetAtReserve = { lines: 0, ms: 0 };
+  /** How many entries the consumer has received, and the time of the oldest. */
+  readonly #handedOver: { count: number; backTo: number | undefined } = { count: 0, backTo: undefined };
+  #consumerHasEnough = false;
+  /** Set once `run` has stopped waiting, so that the unfinished read hands over nothing more. */
+  #hasTimedOut = false;
 
-  constructor(call: Call, source: JournalSource, query: JournalQuery, consume: JournalConsumer, msLeft: () => number) {
+  constructor(call: Call, source: JournalSource, query: JournalQuery, consume: JournalConsumer, budget: JournalBudget) {
     this.#call = call;
     this.#source = source;
     this.#query = query;
     this.#neededSince = query.neededSince ?? query.since;
     this.#periodStart = new PeriodStart(query.since);
     this.#consume = consume;
-    this.#msLeft = msLeft;
-    this.#linesLeft = query.maxLines;
+    this.#budget = budget;
   }
 
   /** Reads the period. If time runs out or a later request fails, reports how far the read got. */
@@ -150,45 +146,52 @@ class BackwardRead {
     try {
       const read = this.#readPeriod();
       const stop = await withTimeout(this.#call, this.#call.remaining() * HARD_TIME_SHARE).wait(read);
-      if (stop !== undefined) return this.#describeReach(stop, NO_GAPS);
-      // Nothing has been handed over yet, so keep waiting for the first page or its error.
-      if (this.#lastTime === undefined) return this.#describeReach(await read, NO_GAPS);
-      this.#isCutShort = true;
-      return { ...this.#describeReach('time', NO_GAPS), reached: this.#lastTime };
+      const hasEndedInTime = stop !== undefined;
+      if (hasEndedInTime) return this.#describeReach(stop, NO_GAPS);
+      // If nothing has been handed over yet, keep waiting for the first page or its error.
+      if (this.#handedOver.backTo === undefined) return this.#describeReach(await read, NO_GAPS);
+      this.#hasTimedOut = true;
+      return { ...this.#describeReach('time', NO_GAPS), reached: this.#handedOver.backTo };
     } catch (thrown) {
-      // Keep a partial result only after a failure of the API.
-      if (this.#oldest === undefined || !(thrown instanceof ApiError)) throw thrown;
+      const hasPartialResult = this.#position !== undefined;
+      if (!hasPartialResult || !(thrown instanceof ApiError)) throw thrown;
       return this.#describeReach('failure', gapFrom(thrown, { node: this.#query.node }));
     }
   }
 
   #describeReach(stop: Stop, gaps: Gaps): JournalReach {
+    const reached = Math.max(this.#query.since, this.#earliestCoveredTime(stop));
+    return { lines: this.#handedOver.count, reached, stop, skipped: [...this.#skipped], gaps };
+  }
+
+  #earliestCoveredTime(stop: Stop): number {
     const { since, until } = this.#query;
-    // Without any entry before `until`, the journal doesn't reach into the period.
-    const oldest = this.#periodStart.suspectedStep ?? this.#oldest?.time ?? until ?? since;
+    if (stop === 'period') return since;
     // The consumer can end the read in the middle of a page.
-    const last = stop === 'enough' ? (this.#lastTime ?? oldest) : oldest;
-    const reached = stop === 'period' ? since : Math.max(since, last);
-    return { lines: this.#handedOver, reached, stop, skipped: [...this.#skipped], gaps };
+    if (stop === 'enough' && this.#handedOver.backTo !== undefined) return this.#handedOver.backTo;
+    const clockJumpedTo = this.#periodStart.suspectedStep;
+    if (clockJumpedTo !== undefined) return clockJumpedTo;
+    if (this.#position !== undefined) return this.#position.time;
+    // No entry was found, so the journal doesn't reach back beyond `until`.
+    return until ?? since;
   }
 
   /** The main loop: awaits a page, hands over its entries, skips a flood if need be, and requests the page before. */
   async #readPeriod(): Promise<Stop> {
-    this.#setReserve();
-    let nextPage: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
+    let nextPage: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#budget.linesLeft));
     for (;;) {
       const page = await nextPage;
       if (page === undefined) return 'time';
       // Only an empty or repeated page marks the journal's start. A short one doesn't: a jump of the clock can end a page
       // early.
-      if (page.oldest === undefined || page.oldest.text === this.#oldest?.text)
+      if (page.oldest === undefined || page.oldest.text === this.#position?.text)
         return this.#isBeforePeriod() ? 'period' : 'journal-start';
       this.#advancePast(page);
       const inPeriod = this.#periodStart.admit(page.entries);
-      const isFlooded = this.#isFlooded(page);
+      const isFlooded = this.#budget.shouldSkipFlood(this.#estimateLinesBackTo(this.#neededSince, page));
       const prefetchedPage = !isFlooded && this.#shouldPrefetch(page.oldest) ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
-      if (isFlooded && !this.#hasEnough && !this.#isCutShort) await this.#skipFlood(page, page.oldest);
+      if (isFlooded && !this.#consumerHasEnough && !this.#hasTimedOut) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
       nextPage = prefetchedPage ?? this.#requestOlder(page);
@@ -197,10 +200,10 @@ class BackwardRead {
 
   /** Moves the position to the page's oldest entry, and charges the page to the budget. */
   #advancePast(page: Page): void {
-    this.#oldest = page.oldest;
+    this.#position = page.oldest;
     this.#boot = page.entries.at(-1)?.boot ?? this.#boot;
-    this.#linesLeft -= page.entries.length;
-    this.#limitToFairShare(page);
+    this.#budget.spend(page.entries.length);
+    if (this.#isDeep()) this.#limitToFairShare(page);
   }
 
   /** Whether to request the next page while the consumer is still busy with this one. */
@@ -214,33 +217,36 @@ class BackwardRead {
     return this.#query.maxLines > MAX_PAGE_LINES;
   }
 
-  /** Lowers the line budget of a deep read while others are reading the same journal. */
-  #limitToFairShare(page: Page): void {
+  /** Cuts the budget to a fraction of `maxLines` while other calls are reading the same journal. */
+  #limitToFairShare(newPage: Page): void {
     const { node, maxLines } = this.#query;
-    const share = Math.floor(maxLines * fairShare(this.#call.session, node));
-    const leftOfShare = share - this.#handedOver - page.entries.length;
-    if (!this.#isDeep() || leftOfShare >= this.#linesLeft) return;
-    this.#linesLeft = leftOfShare;
-    this.#setReserve();
+    const linesAllowed = Math.floor(maxLines * fairShare(this.#call.session, node));
+    const linesRead = this.#handedOver.count + newPage.entries.length;
+    this.#budget.lowerTo(linesAllowed - linesRead);
   }
 
   #reasonToStop(): Stop | undefined {
-    if (this.#hasEnough) return 'enough';
-    if (this.#isCutShort) return 'time';
-    if (this.#isBeforePeriod() && this.#periodStart.suspectedStep === undefined) return 'period';
-    if (this.#linesLeft <= 0) return 'lines';
-    return this.#msLeft() <= 0 ? 'time' : undefined;
+    if (this.#consumerHasEnough) return 'enough';
+    if (this.#hasTimedOut) return 'time';
+    if (this.#isBeforePeriod() && !this.#mayBeMisdated()) return 'period';
+    if (this.#budget.linesLeft <= 0) return 'lines';
+    return this.#budget.msLeft() <= 0 ? 'time' : undefined;
   }
 
   #isBeforePeriod(): boolean {
-    return this.#oldest !== undefined && this.#oldest.time < this.#query.since;
+    return this.#position !== undefined && this.#position.time < this.#query.since;
+  }
+
+  /** Whether the entries at the position may have wrong times, because the node's clock jumped after them. */
+  #mayBeMisdated(): boolean {
+    return this.#periodStart.suspectedStep !== undefined;
   }
 
   /** Requests the page before the current position, and retries with fewer lines if the response is too large. */
   #request(lines: number): Promise<Page> {
     const { until, onlyKernel } = this.#query;
     const filter: Filter | undefined = onlyKernel && this.#source.hasFilters ? { kernel: true } : undefined;
-    return this.#source.page({ lines, before: this.#oldest ?? until, boot: this.#boot, filter }).catch((thrown: unknown) => {
+    return this.#source.page({ lines, before: this.#position ?? until, boot: this.#boot, filter }).catch((thrown: unknown) => {
       const canShrink = thrown instanceof ApiError && thrown.kind === 'too-large' && lines > PAGE_SHRINK_FACTOR;
       if (!canShrink) throw thrown;
       this.#maxPageLines = Math.ceil(lines / PAGE_SHRINK_FACTOR);
@@ -248,11 +254,13 @@ class BackwardRead {
     });
   }
 
-  /** Requests the page before `newer`. Returns undefined if time runs out while it waits for a slot. */
+  /** Requests the page before `newer`. Returns undefined if time runs out while it queues behind other calls. */
   #requestOlder(newer: Page): Promise<Page | undefined> {
-    const lines = this.#nextPageLines(newer);
+    const lines = Math.min(this.#nextPageLines(newer), this.#maxPageLines);
     const request = (): Promise<Page> => this.#request(lines);
-    const page = this.#isDeep() ? readWhenSlotIsFree(this.#call.session, this.#query.node, this.#msLeft(), request) : request();
+    const page = this.#isDeep()
+      ? readWhenSlotIsFree(this.#call.session, this.#query.node, this.#budget.msLeft(), request)
+      : request();
     // Avoid an unhandled rejection: a prefetched page can fail before it is awaited.
     page.catch(() => undefined);
     return page;
@@ -264,80 +272,60 @@ class BackwardRead {
    */
   async #handOver(entries: readonly JournalEntry[]): Promise<void> {
     const wanted = this.#query.onlyKernel ? entries.filter(isFromKernel) : entries;
-    for (let offset = 0; offset < wanted.length && !this.#hasEnough; offset += PORTION_LINES) {
+    for (let offset = 0; offset < wanted.length && !this.#consumerHasEnough; offset += PORTION_LINES) {
       await setImmediate();
-      if (this.#isCutShort) return;
+      if (this.#hasTimedOut) return;
       const portion = wanted.slice(offset, offset + PORTION_LINES);
-      this.#handedOver += portion.length;
-      this.#lastTime = portion.at(-1)?.time;
-      this.#hasEnough = this.#consume(portion) === 'enough';
+      this.#handedOver.count += portion.length;
+      this.#handedOver.backTo = portion.at(-1)?.time;
+      this.#consumerHasEnough = this.#consume(portion) === 'enough';
     }
   }
 
-  /** How many lines lie between a time and the oldest entry, if they came as fast as this page's. */
-  #linesBackTo(time: number, page: Page): number {
-    return linesPerSecond(page) * ((this.#oldest?.time ?? 0) - time);
+  /** How many lines lie between a time and the position, if they came as fast as this page's. */
+  #estimateLinesBackTo(time: number, page: Page): number {
+    return linesPerSecond(page) * ((this.#position?.time ?? 0) - time);
   }
 
-  /** Sizes the next page to reach `since`. If the needed lines exceed the budget, the page ends where the reserve begins. */
+  /** Sizes the next page to reach `since`, as far as the budget allows. */
   #nextPageLines(page: Page): number {
-    if (this.#periodStart.suspectedStep !== undefined) return Math.min(this.#maxPageLines, this.#linesLeft);
-    const estimatedLines = Math.ceil(this.#linesBackTo(this.#query.since, page) * PAGE_MARGIN);
-    const beforeReserve = this.#linesLeft - this.#reservedLines;
-    const isWithinBudget = this.#linesBackTo(this.#neededSince, page) <= this.#linesLeft;
-    const affordableLines = isWithinBudget || beforeReserve <= 0 ? this.#linesLeft : beforeReserve;
-    return Math.min(Math.max(estimatedLines, MIN_PAGE_LINES), this.#maxPageLines, affordableLines);
-  }
-
-  /** Sets aside part of the remaining lines for what came before a flood. */
-  #setReserve(): void {
-    if (!this.#query.skipsFloods || this.#query.onlyKernel) return;
-    this.#budgetAtReserve = { lines: this.#linesLeft, ms: this.#msLeft() };
-    this.#reservedLines = Math.floor(this.#linesLeft * (1 - FLOOD_SHARE));
-  }
-
-  /** Whether to skip now: only the reserve of time or of lines is left, and at this page's rate it is too small. */
-  #isFlooded(page: Page): boolean {
-    const linesNeeded = this.#linesBackTo(this.#neededSince, page);
-    const msLeft = this.#msLeft();
-    if (this.#reservedLines < MIN_PAGE_LINES || msLeft <= 0) return false;
-    const progress = { lines: this.#budgetAtReserve.lines - this.#linesLeft, msUsed: this.#budgetAtReserve.ms - msLeft, msLeft };
-    if (linesNeeded > MAX_PAGE_LINES && runsOutOfTime(linesNeeded, progress)) return true;
-    return this.#linesLeft <= this.#reservedLines && linesNeeded > this.#linesLeft;
+    // Wrong times allow no estimate, so ask for as much as possible.
+    if (this.#mayBeMisdated()) return this.#budget.linesLeft;
+    const estimatedLines = Math.ceil(this.#estimateLinesBackTo(this.#query.since, page) * PAGE_MARGIN);
+    const affordableLines = this.#budget.affordableLines(this.#estimateLinesBackTo(this.#neededSince, page));
+    return Math.min(Math.max(estimatedLines, MIN_PAGE_LINES), affordableLines);
   }
 
   /** Finds where the flood that reaches up to `end` began, and skips to there if that gains anything. */
   async #skipFlood(page: Page, end: Cursor): Promise<void> {
     const since = this.#neededSince;
-    const start = await findFloodStart(this.#probeSource(), { end, rate: linesPerSecond(page) }, since, this.#linesLeft);
+    const start = await findFloodStart(this.#probeSource(), { end, rate: linesPerSecond(page) }, since, this.#budget.linesLeft);
     const { priority, hasKernel } = this.#source.hasFilters ? chooseFloodFilters(page.entries) : NO_FLOOD_FILTERS;
     const canFilter = priority !== undefined || hasKernel;
     // Go on reading if there is nothing to skip, or if the flood fills the rest of the period and can't be filtered.
     if (start === undefined || (start.time < since && !canFilter)) {
-      this.#reservedLines = 0;
+      this.#budget.releaseReserve();
       return;
     }
     await this.#jumpToFloodStart(start, end, { priority, hasKernel });
   }
 
-  /** Records a flood as skipped, and hands over only those of its lines that pass the filters. */
+  /** Records a flood as skipped, and hands over only its severe lines and the kernel's, where those are few enough. */
   async #jumpToFloodStart(start: Cursor, end: Cursor, { priority, hasKernel }: FloodFilters): Promise<void> {
     const from = Math.max(start.time, this.#neededSince);
     const severeEntries = priority === undefined ? undefined : await this.#readFiltered({ priority }, from, end);
     const kernelEntries = hasKernel ? await this.#readFiltered({ kernel: true }, from, end) : undefined;
-    const filteredEntries = mergeFiltered(severeEntries ?? [], kernelEntries);
-    const floodLines = linesBetween(start, end);
-    const lines = floodLines === undefined ? undefined : floodLines - filteredEntries.length;
-    this.#skipped.push({
-      from,
-      to: end.time,
-      lines,
+    const filtersThatWorked: FloodFilters = {
       priority: severeEntries === undefined ? undefined : priority,
       hasKernel: kernelEntries !== undefined,
-    });
-    this.#oldest = start;
+    };
+    const filteredEntries = mergeFiltered(severeEntries ?? [], kernelEntries);
+    const floodLines = linesBetween(start, end);
+    const unreadLines = floodLines === undefined ? undefined : floodLines - filteredEntries.length;
+    this.#skipped.push({ from, to: end.time, lines: unreadLines, ...filtersThatWorked });
+    this.#position = start;
     await this.#handOver(filteredEntries);
-    this.#setReserve();
+    this.#budget.renewReserve();
   }
 
   /** Returns the source for the small requests that look for a flood's start. It charges their lines to the budget. */
@@ -345,7 +333,7 @@ class BackwardRead {
     return {
       ...this.#source,
       page: (request) => {
-        this.#linesLeft -= request.lines;
+        this.#budget.spend(request.lines);
         return this.#source.page(request);
       },
     };
@@ -353,12 +341,12 @@ class BackwardRead {
 
   /** Reads the entries of a flood that pass a filter. Returns undefined if even those are too many. */
   async #readFiltered(filter: Filter, from: number, end: Cursor): Promise<readonly JournalEntry[] | undefined> {
-    const lines = Math.min(Math.ceil(this.#linesLeft / 2), MAX_PAGE_LINES);
+    const lines = Math.min(Math.ceil(this.#budget.linesLeft / 2), MAX_PAGE_LINES);
     if (lines <= 0) return undefined;
     const { entries } = await this.#source.page({ lines, before: end.time, boot: this.#boot, filter });
     const inFlood = entries.filter(({ time }) => time >= from && time < end.time);
     const isComplete = entries.length < lines || (entries.at(-1)?.time ?? 0) < from;
-    this.#linesLeft -= entries.length;
+    this.#budget.spend(entries.length);
     return isComplete ? inFlood.map((entry) => ({ ...entry, boot: this.#boot })) : undefined;
   }
 }

@@ -36,7 +36,9 @@ async function filterForService<E extends JournalEntry>(service: string, shownOf
   function isProgramOfService(program: string): boolean {
     // `postfix/smtp` gives `postfix` and `postfix/smtp`.
     const prefixes = [...program.matchAll(/[/@-]|$/g)].map(({ index }) => program.slice(0, index));
-    const names = [...prefixes, ...prefixes.flatMap(servicesOf), program.replace(/^\/.*\//, '')];
+    const serviceAliases = prefixes.flatMap(servicesOf);
+    const withoutDirectory = program.replace(/^\/.*\//, '');
+    const names = [...prefixes, ...serviceAliases, withoutDirectory];
     // Most programs don't log their instance, so `ceph-osd@3` has to match plain `ceph-osd`.
     return names.some(program.includes('@') ? matchesUnit : matchesTemplate);
   }
@@ -46,15 +48,21 @@ async function filterForService<E extends JournalEntry>(service: string, shownOf
     return UNIT_SUFFIX.test(word) && (matchesUnit(name) || matchesUnit(withoutInstance(name)));
   }
 
+  function mentionsUnit(entry: E): boolean {
+    // Redaction is costly, so first rule a line out by its raw text.
+    if (!entry.message.includes(literalPrefix)) return false;
+    const words = shownOf(entry)
+      .toLowerCase()
+      .split(/[\s:]+|\.{1,3}$/);
+    return words.some(namesUnit);
+  }
+
   return (entry) => {
     const program = entry.program.toLowerCase();
     if (!matchByProgram.has(program)) matchByProgram.set(program, isProgramOfService(program));
-    if (matchByProgram.get(program) === true || `${program}[${entry.pid}]` === unit) return true;
-    if (program !== 'systemd' || !entry.message.includes(literalPrefix)) return false;
-    return shownOf(entry)
-      .toLowerCase()
-      .split(/[\s:]+|\.{1,3}$/)
-      .some(namesUnit);
+    if (matchByProgram.get(program) === true) return true;
+    const isRequestedProcess = `${program}[${entry.pid}]` === unit;
+    return isRequestedProcess || (program === 'systemd' && mentionsUnit(entry));
   };
 }
 

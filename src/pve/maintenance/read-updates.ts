@@ -100,12 +100,15 @@ export function parseRepositories(data: unknown): Repositories {
   const root = rawOf(data);
   const infos = rowsOf(root['infos']);
   const entries = rowsOf(root['files']).flatMap((file) => parseSourcesFile(file, infos));
-  const isMinor = (info: Raw): boolean =>
-    /not recommended/.test(textOf(info['message']) ?? '') ||
-    entries.some(({ infos, vendor }) => infos.includes(info) && vendor === undefined);
+  const entryAbout = (info: Raw): Entry | undefined => entries.find((entry) => entry.infos.includes(info));
+  const isMinor = (info: Raw): boolean => {
+    const isRecommendation = /not recommended/.test(textOf(info['message']) ?? '');
+    const isAboutDisabledOrThirdParty = entries.some((entry) => entry.infos.includes(info) && entry.vendor === undefined);
+    return isRecommendation || isAboutDisabledOrThirdParty;
+  };
   const describeSource = (row: Raw): string => {
-    const suites = entries.find(({ infos }) => infos.includes(row))?.suites ?? [];
-    return [cleaned(row['path'])?.split('/').at(-1) ?? 'sources', ...suites].join(' ');
+    const fileName = cleaned(row['path'])?.split('/').at(-1) ?? 'sources';
+    return [fileName, ...(entryAbout(row)?.suites ?? [])].join(' ');
   };
   const remarks = [
     ...mixedReleaseRemarks(entries),

@@ -16,6 +16,14 @@ export interface CheckedDisk extends Disk {
   readonly isLate?: boolean;
 }
 
+function listWithoutHealth(call: Call, node: string): Promise<readonly Disk[]> {
+  return readDisks(call, node, false);
+}
+
+function listWithHealth(call: Call, node: string): Promise<readonly Disk[]> {
+  return readDisks(call, node, true);
+}
+
 /** Whether a disk may be spun down. SSDs never are, and Ceph keeps its OSDs busy all the time. */
 export function canSleep({ type, use }: Disk): boolean {
   return type !== 'ssd' && type !== 'nvme' && use?.startsWith('Ceph OSD') !== true;
@@ -26,7 +34,7 @@ const MAX_SMART_READS = 24;
 
 /** Lists all disks of a node, and runs smartctl once on each that can't sleep. */
 export async function readAwakeDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
-  const disks = await readDisks(call, node, false);
+  const disks = await listWithoutHealth(call, node);
   const awake = disks.filter((disk) => !canSleep(disk));
   const { data, ...gaps } = await readHealthPerDisk(call, node, disks, awake.slice(0, MAX_SMART_READS));
   return withGaps(
@@ -52,11 +60,11 @@ const SINGLE_REQUEST_LIMITS = { disks: 4, sleeping: 1 };
  * @param from how many disks earlier pages have read
  */
 export async function readAllDisks(call: Call, node: string, from = 0): Promise<Reading<readonly CheckedDisk[]>> {
-  const disks = await readDisks(call, node, false);
+  const disks = await listWithoutHealth(call, node);
   const fitsOneRequest =
     disks.length <= SINGLE_REQUEST_LIMITS.disks && disks.filter(canSleep).length <= SINGLE_REQUEST_LIMITS.sleeping;
   return fitsOneRequest && from === 0
-    ? complete(await readDisks(call, node, true))
+    ? complete(await listWithHealth(call, node))
     : readHealthPerDisk(call, node, disks, disks.slice(from));
 }
 
@@ -77,13 +85,13 @@ async function readHealthPerDisk(
     () => ({ node }),
     (disk) => withHealth(call, node, disk),
   );
-  addToBacklog(call.backlog, 'disks', perDisk.left.map(nameOf));
-  const lateReason = `time ran out for ${perDisk.left.length} of the ${counted(disks.length, 'disk')} on ${node}`;
+  const { byItem: checkedDisks, left: lateDisks, gaps } = perDisk;
+  addToBacklog(call.backlog, 'disks', lateDisks.map(nameOf));
+  const asSkipped = (disk: Disk): CheckedDisk => ({ ...disk, smartSkipped: true, isLate: lateDisks.includes(disk) || undefined });
+  const lateReason = `time ran out for ${lateDisks.length} of the ${counted(disks.length, 'disk')} on ${node}`;
   return withGaps(
-    disks.map(
-      (disk) => perDisk.byItem.get(disk) ?? { ...disk, smartSkipped: true, isLate: perDisk.left.includes(disk) || undefined },
-    ),
-    perDisk.left.length === 0 ? perDisk.gaps : { ...perDisk.gaps, why: [lateReason] },
+    disks.map((disk) => checkedDisks.get(disk) ?? asSkipped(disk)),
+    lateDisks.length === 0 ? gaps : { ...gaps, why: [lateReason] },
   );
 }
 

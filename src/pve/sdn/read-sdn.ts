@@ -76,8 +76,8 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
     ),
   });
   const requested = Object.values(data).filter((section) => section?.asked);
-  if (requested.length > 0 && requested.every((section) => section?.missing))
-    return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
+  const lacksSdnPackages = requested.length > 0 && requested.every((section) => section?.missing);
+  if (lacksSdnPackages) return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
   const { zones, vnets, controllers, ipams, dns, fabrics } = data;
   const subnets = wants('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
   return {

@@ -102,15 +102,18 @@ function isStorageSuspect({ call, where, storages, sharedRows }: NodeChoice): bo
 function isFaultOfNode(thrown: unknown, choice: NodeChoice): boolean {
   const { broken: outage, isUnsent } = toApiError(thrown);
   if (outage !== undefined) return true;
-  // `sign` says why the request was held back. Only `lost request` leaves open whether the storage is at fault.
-  if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
+  // `WouldHang` means that we held the request back, and `sign` names what seemed to hang. Only an earlier lost request
+  // leaves the culprit open.
+  const isCulpritKnown = thrown instanceof WouldHang && thrown.sign !== 'lost request';
+  if (isCulpritKnown) return thrown.sign !== 'storage';
   return isUnsent && !isStorageSuspect(choice);
 }
 
 /** Returns the nodes that have an overdue request for the storage. */
 export function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
   const isForStorage = (request: RecordedRequest): boolean => storageOf(request) === storage;
-  return session.ledger.nodesWith(isForStorage).filter((node) => overdueRequestsOn(session, node).some(isForStorage));
+  const nodesWithOpenRequest = session.ledger.nodesWith(isForStorage);
+  return nodesWithOpenRequest.filter((node) => overdueRequestsOn(session, node).some(isForStorage));
 }
 
 function storageOf({ detail }: RecordedRequest): unknown {

@@ -71,25 +71,37 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   const { node, storage, vmid } = query;
   const where = { node, storage };
   const rights = await backupRights(call, query);
-  const contentList = rights.listsSome
-    ? await attempt(where, async () =>
-        parseContentBackups((await readContent(call, where, { content: 'backup', vmid })).data, storage),
-      )
-    : undefined;
-  const fromContent = contentList?.data ?? [];
-  if (contentList?.problems.some(({ kind }) => kind === 'forbidden')) return { ...contentList, data: [], isRefused: true };
-  if (rights.listsAll) return { ...(contentList ?? NO_GAPS), data: newestFirst(fromContent) };
-  // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
-  if (contentList !== undefined && contentList.data === undefined) return { ...contentList, data: [] };
+  if (!rights.listsSome) return completeByDryRun(call, query, rights, []);
+  const contentList = await attempt(where, async () =>
+    parseContentBackups((await readContent(call, where, { content: 'backup', vmid })).data, storage),
+  );
+  if (isForbidden(contentList)) return { ...contentList, data: [], isRefused: true };
+  // If the storage didn't respond, don't try the dry run, which would fail too.
+  if (contentList.data === undefined) return { ...contentList, data: [] };
+  if (rights.listsAll) return { ...contentList, data: newestFirst(contentList.data) };
+  return completeByDryRun(call, query, rights, contentList.data);
+}
 
+function isForbidden({ problems }: Gaps): boolean {
+  return problems.some(({ kind }) => kind === 'forbidden');
+}
+
+/** Adds the backups that the content list hides from this token, or else reports them as hidden. */
+async function completeByDryRun(
+  call: Call,
+  { node, storage, vmid, plugin }: BackupQuery,
+  rights: BackupRights,
+  fromContent: readonly Backup[],
+): Promise<BackupList> {
+  const where = { node, storage };
   // With the backup privileges for all guests, the content list lacks only renamed files, which belong to no guest.
   const hasAllPrivileges = rights.missing.length === 0;
   const coverage = hasAllPrivileges ? 'complete' : 'partial';
   const withoutDryRun: BackupList = { data: newestFirst(fromContent), problems: [], coverage, hidden: rights.missing };
-  // Without a vmid, the dry run would run the PBS client on the node once per backup group.
-  if (query.plugin === 'pbs' && vmid === undefined) return withoutDryRun;
+  // Skip the dry run of a whole PBS storage, which would run the PBS client on the node once per backup group.
+  if (plugin === 'pbs' && vmid === undefined) return withoutDryRun;
   const dryRun = await attempt(where, () => readDryRun(call, { ...where, vmid }));
-  if (dryRun.problems.some(({ kind }) => kind === 'forbidden')) return { ...withoutDryRun, isRefused: !hasAllPrivileges };
+  if (isForbidden(dryRun)) return { ...withoutDryRun, isRefused: !hasAllPrivileges };
   if (dryRun.data === undefined) return { ...dryRun, data: newestFirst(fromContent) };
   return { data: newestFirst(mergeByVolid(fromContent, dryRun.data)), ...NO_GAPS };
 }

@@ -56,17 +56,21 @@ export async function readVerifiedState(
     if (row?.free !== undefined) free.set(storage, row.free);
     if (row?.isInactive === true) silent.push({ node, how: 'inactive', suspects: [storage] });
   }
-  // A known outage (`broken`) explains a timeout, and so does a storage that is known to be dead.
+  // Look for suspects only where no known outage (`broken`) or dead storage explains why the node didn't answer.
   const timeouts = perNode.gaps.problems.filter(({ kind, broken }) => kind === 'timeout' && broken === undefined);
-  for (const node of [...timeouts.map(({ where }) => where.node), ...perNode.left]) {
-    if (node === undefined || hasDeadStorage(node, inventory)) continue;
-    const suspicion = findSuspects(call, node, inventory, nodesWithStuckStatd.has(node));
-    if (suspicion !== undefined) silent.push(suspicion);
-  }
-  // No storage is blamed on a node that is slow as a whole.
-  const isOnSlowNode = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isNodeSlow(call, node)));
+  const lateNodes = [...timeouts.flatMap(({ where }) => where.node ?? []), ...perNode.left];
+  const suspicions = lateNodes
+    .filter((node) => !hasDeadStorage(node, inventory))
+    .flatMap((node) => findSuspects(call, node, inventory, nodesWithStuckStatd.has(node)) ?? []);
+  silent.push(...(await withoutSlowNodes(call, suspicions)));
   const isConfirmed = perNode.gaps.problems.length === 0 && perNode.gaps.why === undefined;
-  return withGaps({ free, silent: silent.filter((_, index) => !isOnSlowNode[index]), isConfirmed }, perNode.gaps);
+  return withGaps({ free, silent, isConfirmed }, perNode.gaps);
+}
+
+/** Drops the suspected hangs on nodes that are slow as a whole, where no storage is to blame. */
+async function withoutSlowNodes(call: Call, suspicions: readonly SilentStorage[]): Promise<readonly SilentStorage[]> {
+  const isOnSlowNode = await Promise.all(suspicions.map(({ node, how }) => how === 'hangs' && isNodeSlow(call, node)));
+  return suspicions.filter((_, index) => !isOnSlowNode[index]);
 }
 
 /** Chooses the node to query for each available storage. A shared storage prefers a node that is being queried anyway. */

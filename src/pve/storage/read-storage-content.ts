@@ -39,6 +39,7 @@ export async function readStorageContent(
   // Request only the configured content types. The API returns an error when listing backups on a storage that doesn't support
   // them.
   const isConfigured = (kind: string): boolean => kinds.length === 0 || kinds.includes(kind);
+  // `kinds` are the types that the storage is configured for, and `content` is the only one that the caller wants, if any.
   const wanted = content === undefined ? kinds : [content].filter(isConfigured);
   const nonBackupKinds = wanted.filter((kind) => kind !== 'backup');
   const isKindVisible = await Promise.all(nonBackupKinds.map((kind) => canSeeAny(call, query, kind)));

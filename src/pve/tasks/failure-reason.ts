@@ -50,9 +50,12 @@ const CEPH_PREFIX = /^[\da-f]{12} -1 /;
  * @param ending the final message, such as a task's status
  */
 export function failureReason(lines: readonly string[], ending: string | undefined): string | undefined {
-  const reason = firstError(lines, ending, WORDING)?.replace(QEMU_DEVICE_OPTIONS, '$1$2: ').replace(CEPH_PREFIX, '');
-  if (reason?.includes('Failed to run lxc.hook.')) return hookError(lines) ?? reason;
-  return reason?.endsWith("doesn't support requested features") ? [reason, ...missingFeatures(lines)].join(': ') : reason;
+  const error = firstError(lines, ending, WORDING);
+  if (error === undefined) return undefined;
+  const reason = error.replace(QEMU_DEVICE_OPTIONS, '$1$2: ').replace(CEPH_PREFIX, '');
+  if (reason.includes('Failed to run lxc.hook.')) return hookError(lines) ?? reason;
+  if (reason.endsWith("doesn't support requested features")) return [reason, ...missingFeatures(lines)].join(': ');
+  return reason;
 }
 
 /**
@@ -97,5 +100,6 @@ export function firstWarning(lines: readonly string[]): string | undefined {
 export function taskExcerpt(lines: readonly LogLine[], survived: readonly LogLine[] = []): readonly LogLine[] {
   const errors = survived.slice(0, MAX_EXCERPT_LINES / 2);
   const others = excerptOf(lines, WORDING).filter(({ n }) => !errors.some((error) => error.n === n));
-  return [...errors, ...others.slice(errors.length - MAX_EXCERPT_LINES)].sort((a, b) => a.n - b.n);
+  const roomLeft = MAX_EXCERPT_LINES - errors.length;
+  return [...errors, ...others.slice(-roomLeft)].sort((a, b) => a.n - b.n);
 }

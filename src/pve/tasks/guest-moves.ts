@@ -49,8 +49,11 @@ function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Ta
     if (mayRelocate) nodeOfLastSuccess = undefined;
     if (!isTaskType(task, 'start')) continue;
     const migration = migrationBehind(task, tasks);
-    if (migration !== undefined && !hasSucceeded(migration)) continue;
-    if (nodeOfLastSuccess !== undefined && node !== nodeOfLastSuccess && node !== nodeOfLastAttempt)
+    const isPartOfIncompleteMigration = migration !== undefined && !hasSucceeded(migration);
+    if (isPartOfIncompleteMigration) continue;
+    // Only the first attempt on the new node counts, even if it fails.
+    const isOnNewNode = node !== nodeOfLastSuccess && node !== nodeOfLastAttempt;
+    if (nodeOfLastSuccess !== undefined && isOnNewNode)
       takeovers.push({ vmid, from: nodeOfLastSuccess, to: node, time, start: task });
     nodeOfLastAttempt = node;
     if (hasSucceeded(task)) nodeOfLastSuccess = node;

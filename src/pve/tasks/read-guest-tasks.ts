@@ -26,8 +26,9 @@ export async function readGuestTasks(
   const { node, vmid } = guest;
   const taskList = await attempt({ node, vmid }, async () => {
     const guestTasks = await withLiveStates(call, await readTasksOn(call, node, vmid));
-    if (!hasLeftOverLock(guest, guestTasks.filter(isRunning))) return guestTasks;
-    // A backup job is not listed under the guests that it locks.
+    const isLockUnexplained = hasLeftOverLock(guest, guestTasks.filter(isRunning));
+    if (!isLockUnexplained) return guestTasks;
+    // Look among all of the node's running tasks, because a backup job is not listed under the guests that it locks.
     const active = parseTasks((await call.get('/nodes/{node}/tasks', { node }, { source: 'active' })).data);
     const lockHolders = active.filter((task) => isRunning(task) && explainsLock(task, guest) && taskVmid(task) !== vmid);
     return [...guestTasks, ...(await withLiveStates(call, lockHolders))].sort(newestTaskFirst);
@@ -102,7 +103,8 @@ export function openTasks(tasks: readonly Task[]): readonly Task[] {
 export async function readGuestExcerpt(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<string | undefined>> {
   if (!call.logExcerpts || !onlineNodes(inventory).includes(guest.node)) return withGaps(undefined);
   const tasks = await readGuestTasks(call, guest, inventory);
-  const quote = openTasks(withoutRefusedRequests(guest, recentTasks(tasks.data ?? [], call.now() / 1000))).find(hasProblem);
+  const candidates = withoutRefusedRequests(guest, recentTasks(tasks.data ?? [], call.now() / 1000));
+  const quote = openTasks(candidates).find(hasProblem);
   const evidence = await readEvidence(call, inventory.guests, { explain: [], quote });
   return withGaps(evidence.data.excerpt, tasks, evidence);
 }

@@ -18,14 +18,15 @@ import { type Action, isTaskType } from './task-types.ts';
 /** HA takes up a request within seconds, unless its workers are busy. */
 const MAX_REQUEST_WAIT_S = 10 * MINUTE;
 
-const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[] = [
-  ['ha-start', 'start'],
-  ['ha-stop', 'stop', 'shutdown'],
-  ['ha-migrate', 'migrate'],
+/** Each kind of request, and the tasks with which HA carries it out. */
+const HA_OPERATIONS: readonly { readonly request: Action; readonly work: readonly Action[] }[] = [
+  { request: 'ha-start', work: ['start'] },
+  { request: 'ha-stop', work: ['stop', 'shutdown'] },
+  { request: 'ha-migrate', work: ['migrate'] },
 ];
 
 export function mayBeRunByHa(task: Task): boolean {
-  return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => isTaskType(task, ...work));
+  return task.user === 'root@pam' && HA_OPERATIONS.some(({ work }) => isTaskType(task, ...work));
 }
 
 /**
@@ -33,23 +34,35 @@ export function mayBeRunByHa(task: Task): boolean {
  * has none.
  */
 export function haRequestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
-  const [requestType, ...workTypes] = CARRIED_OUT_BY.find(([, ...actions]) => isTaskType(task, ...actions)) ?? [];
-  if (requestType === undefined || !mayBeRunByHa(task)) return undefined;
-  const since = (task.start ?? 0) - MAX_REQUEST_WAIT_S;
-  const earlierTasks = tasks
-    .filter((other) => other !== task)
-    .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
-    .sort(newestTaskFirst);
-  // Earlier work has used up the requests before it. A failed migration counts too: HA retries only a failed start or stop.
-  const previousWork = earlierTasks.find(
-    (other) => isTaskType(other, ...workTypes) && (hasSucceeded(other) || isTaskType(other, 'migrate')),
+  const operation = HA_OPERATIONS.find(({ work }) => isTaskType(task, ...work));
+  if (operation === undefined || !mayBeRunByHa(task)) return undefined;
+  const candidates = keepSinceLastWork(listTasksShortlyBefore(task, tasks), operation.work).filter(
+    ({ state }) => state !== 'failed',
   );
-  const tasksSince = earlierTasks.filter(({ start = 0, state }) => start > (previousWork?.start ?? 0) && state !== 'failed');
-  const request = tasksSince.find((other) => isTaskType(other, requestType));
-  if (request !== undefined || !isTaskType(task, 'start')) return request;
+  const request = candidates.find((other) => isTaskType(other, operation.request));
+  if (request !== undefined) return request;
+  if (!isTaskType(task, 'start')) return undefined;
   // A guest that can't migrate live is started afterwards, so that start belongs to the migration's request.
-  const migration = tasksSince.find((other) => isTaskType(other, 'migrate'));
+  const migration = candidates.find((other) => isTaskType(other, 'migrate'));
   return migration && haRequestBehind(migration, tasks);
+}
+
+/** Returns the same guest's other tasks from the time in which the request must have been made, newest first. */
+function listTasksShortlyBefore(task: Task, tasks: readonly Task[]): readonly Task[] {
+  const until = task.start ?? 0;
+  const since = until - MAX_REQUEST_WAIT_S;
+  return tasks
+    .filter((other) => other !== task && other.id === task.id)
+    .filter(({ start = 0 }) => since <= start && start <= until)
+    .sort(newestTaskFirst);
+}
+
+/** Keeps the tasks that began after the same work was last done, because that dealt with all earlier requests. */
+function keepSinceLastWork(newestFirst: readonly Task[], work: readonly Action[]): readonly Task[] {
+  // HA retries a failed start or stop, but not a failed migration.
+  const endsRequest = (task: Task): boolean => hasSucceeded(task) || isTaskType(task, 'migrate');
+  const lastWork = newestFirst.find((task) => isTaskType(task, ...work) && endsRequest(task));
+  return newestFirst.filter(({ start = 0 }) => start > (lastWork?.start ?? 0));
 }
 
 export function isLogOfHa([first]: readonly LogLine[]): boolean {

@@ -58,33 +58,37 @@ export async function readLastDayTasks(
   const isInScope = (task: Task): boolean => node === undefined || task.node === node;
   const tasksInScope = await withLiveStates(call, onlineTasks.filter(isInScope));
   const running = [...tasksInScope, ...onlineTasks.filter((task) => !isInScope(task))].filter((task) => task.state === 'running');
-  const busy = findBusyNodes(tasksInScope, since);
-  const nodeLists = await Promise.all(
-    busy.map(async (name) => ({
-      name,
-      ...(await readTasks(call, inventory, { node: name, since, states: PROBLEM_STATES, perNode: MAX_TASKS_PER_NODE })),
-    })),
-  );
-  const answeredLists = nodeLists.filter(({ data }) => data.answered > 0);
-  const busyNodeProblems = answeredLists.flatMap(({ data }) => data.tasks);
-  const knownUpids = new Set(busyNodeProblems.map(({ upid }) => upid));
-  const problemTasks = [
-    ...tasksInScope.filter(
-      (task) => PROBLEM_STATES.includes(task.state) && wasActiveAfter(task, since) && !knownUpids.has(task.upid),
-    ),
-    ...busyNodeProblems,
-  ];
   const latest = tasksInScope.filter((task) => task.state !== 'running');
-  const cut = busy.filter((name) => !answeredLists.some((list) => list.name === name && !list.data.more));
+  const problems = await readProblemTasks(call, inventory, tasksInScope, since);
+  const { problemTasks, cut } = problems.data;
   return withGaps(
-    {
-      running: running.sort(newestTaskFirst),
-      problemTasks: problemTasks.sort(newestTaskFirst),
-      latest: latest.sort(newestTaskFirst),
-      cut,
-    },
+    { running: running.sort(newestTaskFirst), problemTasks, latest: latest.sort(newestTaskFirst), cut },
     hasSysAudit,
-    ...nodeLists,
+    problems,
+  );
+}
+
+/** Takes the problems from the cluster's list, and completes them from the busy nodes' own lists. */
+async function readProblemTasks(
+  call: Call,
+  inventory: Inventory,
+  clusterTasks: readonly Task[],
+  since: number,
+): Promise<Reading<Pick<LastDayTasks, 'problemTasks' | 'cut'>>> {
+  const nodeLists = await Promise.all(
+    findBusyNodes(clusterTasks, since).map(async (node) => {
+      const reading = await readTasks(call, inventory, { node, since, states: PROBLEM_STATES, perNode: MAX_TASKS_PER_NODE });
+      return { node, reading, isComplete: reading.data.answered > 0 && !reading.data.more };
+    }),
+  );
+  const fromNodes = nodeLists.flatMap(({ reading }) => reading.data.tasks);
+  const upidsFromNodes = new Set(fromNodes.map(({ upid }) => upid));
+  const isRecentProblem = (task: Task): boolean => PROBLEM_STATES.includes(task.state) && wasActiveAfter(task, since);
+  const onlyFromCluster = clusterTasks.filter((task) => isRecentProblem(task) && !upidsFromNodes.has(task.upid));
+  const cut = nodeLists.filter(({ isComplete }) => !isComplete).map(({ node }) => node);
+  return withGaps(
+    { problemTasks: [...onlyFromCluster, ...fromNodes].sort(newestTaskFirst), cut },
+    ...nodeLists.map(({ reading }) => reading),
     capGaps(cut.length > 0, 'older tasks', `only the newest tasks of ${cut.join(', ')} were read`),
   );
 }

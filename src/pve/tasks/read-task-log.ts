@@ -61,8 +61,11 @@ export async function readTaskLogForSearch(
 ): Promise<TaskLog> {
   const firstPage = await readPage(call, node, upid, 0, PAGE_LINES);
   if (firstPage.total <= firstPage.lines.length) return firstPage;
-  const from = Math.max(firstPage.lines.length, firstPage.total - maxLines);
-  const lines = firstPage.total - maxLines > firstPage.lines.length ? [] : [...firstPage.lines];
+  const tailStart = firstPage.total - maxLines;
+  const skipsLines = tailStart > firstPage.lines.length;
+  // Keep the first page only if the rest follows it directly.
+  const lines = skipsLines ? [] : [...firstPage.lines];
+  const from = skipsLines ? tailStart : firstPage.lines.length;
   for (let start = from; start < firstPage.total && call.remaining() > 0; start += PAGE_LINES) {
     lines.push(...(await readPage(call, node, upid, start, PAGE_LINES)).lines);
   }

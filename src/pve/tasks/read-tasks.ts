@@ -173,18 +173,9 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
   const allTasks = await withLiveStates(call, lists.flat());
   const keptSince = new Map(perNode.results.map(({ item, data }) => [item, data.data.keptSince]));
   const droppedGaps = droppedTaskGaps(keptSince, query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY, call.now());
-  // A node that hit the row limit may have older tasks, so truncate the merged list where that node's results end.
-  const cutoffs = lists.filter((list) => list.length >= query.perNode).map(reachesBackTo);
-  const cutoff = Math.max(0, ...cutoffs);
-  const { since = 0 } = query;
-  const hasWantedState = (task: Task): boolean => query.states === undefined || query.states.includes(task.state);
-  const isInPeriod = (task: Task): boolean =>
-    cutoff <= since ? wasActiveAfter(task, since) : (task.end ?? task.start ?? 0) >= cutoff;
-  const tasks = [...new Map(allTasks.map((task) => [task.upid, task])).values()]
-    .filter((task) => hasWantedState(task) && isInPeriod(task))
-    .sort(newestTaskFirst);
+  const { tasks, more } = selectTasks(allTasks, query, findCutoff(lists, query.perNode));
   return {
-    data: { tasks, answered: perNode.results.length, more: cutoff > since, keptSince },
+    data: { tasks, answered: perNode.results.length, more, keptSince },
     ...mergeGaps(
       perNode.gaps,
       offlineGaps(inventory, nodesInScope),
@@ -192,6 +183,29 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
       droppedGaps,
       ...perNode.results.map(({ data }) => data),
     ),
+  };
+}
+
+/** Returns the time before which tasks may be missing because a node's list hit the row limit, or 0 if none did. */
+function findCutoff(lists: readonly (readonly Task[])[], rowLimit: number): number {
+  const fullLists = lists.filter((list) => list.length >= rowLimit);
+  return Math.max(0, ...fullLists.map(reachesBackTo));
+}
+
+/** Picks the tasks that match the query. Drops all that are older than `cutoff`, so that the result has no holes. */
+function selectTasks(
+  allTasks: readonly Task[],
+  { states, since = 0 }: TaskQuery,
+  cutoff: number,
+): Pick<TaskList, 'tasks' | 'more'> {
+  const isPeriodCut = cutoff > since;
+  const hasWantedState = (task: Task): boolean => states === undefined || states.includes(task.state);
+  const isInPeriod = (task: Task): boolean =>
+    isPeriodCut ? (task.end ?? task.start ?? 0) >= cutoff : wasActiveAfter(task, since);
+  const distinctTasks = [...new Map(allTasks.map((task) => [task.upid, task])).values()];
+  return {
+    tasks: distinctTasks.filter((task) => hasWantedState(task) && isInPeriod(task)).sort(newestTaskFirst),
+    more: isPeriodCut,
   };
 }
 
@@ -223,7 +237,9 @@ async function readNodeTasks(
   );
   const tasks = parseTasks(data);
   const hitsRowLimit = tasks.length >= query.perNode;
-  if (onlyRunning || hitsRowLimit || reachesBack(data, completeSince ?? 0)) return complete({ tasks, keptSince: undefined });
+  const mayLackDroppedTasks = !onlyRunning && !hitsRowLimit && !reachesBack(data, completeSince ?? 0);
+  if (!mayLackDroppedTasks) return complete({ tasks, keptSince: undefined });
+  // An unfiltered list shows by itself where the node's tasks begin. A filtered one needs further requests.
   const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
   if (!isFiltered) return complete({ tasks, keptSince: keptSinceOf(data) });
   const needsPastTasks = completeSince !== undefined && completeSince < call.now() / 1000;

@@ -53,25 +53,32 @@ interface DraftStreak {
   recovery?: Task;
 }
 
+/** Goes through one subject's runs, oldest first. Several streaks can be open at once, as a node can have several backup jobs. */
 function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   const streaks: DraftStreak[] = [];
   let openStreaks: DraftStreak[] = [];
   for (const task of runs.toReversed()) {
-    const sameJob = openStreaks.filter(({ failures }) => isNextRun(task, failures));
     if (states.includes(task.state)) {
-      const sameError = openStreaks.filter(({ failures: [last] }) => failedAlike(task, last));
-      const streak = [...sameJob, ...sameError].find(({ failures: [last] }) => last.node === task.node);
+      const streak = findStreakToExtend(task, openStreaks);
       if (streak === undefined) {
         const newStreak: DraftStreak = { failures: [task] };
         streaks.push(newStreak);
         openStreaks.push(newStreak);
       } else streak.failures.unshift(task);
     } else if (hasSucceeded(task)) {
-      for (const streak of sameJob) streak.recovery = task;
+      const endedStreaks = openStreaks.filter(({ failures }) => isNextRun(task, failures));
+      for (const streak of endedStreaks) streak.recovery = task;
       openStreaks = openStreaks.filter((streak) => streak.recovery === undefined);
     }
   }
   return streaks.map(({ failures, recovery }) => ({ ...streakOf(failures), recovery }));
+}
+
+/** Returns the streak on the failed task's node that is of the same job, or else has the same error. */
+function findStreakToExtend(task: Task, openStreaks: readonly DraftStreak[]): DraftStreak | undefined {
+  const onSameNode = openStreaks.filter(({ failures: [newest] }) => newest.node === task.node);
+  const ofSameJob = onSameNode.find(({ failures }) => isNextRun(task, failures));
+  return ofSameJob ?? onSameNode.find(({ failures: [newest] }) => failedAlike(task, newest));
 }
 
 /** Returns the streaks whose logs `joinByCause` needs: those of backup jobs, where a node has more than one. */
@@ -131,8 +138,10 @@ export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task):
 /** Groups tasks by the time of day at which they ran, and returns the newest of each group with those that started with it. */
 export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   const latest: Task[] = [];
-  for (const task of tasks)
-    if (!latest.some((later) => isSameTimeOfDay(task, later) && !startedTogether(task, later))) latest.push(task);
+  for (const task of tasks) {
+    const hasRunOnLaterDay = latest.some((later) => isSameTimeOfDay(task, later) && !startedTogether(task, later));
+    if (!hasRunOnLaterDay) latest.push(task);
+  }
   return latest;
 }
 

@@ -89,11 +89,7 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   for (const { n, text } of lines) {
     const boundary = backupStepOf(text);
     if (boundary !== undefined) {
-      const kept =
-        boundary.step === 'failed'
-          ? errorsInSection.filter((error) => outlastsFailure(error, boundary.failure))
-          : errorsInSection;
-      for (const error of kept) errors.push(boundary.step === 'started' ? error : { ...error, vmid: boundary.vmid });
+      for (const error of attributeToGuest(errorsInSection, boundary)) errors.push(error);
       errorsInSection = [];
       lastOrdinaryLine = text;
       continue;
@@ -106,14 +102,26 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   return [...errors, ...errorsInSection].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
 
+/** A line that says that a guest's backup has started, finished or failed. */
+type Boundary = NonNullable<ReturnType<typeof backupStepOf>>;
+
+/** Gives the errors before a boundary their guest's vmid. Those before a start lie between two guests, and get none. */
+function attributeToGuest(errors: readonly SurvivedError[], { step, vmid, failure }: Boundary): readonly SurvivedError[] {
+  if (step === 'started') return errors;
+  const relevantErrors = step === 'failed' ? errors.filter((error) => outlastsFailure(error, failure)) : errors;
+  return relevantErrors.map((error) => ({ ...error, vmid }));
+}
+
 /**
  * Whether an error can harm the guest, and isn't merely the backup's failure itself. That can look like a failed thaw: if
  * QEMU can't start a backup, vzdump thaws the guest first, and only then logs the error.
  */
 function outlastsFailure({ bearsOn, line }: SurvivedError, failure: string): boolean {
+  if (bearsOn !== 'guest') return false;
   const message = messageOf(line.text);
-  const isRecognised = BY_WORDS.some(([words]) => words.test(message));
-  return bearsOn === 'guest' && (isRecognised || !failure.includes(message.slice(0, COMPARED_CHARS)));
+  const isClassifiedByOwnWords = BY_WORDS.some(([words]) => words.test(message));
+  const repeatsFailure = failure.includes(message.slice(0, COMPARED_CHARS));
+  return isClassifiedByOwnWords || !repeatsFailure;
 }
 
 /** Returns the kind of error that a line reports, or undefined if it reports none. */

@@ -1,4 +1,7 @@
-/** Works out from a task's log why it failed and, for a backup, how each guest fared. */
+/**
+ * Works out from a task's log why it failed and, for a backup, how each guest fared. A task's `status` is its final message,
+ * and its `state` our category for that. A task has "died" if its log ends without a result.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { messageOf, plainWordsOf, shortenError } from '../../logs/error-line.ts';
@@ -104,33 +107,37 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
     const boundary = backupStepOf(text);
     if (boundary === undefined) continue;
     const guestLines = lines.slice(sectionStart, index);
-    const { vmid, step, failure } = boundary;
-    if (step === 'started') outcomes.set(vmid, { vmid, result: 'unfinished', why: undefined });
-    else if (step === 'finished')
-      outcomes.set(vmid, {
-        vmid,
-        result: 'ok',
-        why: undefined,
-        ...findSnapshotTime(guestLines),
-        ...findInterruption(guestLines),
-      });
-    else {
-      // If the line ends in a colon, its reason is on the next one.
-      const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[index + 1]?.text ?? '')}` : failure;
-      const why = guestReason(guestLines, ending);
-      outcomes.set(vmid, { vmid, result: 'failed', why, ...findProgress(guestLines, failure) });
-    }
+    const { vmid, step } = boundary;
+    if (step === 'started') outcomes.set(vmid, unfinishedOutcome(vmid));
+    else if (step === 'finished') outcomes.set(vmid, successfulOutcome(vmid, guestLines));
+    else outcomes.set(vmid, failedOutcome(boundary, guestLines, lines[index + 1]));
     sectionStart = index + 1;
     lastBoundary = boundary;
   }
-  if (lastBoundary?.step === 'started')
-    outcomes.set(lastBoundary.vmid, {
-      vmid: lastBoundary.vmid,
-      result: 'unfinished',
-      why: undefined,
-      ...findProgress(lines.slice(sectionStart), ''),
-    });
+  // If the log ends in the middle of a guest's backup, add how far that got.
+  if (lastBoundary?.step === 'started') {
+    const { vmid } = lastBoundary;
+    outcomes.set(vmid, { ...unfinishedOutcome(vmid), ...findProgress(lines.slice(sectionStart)) });
+  }
   return [...outcomes.values()].sort((a, b) => a.vmid - b.vmid);
+}
+
+function unfinishedOutcome(vmid: number): GuestOutcome {
+  return { vmid, result: 'unfinished', why: undefined };
+}
+
+function successfulOutcome(vmid: number, guestLines: readonly LogLine[]): GuestOutcome {
+  return { vmid, result: 'ok', why: undefined, ...findSnapshotTime(guestLines), ...findInterruption(guestLines) };
+}
+
+function failedOutcome(
+  { vmid, failure }: BackupStep,
+  guestLines: readonly LogLine[],
+  nextLine: LogLine | undefined,
+): GuestOutcome {
+  // If the line ends in a colon, its reason is on the next one.
+  const wholeFailure = failure.endsWith(':') ? `${failure} ${messageOf(nextLine?.text ?? '')}` : failure;
+  return { vmid, result: 'failed', why: guestReason(guestLines, wholeFailure), ...findProgress(guestLines, failure) };
 }
 
 const SNAPSHOT_BEGUN = /^INFO: creating Proxmox Backup Server archive '\w+\/\d+\/([^']+)'/;
@@ -151,7 +158,7 @@ function findSnapshotTime(guestLines: readonly LogLine[]): Pick<GuestOutcome, 's
 }
 
 /** Works out how far a failed or unfinished backup got. */
-function findProgress(guestLines: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
+function findProgress(guestLines: readonly LogLine[], failure = ''): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
   if (guestLines.some(({ text }) => EXTERNAL_PROVIDER.test(text))) return {};
   const snapshotIndex = guestLines.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
   const isAccepted = snapshotIndex >= 0 && guestLines.slice(snapshotIndex).some(({ text }) => SNAPSHOT_ACCEPTED.test(text));
@@ -241,28 +248,37 @@ export function hasVagueStatus({ status }: { readonly status: string | undefined
   return needsLog(status);
 }
 
-/**
- * Says in one table cell what a task's log adds to its status: its first warning, the guests that a backup missed, the first specific error
- * with a migration's target, or else where the log stops.
- */
-export function describeTaskCause({ lines, total }: TaskLog, task: Ending, guests: readonly Guest[]): string | undefined {
+/** Says in one table cell what a task's log adds to its status. Returns undefined if it adds nothing. */
+export function describeTaskCause(log: TaskLog, task: Ending, guests: readonly Guest[]): string | undefined {
   if (task.state === 'warning') {
-    const warning = firstWarning(lines.map(({ text }) => text));
+    const warning = firstWarning(log.lines.map(({ text }) => text));
     return warning && shortenError(warning, MAX_STATUS_CHARS);
   }
+  const details = listFailureDetails(log, task, guests).filter(Boolean).join('; ');
+  const [targetNode] = log.lines.flatMap(({ text }) => migrationTarget(text) ?? []);
+  if (details === '') return targetNode && `target ${targetNode}`;
+  return shortenError(targetNode === undefined ? details : `${details} (target ${targetNode})`, MAX_STATUS_CHARS);
+}
+
+/** Lists the clauses that describe a failure. A clause that doesn't apply is undefined. */
+function listFailureDetails({ lines, total }: TaskLog, task: Ending, guests: readonly Guest[]): readonly (string | undefined)[] {
   const { reason, stopsAt } = explainFailure(lines, task);
-  const missed = describeFailedGuests(backupOutcomes(lines), lines.length >= total, guests);
-  const target = lines.flatMap(({ text }) => migrationTarget(text) ?? [])[0];
-  const reasonAddsToStatus = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
-  const isUnclear = stopsAt === undefined && missed === undefined && !reasonAddsToStatus && hasVagueStatus(task);
-  // Fall back to the last output, as a hook script can give its reason in any words. It may be irrelevant, so keep the status too.
-  const output = isUnclear ? lastOutput(lines) : undefined;
-  const lastLine = stopsAt ?? output;
-  const error = reasonAddsToStatus ? reason : output && shortenError(task.status ?? '', MAX_STATUS_CHARS / 2);
+  const isLogWhole = lines.length >= total;
+  const failedGuests = describeFailedGuests(backupOutcomes(lines), isLogWhole, guests);
+  const hasDied = stopsAt !== undefined;
+  if (hasDied) return [failedGuests, `the log stops at: ${stopsAt}`];
+
   const remedy = LOCAL_IMAGE.test(reason ?? '') ? 'it is an ISO image, so eject it' : undefined;
-  const details = [missed, error, remedy, lastLine && `the log stops at: ${lastLine}`].filter(Boolean).join('; ');
-  if (details === '') return target && `target ${target}`;
-  return shortenError(target === undefined ? details : `${details} (target ${target})`, MAX_STATUS_CHARS);
+  const reasonAddsToStatus = reason !== undefined && shortenError(reason, MAX_STATUS_CHARS) !== task.status;
+  if (reasonAddsToStatus) return [failedGuests, reason, remedy];
+
+  const isExplained = failedGuests !== undefined || !hasVagueStatus(task);
+  if (isExplained) return [failedGuests, remedy];
+
+  // Fall back to the last output, as a hook script can give its reason in any words. It may be irrelevant, so keep the status too.
+  const output = lastOutput(lines);
+  if (output === undefined) return [remedy];
+  return [shortenError(task.status ?? '', MAX_STATUS_CHARS / 2), remedy, `the log stops at: ${output}`];
 }
 
 /** Returns the last message that is neither the task's status nor known to be harmless. */
