@@ -33,6 +33,7 @@ const REMOVED_VOLUME = /(?<=^Removed volume ')[^']+/;
 /** Matches `vzdump-qemu-100-2026_01_31-02_00_00` or `vm/100/2026-01-31T02:00:00Z`. */
 const RESTORED_ARCHIVE = /\bvzdump-(?:qemu|lxc)-\d+-[\d_-]{19}|\b(?:vm|ct)\/\d+\/[\dT:-]{19}Z/;
 
+/** A cache for each caller, by task id. An entry resolves to undefined if its read failed or stopped early. */
 const recordCaches = createCallerCache<LRUCache<string, Promise<TaskRecord | undefined>>>();
 
 /**

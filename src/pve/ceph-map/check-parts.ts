@@ -26,7 +26,7 @@ export interface CheckParts {
   readonly isCut: boolean;
 }
 
-/** The default of `mon_health_max_detail`. */
+/** Ceph lists at most this many detail lines for a check (the default of `mon_health_max_detail`). */
 const MAX_DETAILS = 50;
 const TRUNCATION_NOTICE = /left out for brevity|more pgs|\.\.\.|^Truncated/;
 /** Captures the pool's number in `pg 1.2f`. */
@@ -69,6 +69,7 @@ function findPoolName(line: string, pools: readonly CephPool[]): string | undefi
   if (poolId !== undefined) return pools.find(({ id }) => id === Number(poolId))?.name;
   const quoted = /\bpool '([^']+)'/.exec(line)?.[1];
   const unquoted = /\b[Pp]ool (\S+)/.exec(line)?.[1];
+  // An unquoted word after "pool" counts only if a pool has that name.
   return quoted ?? pools.find(({ name }) => name === unquoted)?.name;
 }
 
@@ -97,7 +98,10 @@ export function poolMayDependOn(map: CephMap, pool: CephPool, { kind, name }: Ce
   return kind !== 'osd' || mayUseOsd(map, pool, Number(name));
 }
 
-/** Whether a storage may depend on a part. If its pools weren't read, only its definition can rule that out. */
+/**
+ * Whether a storage may depend on a part. `place` holds the pools or the file system that the storage's definition names. If
+ * its pools weren't read, the answer is yes unless `place` alone rules it out.
+ */
 export function storageMayDependOn(map: CephMap, place: CephPlace, part: CephPart): boolean {
   const { kind, name } = part;
   if (kind === 'mds') return place.kind === 'cephfs';

@@ -31,6 +31,7 @@ const INACTIVE_SOMEWHERE: Stoppage = {
 /**
  * Returns a storage's stoppages, the certain ones first. A muted check stops I/O just the same.
  *
+ * @param place the pools or the file system in which the storage keeps its data
  * @param checks limits the result to these checks; by default, the whole status is considered
  */
 export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly CephCheck[]): readonly Stoppage[] {

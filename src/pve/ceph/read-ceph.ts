@@ -76,9 +76,8 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
 }
 
 /**
- * After a timeout, returns a node that can reach Ceph's monitors, or throws. One timeout may be a slow moment or the fault
- * of one node, so the entry node, which receives our requests, is tried last. A node lists the monitors even if they have no
- * quorum, but then without their state.
+ * After a timeout, returns a node that can reach Ceph's monitors, or throws. The timeout may have been a slow moment or the
+ * entry node's own fault, so that node is tried last.
  *
  * Source: GET /cluster/status, /nodes/{node}/ceph/mon.
  */
@@ -92,9 +91,10 @@ const findNodeThatReachesCeph = oncePerCall(async (call: Call, online: readonly 
       return { node, monitors: parseCephDaemons('mon', data) };
     }),
   );
-  // A configuration without monitors of its own is that of an external Ceph.
+  // Without monitors to examine, as with an external Ceph, all that is known is the original timeout.
   if (monitorList?.state !== 'present' || monitorList.data.monitors.length === 0) throw timeout;
   const { node, monitors } = monitorList.data;
+  // A node lists the monitors even if they have no quorum, but then without their state.
   if (monitors.every(({ state }) => state === 'unknown')) throw new CephSilent(monitors);
   return node;
 });

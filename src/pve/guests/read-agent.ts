@@ -151,6 +151,7 @@ export async function readAgentCpus(call: Call, guest: Guest): Promise<GuestCpus
 
 type AgentPath = Extract<keyof typeof endpoints, `${string}/agent/${string}`>;
 
+/** Sends a command, or throws `AgentSpared` during a backup, snapshot or clone, which may be using the agent itself. */
 function askAgent(call: Call, guest: Guest, path: AgentPath): Promise<ApiResponse> {
   return unlessFreezing(call, guest, () => call.get(path, { node: guest.node, vmid: guest.vmid }));
 }

@@ -24,6 +24,7 @@ export interface Inside {
   readonly why?: string | undefined;
 }
 
+/** The parts that can be asked for, each with the agent command that reads it. */
 const COMMANDS = {
   interfaces: async (call, guest) => ({ live: { source: 'agent', interfaces: await readAgentInterfaces(call, guest) } }),
   os: async (call, guest) => ({ os: await readOsInfo(call, guest) }),
@@ -49,7 +50,7 @@ export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Pr
 export function createInsideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const queuesByNode = new Map<string, LimitFunction>();
   const cachingCall = withCache(call, CACHE_MS);
-  // Any command shows whether the agent responds.
+  // Drop the ping if there are other commands, because any of them shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 
   const readVm: InsideReader = async (guest, config) => {
@@ -86,6 +87,7 @@ async function askAgent(call: Call, guest: Guest, commands: readonly InsidePart[
     try {
       inside = { ...inside, ...(await COMMANDS[command](call, guest)), responds: true };
     } catch (thrown) {
+      // An agent is spared (not asked) during a backup, snapshot or clone.
       if (thrown instanceof AgentSpared) inside = { ...inside, why: AGENT_SPARED };
       if (isAgentSilent(thrown)) return withGaps({ ...inside, responds: false, why: 'agent not responding' }, ...gaps);
       gaps.push(gapFrom(thrown, { node: guest.node, vmid: guest.vmid }));

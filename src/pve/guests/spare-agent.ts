@@ -32,8 +32,8 @@ export class AgentSpared extends ApiError {
 }
 
 /**
- * A queue for each node. A command waits here first and is checked afterwards, so that the check is still current when it is
- * sent.
+ * Returns a node's queue, which runs as many commands at once as the node can be sent (`SLOTS`). We look for a backup only
+ * when a command leaves this queue, so that the result is still current when the command is sent.
  */
 const queueOf = oncePerCall(
   (_call: Call, _node: string) => pLimit(SLOTS),
@@ -51,7 +51,7 @@ export function unlessFreezing<T>(call: Call, guest: Guest, send: () => Promise<
 }
 
 async function readFreezingOperation(call: Call, guest: Guest): Promise<FreezingOperation | undefined> {
-  // If the tasks can't be read, trust the lock, although it may only be left over.
+  // Without the tasks, go by the guest's lock, although a task that has died can leave one behind.
   if (!(await call.rights.has('Sys.Audit', '/'))) return readLock(call, guest);
   const { data: runningTasks } = await attempt({}, () => readRunningTasks(call));
   if (runningTasks === undefined) return readLock(call, guest);
@@ -60,7 +60,7 @@ async function readFreezingOperation(call: Call, guest: Guest): Promise<Freezing
     runningTasks.some((task) => isTaskType(task, kind) && taskVmid(task) === guest.vmid),
   );
   if (operationOnGuest !== undefined) return operationOnGuest;
-  // Only the lock shows which guest a job has got to.
+  // A backup job for several guests has no vmid, so only the lock shows whether it has got to this one.
   const isJobRunning = runningTasks.some((task) => isMultiGuestBackup(task) && task.node === guest.node);
   return isJobRunning && (await readLock(call, guest)) === 'backup' ? 'backup' : undefined;
 }
@@ -68,6 +68,7 @@ async function readFreezingOperation(call: Call, guest: Guest): Promise<Freezing
 async function readRunningTasks(call: Call): Promise<readonly Task[]> {
   const path = '/cluster/tasks';
   const cached = await call.get(path, {});
+  // `get` can return what this call read long ago; `readViaGate` takes a maximum age.
   const { data } = call.now() - cached.at <= MAX_AGE_MS ? cached : await call.readViaGate({ path }, MAX_AGE_MS);
   const unended = listOf(data, 'tasks').filter((row) => row['endtime'] === undefined);
   return parseTasks(unended).filter(({ state }) => state === 'running');

@@ -1,6 +1,7 @@
 /**
- * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. The cursor, `[stage,
- * vmid]`, records the scan stage and the last guest read, so that the next page can resume from there.
+ * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. A tool can go
+ * through the guests in several passes, called stages. The cursor, `[stage, vmid]`, records the last guest read, so that the
+ * next page can resume from there.
  */
 
 import { compareSortKeys } from '../../answer/sort-key.ts';

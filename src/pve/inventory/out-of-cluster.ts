@@ -1,7 +1,9 @@
 /**
- * Corrects the inventory where it can be wrong about nodes. A node that is listed as offline may still respond, and if
- * corosync is down on the entry node (the one that receives our requests), its list of the others is stale. `readInventory`
- * applies the corrections for the rest of the call.
+ * Corrects the inventory where it can be wrong about nodes:
+ * - A node that is listed as offline may still respond.
+ * - If corosync, the cluster's messaging service, is down on the entry node, its list of the other nodes is stale.
+ *
+ * The functions here write to the map `correctionsOf(call)`, which every later `readInventory` of the call applies.
  */
 
 import { withTimeout } from '../../api/call.ts';
@@ -31,7 +33,7 @@ async function probeUnlessOnline(call: Call, node: string): Promise<void> {
   const listedNode = (await readInventory(call)).nodes.find((n) => n.node === node);
   const wasProbed = listedNode?.responds !== undefined;
   if (listedNode === undefined || listedNode.status === 'online' || wasProbed) return;
-  // The entry node checks privileges before it relays, so a refusal would say nothing about the other node.
+  // Choose a path that the token can read. The entry node would refuse any other without asking the node in question.
   const seesStatus = await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
   const path = seesStatus.data === true ? '/nodes/{node}/status' : '/nodes/{node}/subscription';
   const { problems } = await attempt({ node }, () => withTimeout(call, LIMIT_MS.nodeOutOfCluster).get(path, { node }));
@@ -46,7 +48,7 @@ async function probeUnlessOnline(call: Call, node: string): Promise<void> {
 
 function describeFailedProbe({ kind, reason = '', message }: ReadProblem): Words {
   if (kind === 'timeout') return `It didn't respond within ${LIMIT_MS.nodeOutOfCluster / 1000} s.`;
-  // A node learns the addresses of the others only once they have joined it.
+  // A failed lookup is no sign of an outage: the entry node learns another's address only once that has joined it.
   if (!reason.startsWith('hostname lookup')) return message;
   return "The node in PROXMOX_URL doesn't know its address, so it may well be up.";
 }
@@ -72,7 +74,7 @@ function hostNodesOf(guests: Inventory['guests']): readonly string[] {
  * it last saw them, or not at all. Changes nothing if the token can't read the cluster's status.
  */
 export async function discountStaleMembers(call: Call): Promise<Gaps> {
-  // Asking for the token's privileges first would cost every call a round trip.
+  // Just try, and ignore a refusal: asking for the token's privileges first would cost every call a round trip.
   const { data: status, ...statusGaps } = await attempt({}, () => readClusterStatus(call));
   if (statusGaps.problems.some(({ kind }) => kind === 'forbidden')) return NO_GAPS;
   if (status?.lacksCorosync !== true) return statusGaps;

@@ -37,9 +37,10 @@ export interface ClusterStatus {
 /**
  * Reads membership and quorum as seen by the entry node.
  *
- * Source: GET /cluster/status, /cluster/ha/status/current (Sys.Audit on /). If corosync is down on the entry node, the first
- * endpoint still reports quorum, or a standalone node if corosync never started. Only the second shows the truth: a node that is
- * really standalone is always quorate. Without quorum, the entry node's services say whether corosync runs.
+ * If corosync, the cluster's messaging service, is down there, the cluster's status is wrong: it still claims quorum, or a
+ * standalone node if corosync never started. So its claim is checked against HA's status, which has the true quorum.
+ *
+ * Source: GET /cluster/status, /cluster/ha/status/current (Sys.Audit on /).
  */
 export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   const [status, ha] = await awaitAll([
@@ -155,6 +156,7 @@ export interface Quorum {
 export async function readQuorum(call: Call, status: ClusterStatus): Promise<Reading<Quorum | undefined>> {
   const { data, ...gaps } = await gather({
     nodes: attempt({}, () => readCorosyncNodes(call)),
+    /** The wrapper tells "there is no QDevice" (`found` is undefined) from a failed request (`device` is). */
     device: attempt({}, async () => ({ found: parseQDevice((await call.get('/cluster/config/qdevice', {})).data) })),
   });
   if (data.nodes === undefined) return { data: undefined, ...gaps };

@@ -137,7 +137,10 @@ export async function readInventory(call: Call): Promise<Inventory> {
 
 type Corrections = ReadonlyMap<string, Partial<NodeState>>;
 
-/** The corrections that `out-of-cluster.ts` has made to the nodes' states during this call, by node. */
+/**
+ * Returns the call's own mutable map of corrections to nodes' states. `out-of-cluster.ts` fills it, for example when a node
+ * that is listed as offline responds.
+ */
 export const correctionsOf = oncePerCall((_: Call) => new Map<string, Partial<NodeState>>());
 
 /** The inventory as it was last read, if that was recent. It may be out of date. */
@@ -150,9 +153,10 @@ export function lastInventory(session: Session): Inventory | undefined {
 const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
 
 /**
- * Returns the inventory with `reportedAgo` set on nodes whose data is stale.
+ * Returns the inventory with `reportedAgo` set on nodes whose data is stale. When a node stops reporting, its listed uptime
+ * stands still. That shows against its live uptime, or else against a sample that is saved here on every read.
  *
- * @param liveUptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
+ * @param liveUptimes read directly from the nodes
  */
 export function markStaleNodes(
   session: Session,

@@ -78,12 +78,15 @@ interface NodeUse {
   readonly usesHa: boolean;
 }
 
-/** Returns the services that the node needs, and that have failed or are stopped. */
+/** Returns the needed services that aren't running, whether they have failed or were stopped. */
 export function downCoreServices(services: readonly Service[], use: NodeUse): readonly Service[] {
   return services.filter((s) => isNeeded(s, use) && ['failed', 'stopped'].includes(serviceVerdict(s)));
 }
 
-/** Returns the services that are stopped although the node needs them, or although they are HA's and enabled. */
+/**
+ * Returns the services that are stopped but should run. Unlike `downCoreServices`, this leaves out failed ones, and includes
+ * HA's enabled services even if HA isn't used.
+ */
 export function stoppedCoreServices(services: readonly Service[], use: NodeUse): readonly Service[] {
   const isMeantToRun = (s: Service): boolean => isNeeded(s, use) || (HA_SERVICES.has(s.service) && s.unit === 'enabled');
   return services.filter((s) => isMeantToRun(s) && serviceVerdict(s) === 'stopped');

@@ -1,6 +1,8 @@
 /**
- * Searches a node's journal for words or regular expressions. Only the safe parts of known programs' lines are "quoted",
- * which means that an answer may show them. Other text never decides a match, or repeated searches could reveal it.
+ * Searches a node's journal for words or regular expressions.
+ *
+ * An answer can show only the safe parts of known programs' lines. That text is "quoted"; other programs are "unquoted".
+ * Only quoted text decides a match, or repeated searches could reveal the rest.
  */
 
 import { lineOf } from '../../answer/shown-text.ts';
@@ -62,9 +64,9 @@ export interface FoundLines extends Extent {
 }
 
 /**
- * Matches the wildcards, quotes and escapes that `splitSearchWords` handles, so that they don't make a search a regular
- * expression. It doesn't match the wildcard in `10.*` or `timed*out`: split into words, these wouldn't find `101` or
- * `timeout`.
+ * Matches the wildcards, quotes and escapes that a plain search for words can contain, as in `link .* down`. Any other
+ * special syntax can make the search a regular expression. That includes `10.*` and `timed*out`, which as words wouldn't
+ * find `101` and `timeout`.
  */
 const WORD_SEARCH_SYNTAX = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
 
@@ -139,8 +141,8 @@ export function hasWords({ grep, vmid }: LineSearch): boolean {
 
 /** Returns a function that tests a line against the search's text and vmid. */
 function createMatcher({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
-  // Once the text is found literally, its matches as a regular expression can be dropped. A line that `keeps` rejects must
-  // not cause that.
+  // After one literal match, the matcher can stop trying the text as a regular expression. So apply `keeps` here already, or
+  // a line that is discarded later could have that effect.
   function literalFilter(text: string): LineFilter<Searchable> {
     const hasAll = filterForWords(text);
     return (line) => hasAll(line) && keeps(line.shown());

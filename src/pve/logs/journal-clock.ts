@@ -29,9 +29,11 @@ interface LocalDay {
 }
 
 /**
- * Returns a function that converts the time stamps of a page's lines (`Nov 30 07:00:01`) to seconds since the epoch. Call it
- * for each line, oldest first. Set `isHourly` for a line that is logged once an hour: on a quiet node, nothing else shows
- * that an hour has repeated at the end of summer time.
+ * Returns a function that converts the time stamps of a page's lines (`Nov 30 07:00:01`) to seconds since the epoch. It
+ * remembers the previous line, so call it for each line, oldest first.
+ *
+ * When summer time ends, an hour comes twice, which shows as stamps that jump back. A quiet node may log only its hourly
+ * job, twice with the same stamp. Set `isHourly` for that line, so that the second is put an hour after the first.
  *
  * @param zone if it is unknown, the offset is worked out from the first line and `span.first`
  */
@@ -64,6 +66,7 @@ export function pageClock(span: PageSpan, zone: TimeZone | undefined): (stamp: s
   };
 }
 
+/** Reads the hours, minutes and seconds at their fixed positions in `Nov 30 07:00:01`. */
 function secondsSinceMidnight(stamp: string): number {
   return Number(stamp.slice(7, 9)) * 3600 + Number(stamp.slice(10, 12)) * 60 + Number(stamp.slice(13, 15));
 }

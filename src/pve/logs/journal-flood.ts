@@ -44,10 +44,12 @@ export interface Flood {
 }
 
 /**
- * Returns an entry near the flood's start, or one before `since` if it began earlier. The entry is always of the same boot, so that
- * no boot and none of the lines before one are skipped. Undefined if the flood began just now.
+ * Finds an entry near the flood's start by binary search. If the flood began before `since`, returns an entry just before
+ * that time. Returns undefined if no probe hit the flood.
  *
- * @param linesLeft the probes take at most half of these, and stop when a tenth would reach the flood's start
+ * The entry is always of the same boot as `end`, so that skipping to it never passes a reboot.
+ *
+ * @param linesLeft how many more lines the read can afford
  */
 export async function findFloodStart(
   source: JournalSource,

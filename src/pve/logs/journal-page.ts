@@ -18,7 +18,7 @@ interface PageRequest {
   readonly lines: number;
   /** The page ends before this entry or this time; by default, it ends with the journal. */
   readonly before: Cursor | number | undefined;
-  /** The `JournalEntry.boot` of the entry at `before`, from which the page goes on counting reboots. */
+  /** How many reboots the newer pages have passed. Boots are numbered backwards, from 0 for the newest that was read. */
   readonly boot: number;
   /** Needs {@link JournalSource.hasFilters}. A cursor must come from a page with the same filter, or the node reads past it. */
   readonly filter?: Filter | undefined;
@@ -91,7 +91,7 @@ function parseCursor(text: string) {
 /**
  * Turns a response into entries, each with its time and its boot.
  *
- * @param rows oldest first, between two cursors
+ * @param rows oldest first. Besides lines there are marks: a cursor at each end, and one mark for each reboot
  * @param isContinued true if the entry after this page has been read; only then does a reboot after the last line count
  */
 function parsePage(
@@ -109,11 +109,13 @@ function parsePage(
   const relevantRows = isContinued ? rows : rows.slice(0, lastLine + 1);
   const timeOfText = pageClock({ first: oldest.time, last: newest.time }, zone);
   const entries: JournalEntry[] = [];
+  // Start with the number of the oldest boot, and count down to `newestBoot`.
   let boot = newestBoot + relevantRows.filter(isReboot).length;
   let time = oldest.time;
   for (const row of relevantRows) {
     if (isReboot(row)) boot -= 1;
     if (!(row instanceof JournalLine)) continue;
+    // A structured line has microseconds, and a text line a local time stamp. One with neither keeps the previous time.
     if (row.time !== undefined) time = typeof row.time === 'number' ? row.time / 1e6 : timeOfText(row.time, isHourly(row));
     entries.push({ time, program: row.program, pid: row.pid, priority: row.priority, message: row.message, boot });
   }

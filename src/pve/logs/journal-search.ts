@@ -48,6 +48,7 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
   );
   const query = { node, since: since ?? 0, until, maxLines: chooseLineLimit(search), onlyKernel: service === 'kernel' };
   const hits: Hit<JournalEntry>[] = [];
+  // The programs to suggest if the service has logged nothing.
   const programs = new Set<string>();
   let hasSeenService = service === undefined;
   let searched = 0;
@@ -57,6 +58,7 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
       if (programs.size < MAX_PROGRAMS) programs.add(entry.program);
       if (!isOfService(entry)) continue;
       hasSeenService = true;
+      // A hit records which alternatives of `grep` matched, as text or as patterns. Without `grep`, every line is a hit.
       const hit = grep === undefined ? { line: entry, asText: [], asPattern: [] } : match(entry);
       if (hit !== undefined) hits.push(hit);
       if (hits.length === MAX_MATCHES) return 'enough';

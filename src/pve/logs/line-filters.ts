@@ -40,7 +40,7 @@ export function containing<E extends JournalEntry>(grep: string, shownOf: ShownO
  * Whether the shown part of an entry matches a regular expression. The expression is never run on the raw text, even to rule
  * a line out: `key=(a|\[redacted)` would then show whether the secret begins with `a`.
  *
- * @param prefixes the prefixes to try before the message, such as `sshd[912]: `
+ * @param prefixes each is tried before the message, such as `sshd[912]: `
  */
 export function hasPattern<E extends JournalEntry>(
   entry: E,
@@ -55,6 +55,7 @@ export function hasPattern<E extends JournalEntry>(
   const message = lineOf(shownOf(entry), Number.POSITIVE_INFINITY);
   // Check the shown text too, because the word could be in a withheld part, which must not affect the result.
   if (!isWordInProgramName && !message.toLowerCase().includes(pattern.word)) return false;
+  // An anchored pattern can mean the start of the message, so try it without a prefix too.
   if (pattern.source.includes('^') && pattern.test(message)) return true;
   return prefixes.some((prefix) => pattern.test(prefix + message));
 }

@@ -33,9 +33,10 @@ export interface NodeDigest extends Digest, Extent {
   readonly skippedUntil?: number | undefined;
 }
 
+/** How much of a journal one digest reads. */
 interface Depth {
   readonly maxLines: number;
-  /** How far before the period the journal is read to learn what is ordinary, and how many lines that is worth. */
+  /** The baseline is the stretch before the period that shows what is ordinary. It ends at the first of these limits. */
   readonly baseline: { readonly seconds: number; readonly lines: number };
 }
 
@@ -70,6 +71,7 @@ export function readSharingTime<T>(
   );
 }
 
+/** Returns the queue that all of a call's digests of the last day and of boots share. */
 const queueOfCall = oncePerCall(createReadQueue);
 
 const readLastDay = oncePerCall(

@@ -105,16 +105,13 @@ export async function readJournal(call: Call, query: JournalQuery, consume: Jour
 
 type Stop = JournalReach['stop'];
 
-/** One read in progress: its position in the journal, and what is left of its budget. */
+/** One read in progress. It moves backwards through the journal, a page at a time. */
 class BackwardRead {
   readonly #call: Call;
   readonly #source: JournalSource;
   readonly #query: JournalQuery;
   readonly #neededSince: number;
-  /**
-   * Picks the entries that belong to the period. Its `suspectedStep` is set while older entries may be misdated because the
-   * node's clock jumped, and the read then goes on past `since`.
-   */
+  /** Picks the entries that belong to the period, and notices if the node's clock has jumped. */
   readonly #periodStart: PeriodStart;
   readonly #consume: JournalConsumer;
   readonly #budget: JournalBudget;
@@ -339,7 +336,7 @@ class BackwardRead {
     };
   }
 
-  /** Reads the entries of a flood that pass a filter. Returns undefined if even those are too many. */
+  /** Reads the entries of a flood that pass a filter. Returns undefined if they exceed one page or half of the budget. */
   async #readFiltered(filter: Filter, from: number, end: Cursor): Promise<readonly JournalEntry[] | undefined> {
     const lines = Math.min(Math.ceil(this.#budget.linesLeft / 2), MAX_PAGE_LINES);
     if (lines <= 0) return undefined;

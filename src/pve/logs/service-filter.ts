@@ -26,8 +26,10 @@ export async function createServiceFilter<E extends JournalEntry>(services: stri
 }
 
 async function filterForService<E extends JournalEntry>(service: string, shownOf: ShownOf<E>): Promise<LineFilter<E>> {
+  // Drop a trailing `.service`, `@` or `:`.
   const unit = service.replace(/@?\.service$|[@:]$/, '');
   const matchesUnit = await compileGlob(unit);
+  // A unit such as `ceph-osd@3` is an instance of the template `ceph-osd`. `*@3` keeps its instance, or it would match all.
   const matchesTemplate = await compileGlob(unit.startsWith('*@') ? unit : withoutInstance(unit));
   // The part before the first wildcard: `pve` of `pve*`.
   const literalPrefix = unit.replace(/\.?[*?[].*/, '');

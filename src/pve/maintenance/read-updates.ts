@@ -96,6 +96,10 @@ export async function readRepositories(call: Call, node: string): Promise<Reposi
   return parseRepositories((await call.get('/nodes/{node}/apt/repositories', { node })).data);
 }
 
+/**
+ * Parses the response's three lists: the sources `files` with their repositories, the `errors` in such files, and `infos`,
+ * each of which gives a warning about one repository, or its origin.
+ */
 export function parseRepositories(data: unknown): Repositories {
   const root = rawOf(data);
   const infos = rowsOf(root['infos']);

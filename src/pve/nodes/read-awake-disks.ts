@@ -69,8 +69,8 @@ export async function readAllDisks(call: Call, node: string, from = 0): Promise<
 }
 
 /**
- * Returns all `disks`, with the health of `disksToCheck`. In a report, disks that weren't reached in time go into its
- * backlog, and are read first by the next one.
+ * Returns all `disks`, with the health of `disksToCheck`. A report saves the names of the disks that it had no time for (its
+ * backlog), and the next report reads those first.
  */
 async function readHealthPerDisk(
   call: Call,

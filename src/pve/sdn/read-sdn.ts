@@ -1,3 +1,8 @@
+/**
+ * Reads the configuration of software-defined networking (SDN): zones, their virtual networks (VNets) and so on. An edit
+ * stays pending until an administrator applies it.
+ */
+
 import { lineOf } from '../../answer/shown-text.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';

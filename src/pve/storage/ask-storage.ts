@@ -41,13 +41,15 @@ export async function askStorage<T>(
   const otherNodes = sharedRows.filter((row) => row.node !== node && row.status !== 'inactive').map((row) => row.node);
   const choice: NodeChoice = { call, where, storages, sharedRows, otherNodes };
 
-  // Stay with a node that has an overdue request for this storage. Only there can hang-gate.ts tell whether it has ended.
+  // Stay with a node that has an overdue request for this storage. There, ours is held back until that one has ended; on
+  // another node, it would block one more worker.
   const stuckNode = findNodeStuckOnStorage(choice);
   if (stuckNode !== undefined) return ask({ storage, node: stuckNode });
   if (otherNodes.length === 0) return ask({ storage, node });
 
   try {
-    // A request that leaves the node's queue fails unsent, and is retried below.
+    // While the request queues for the node, `leavesQueue` is polled. If it returns true, the request fails unsent, and is
+    // retried below.
     return await ask(where, { leavesQueue: () => shouldSwitchNode(choice) });
   } catch (thrown) {
     if (!isFaultOfNode(thrown, choice) || findNodeStuckOnStorage(choice) !== undefined) throw thrown;

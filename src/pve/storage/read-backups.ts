@@ -1,3 +1,9 @@
+/**
+ * Lists the backups on a storage, which can be on a Proxmox Backup Server (PBS). There are two sources: the storage's
+ * content list, which has all details but needs the backup privileges, and a dry run of pruning, which names every backup
+ * but has no details.
+ */
+
 import { ApiError } from '../../api/errors.ts';
 import type { Raw } from '../../api/lenient.ts';
 import { boolOf, byText, isRaw, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
@@ -46,7 +52,7 @@ export interface Backup {
 }
 
 export interface BackupList extends Reading<readonly Backup[]> {
-  /** True if the list is incomplete, and the dry run was refused. */
+  /** True if the list is incomplete because the API refused a request for it. */
   readonly isRefused?: boolean;
 }
 
@@ -173,10 +179,14 @@ interface BackupRights {
   readonly listsAll: boolean;
   /** True if the storage's content list shows this token at least some of the backups. */
   readonly listsSome: boolean;
+  /** The backup privileges that the token lacks. */
   readonly missing: readonly Hidden[];
 }
 
-/** The vmids of the guests whose backups are all in a storage's content list, if the token's privileges reach only some guests. */
+/**
+ * For a token that has the backup privileges on only some guests: returns those guests, whose backups are all in the
+ * storage's content list. Returns none for any other token.
+ */
 export async function listedGuests(
   call: Call,
   storage: string,
@@ -207,7 +217,7 @@ async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuer
 async function vmBackupCoverage(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.canSeeAll({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
-  // The guest's type is only known if the token can see the guest, so `atVisible` is safe to use in that case.
+  // `atVisible` is only right for a guest that the token can see. A known type shows that it can.
   const privileges = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
   return privileges.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }

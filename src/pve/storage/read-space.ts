@@ -13,9 +13,10 @@ import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
 export interface SilentStorage {
   readonly node: string;
   /**
+   * What shows the silence:
    * - `inactive`: the node says that it can't reach the storage
    * - `hangs`: the node didn't report on its storages in time
-   * - `unasked`: the node wasn't asked, because its pvestatd is stuck on something
+   * - `unasked`: the node wasn't asked, because its status daemon, pvestatd, is stuck on something
    */
   readonly how: 'inactive' | 'hangs' | 'unasked';
   /** Never empty. If the node hangs, any of these may be the cause. */
@@ -23,7 +24,10 @@ export interface SilentStorage {
 }
 
 export interface LiveState {
-  /** In bytes. It can be less than the unused space, because file systems and pools keep a reserve. */
+  /**
+   * Free bytes, keyed by the very objects that were passed in. It can be less than the unused space, because file systems
+   * and pools keep a reserve.
+   */
   readonly free: ReadonlyMap<Storage, number>;
   readonly silent: readonly SilentStorage[];
   /** Whether every node that was needed has answered. */
@@ -45,6 +49,7 @@ export async function readVerifiedState(
   const nodesWithStuckStatd = new Set<string>();
   const perNode = await eachNode(call, [...new Set(assignments.map(({ node }) => node))], (_, node) =>
     readStorageStates(call, node).catch((thrown: unknown) => {
+      // Note if we held the request back because of pvestatd. The gap that the error becomes doesn't say so.
       if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') nodesWithStuckStatd.add(node);
       throw thrown;
     }),
@@ -87,11 +92,11 @@ function assignNodes(storages: readonly Storage[], inventory: Inventory): readon
   });
 }
 
-/** Returns the storages that may have kept a node from answering, or undefined if the request may only have waited for a slot. */
+/** Returns the storages that may have kept a node from answering, or undefined if our request may only have been queuing. */
 function findSuspects(call: Call, node: string, inventory: Inventory, isStatdStuck: boolean): SilentStorage | undefined {
   // The node touches all its storages, not only those in question.
   const nodeStorages = storagesOf(node, mergeStorages(inventory, [])).filter(({ state }) => state === 'available');
-  // A request in the state `left` shows nothing, because nobody is listening for its answer.
+  // Ignore a request that we have stopped listening to (`left`), because it may have ended unnoticed.
   const hangs = overdueRequestsOn(call.session, node).some(
     ({ resources, state }) => resources.includes('storages') && state !== 'left',
   );

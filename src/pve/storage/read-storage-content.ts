@@ -47,7 +47,7 @@ export async function readStorageContent(
     plain: isKindVisible.includes(true) ? readVolumeList(call, { node, storage }, content, vmid) : NOT_ASKED,
     backups: wanted.includes('backup') ? readStorageBackups(call, query) : NOT_ASKED,
   });
-  // The API returns ISO images and the like regardless of the vmid filter, although they don't belong to any guest.
+  // Filter by vmid again, because the API's filter lets through ISO images and the like, which belong to no guest.
   const nonBackups = (data.plain ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
   const volumes = [...nonBackups, ...(data.backups ?? []).map(backupVolume)];
   return withGaps(volumes.sort(byKind), gaps, await hiddenContentGaps(call, query, nonBackupKinds));

@@ -38,7 +38,10 @@ const WORDING: LogWording = {
   ],
 };
 
-/** QEMU repeats all options of a device before its message: ` -device vfio-pci,host=01:00.0,id=hostpci0: `. */
+/**
+ * QEMU repeats all options of a device before its message: ` -device vfio-pci,host=01:00.0,id=hostpci0: `. The two groups
+ * capture what is worth keeping: ` -device` and ` vfio-pci`.
+ */
 const QEMU_DEVICE_OPTIONS = /( -[a-z]+)(?: \{\S*\}|( [^\s,]+),\S*): /;
 /** Ceph starts a line with a time, a thread and a level. This matches the last two: `7f3a5c1e2700 -1 `. */
 const CEPH_PREFIX = /^[\da-f]{12} -1 /;

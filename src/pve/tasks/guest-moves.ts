@@ -7,7 +7,10 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, taskVmid } from './read-tasks.ts';
 import { isTaskType } from './task-types.ts';
 
-/** A guest turned up on another node without a migration: HA recovered it, or somebody moved its configuration. */
+/**
+ * A guest turned up on another node without a migration: HA recovered it, or somebody moved its configuration. `Recovery`
+ * has the guest, both nodes and the time.
+ */
 export interface Takeover extends Recovery {
   /** The guest's first start on the new node. */
   readonly start: Task;
@@ -25,7 +28,8 @@ export function migrationBehind(task: Task, tasks: readonly Task[]): Task | unde
   const { id, node, start = 0 } = task;
   return tasks.find((move) => {
     const { start: from = 0, end = Number.POSITIVE_INFINITY } = move;
-    // Ignore the end of a task that died with its node, because it is the time of the next boot.
+    // A migration that died with its node gets the next boot as its end. Assume a short one instead, so that a start by HA's
+    // recovery isn't attributed to it.
     const to = move.state === 'unknown' ? from + MIN_RECOVERY_S : end;
     return isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
   });
@@ -38,6 +42,7 @@ export function takeoversIn(tasks: readonly Task[]): readonly Takeover[] {
   );
 }
 
+/** Goes through a guest's starts, oldest first, and picks those on another node than the one where it last ran. */
 function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Takeover[] {
   const takeovers: Takeover[] = [];
   let nodeOfLastSuccess: string | undefined;

@@ -30,7 +30,7 @@ export function crashesIn(tasks: readonly Task[], lastBoot: number): readonly nu
   });
 }
 
-/** Returns the times of the boots, newest first. A task's UPID holds the node's uptime, which dates the boot before it. */
+/** Returns the times of the boots, newest first. A task's id (UPID) holds the node's uptime, which dates its boot. */
 function findBoots(tasks: readonly Task[], lastBoot: number): readonly number[] {
   const boots = tasks.flatMap(({ type, upid, start = 0 }) => {
     const boot = start >= lastBoot ? lastBoot : start - startTicks(upid) / TICKS_PER_SECOND;
@@ -58,6 +58,7 @@ export async function readCrashes(
   const perNode = await eachOnItsNode(call, recentlyBooted, async (_, { node, boot }) => {
     const reading = await readTasks(call, inventory, {
       node,
+      /** Read further back than is reported, because a boot is judged by the tasks before it. */
       since: now - 2 * CRASH_SPAN,
       completeSince: now - CRASH_SPAN,
       perNode: MAX_TASKS,

@@ -46,10 +46,14 @@ export async function readGuestTasks(
   };
 }
 
-/** Returns a gap if the node has dropped the tasks that would show who recently started or stopped the guest. */
+/**
+ * A node keeps only its newest tasks. Returns a gap if it has dropped those that would show who recently started or stopped
+ * the guest.
+ */
 async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
   const hasStartOrStop = tasks.some((task) => isTaskType(task, 'start') || stopsGuest(task));
   if (template || hasStartOrStop || uptime >= RECENT_TASK_S || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
+  // The list must reach back to the guest's start or, if it isn't running, over the whole recent period.
   const since = call.now() / 1000 - (uptime || RECENT_TASK_S);
   const keptSince = await readKeptSince(call, node, since);
   return mergeGaps(keptSince, droppedTaskGaps(new Map([[node, keptSince.data]]), since, call.now()));

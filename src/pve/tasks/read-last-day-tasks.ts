@@ -14,7 +14,7 @@ import {
   withLiveStates,
 } from './read-tasks.ts';
 
-/** Maximum number of tasks to read from each busy node. */
+/** Maximum number of tasks to read from each busy node: one with more recent tasks than the cluster's list holds. */
 const MAX_TASKS_PER_NODE = 500;
 /** Task states that count as a problem. */
 const PROBLEM_STATES: readonly TaskState[] = ['failed', 'warning', 'unknown'];
@@ -93,7 +93,10 @@ async function readProblemTasks(
   );
 }
 
-/** Returns the nodes whose entries in the cluster task list don't go back far enough. */
+/**
+ * Returns the nodes whose part of the cluster's list is full, and doesn't go back far enough. It must reach well before
+ * `since`, because a long task can have started days before it failed.
+ */
 function findBusyNodes(tasks: readonly Task[], since: number): readonly string[] {
   return [...new Set(tasks.map((task) => task.node))].sort().filter((node) => {
     const nodeTasks = tasks.filter((task) => task.node === node);

@@ -138,7 +138,7 @@ export interface TaskQuery {
   /** Time range, in seconds since the epoch. Includes tasks that started before the range and ended within it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
-  /** Tasks that a node has dropped count as a gap only from this time on. Defaults to `since`. */
+  /** A node keeps only its newest tasks. It counts as a gap if it has dropped any since this time. Defaults to `since`. */
   readonly completeSince?: number | undefined;
   /** Maximum number of rows per node, newest first. */
   readonly perNode: number;

@@ -100,7 +100,9 @@ export function joinByCause(
 ): readonly Streak[] {
   const causeKey = ({ last }: Streak): string => {
     const cause = causes.get(last.upid);
+    // Without a known cause, a streak gets a unique key, and so stays separate.
     if (cause === undefined) return last.upid;
+    // Two streaks have the same next success only if none lies between them, so that goes into the key.
     const nextSuccess = tasks.findLast(
       (task) => task.state === 'ok' && subjectKey(task) === subjectKey(last) && newestTaskFirst(task, last) < 0,
     );
@@ -135,7 +137,11 @@ export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task):
   return Math.abs(a - b) <= MAX_START_DELAY_S;
 }
 
-/** Groups tasks by the time of day at which they ran, and returns the newest of each group with those that started with it. */
+/**
+ * Returns the latest run for each time of day, or several if they started together.
+ *
+ * @param tasks newest first
+ */
 export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   const latest: Task[] = [];
   for (const task of tasks) {

@@ -70,7 +70,7 @@ const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
   [/^prune |\b(?:umount|nbd-server-stop|backup-access-teardown|fstrim)\b|\badd notes\b|\bbackup task log\b/, 'clean-up'],
 ];
 
-/** Classifies any other error by the step that the log announced last. */
+/** Classifies any other error by the last ordinary line before it, which says what the task was doing. */
 const BY_STEP: readonly (readonly [RegExp, Kind])[] = [
   [/'fs-thaw' command/, 'thaw'],
   [/'fs-freeze' command/, 'freeze'],

@@ -221,6 +221,7 @@ export function describeFailedGuests(
       sameReason.map(({ vmid }) => labelled(vmid, guests)),
       MAX_GUESTS,
     ),
+    /** A single guest keeps its exact reason, without the placeholder for its vmid. */
     why: sameReason.length === 1 ? (sameReason[0].why ?? why) : why,
   }));
   const unlistedGuests = guestsByReason.slice(MAX_REASONS).flatMap(([, sameReason]) => sameReason);
