@@ -54,31 +54,42 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const problems = new Problems();
   const sources = gatherSources({ env, flags, readFile, cwd, connection: suppliedConnections === undefined }, problems);
   const behaviour = behaviourFromEnvironment(sources, flags, problems);
-  const config = suppliedConnections === undefined ? configPath(sources, flags) : undefined;
+  const configSetting = suppliedConnections === undefined ? configPath(sources, flags) : undefined;
 
   // Imported lazily, because the schema library is slow to load and only needed for a configuration file.
-  const file =
-    config && (await import('./from-file.ts')).readConfigFile(config.name, config.path, sources, behaviour.timeoutMs, problems);
-  if (config !== undefined && file !== undefined) refuseTwoConnections(config.name, sources, file, problems);
+  const configFile =
+    configSetting &&
+    (await import('./from-file.ts')).readConfigFile(
+      configSetting.name,
+      configSetting.path,
+      sources,
+      behaviour.timeoutMs,
+      problems,
+    );
+  if (configSetting !== undefined && configFile !== undefined)
+    refuseTwoConnections(configSetting.name, sources, configFile, problems);
   const { clusters, backupServers } =
     suppliedConnections ??
-    resolveConnections({ sources, flags, isFileNamed: config !== undefined, file, timeoutMs: behaviour.timeoutMs }, problems);
+    resolveConnections(
+      { sources, flags, isFileNamed: configSetting !== undefined, file: configFile, timeoutMs: behaviour.timeoutMs },
+      problems,
+    );
   problems.throwIfAny();
-  const { toolsets: chosenToolsets, small }: ToolChoice = behaviour.tools ?? file?.tools ?? { toolsets: DEFAULT_GROUP };
+  const { toolsets: chosenToolsets, small }: ToolChoice = behaviour.tools ?? configFile?.tools ?? { toolsets: DEFAULT_GROUP };
   const toolsets = usableToolsets(chosenToolsets, { clusters, backupServers }, problems);
   problems.throwIfAny();
   return {
-    clusters: options.recordsOrigin ? withOrigin(clusters, file?.clusters, flags) : clusters,
-    backupServers: options.recordsOrigin ? withOrigin(backupServers, file?.backupServers, flags) : backupServers,
+    clusters: options.recordsOrigin ? withOrigin(clusters, configFile?.clusters, flags) : clusters,
+    backupServers: options.recordsOrigin ? withOrigin(backupServers, configFile?.backupServers, flags) : backupServers,
     toolsets,
     ...(small && { small }),
     ...(clusters.size === 0 && backupServers.size > 0 && { withoutCluster: true }),
-    output: behaviour.output ?? file?.output ?? 'text',
+    output: behaviour.output ?? configFile?.output ?? 'text',
     maxAnswerChars:
-      behaviour.maxAnswerChars ?? file?.maxAnswerChars ?? (small ? SMALL_PRESET.answerChars : MAX_ANSWER_CHARS.default),
-    logExcerpts: behaviour.logExcerpts ?? file?.logExcerpts,
-    health: { ...(file?.health ?? NO_HEALTH), ...(behaviour.healthSkip && { skip: behaviour.healthSkip }) },
-    acceptedFile: acceptedPath(sources, file?.clusters && file.path, flags),
+      behaviour.maxAnswerChars ?? configFile?.maxAnswerChars ?? (small ? SMALL_PRESET.answerChars : MAX_ANSWER_CHARS.default),
+    logExcerpts: behaviour.logExcerpts ?? configFile?.logExcerpts,
+    health: { ...(configFile?.health ?? NO_HEALTH), ...(behaviour.healthSkip && { skip: behaviour.healthSkip }) },
+    acceptedFile: acceptedPath(sources, configFile?.clusters && configFile.path, flags),
     warnings: sources.warnings,
   };
 }
@@ -95,24 +106,26 @@ interface ConnectionInputs {
 
 /** Takes the clusters and the backup servers from the configuration file if it defines them, and otherwise from variables. */
 function resolveConnections({ sources, flags, isFileNamed, file, timeoutMs }: ConnectionInputs, problems: Problems): Connections {
-  const wantsCluster = hasConnectionVariables(PROXMOX_VE, sources, file);
-  const wantsServer = hasConnectionVariables(BACKUP_SERVER, sources, file);
+  const hasClusterVariables = hasConnectionVariables(PROXMOX_VE, sources, file);
+  const hasServerVariables = hasConnectionVariables(BACKUP_SERVER, sources, file);
   const fileLacksConnections = file !== undefined && file.clusters === undefined;
-  if (fileLacksConnections && !wantsCluster && !wantsServer) {
+  if (fileLacksConnections && !hasClusterVariables && !hasServerVariables) {
     const accepts = 'an object with at least one cluster, or backupServers, or the settings file of your connection';
     problems.add('clusters', { what: 'is missing', accepts });
     problems.throwIfAny();
   }
 
   // If a configuration file was specified but couldn't be read (already reported), don't fall back to the environment.
-  const usesVariables = (!isFileNamed || fileLacksConnections) && !sources.refused.has('PROXMOX_CONFIG');
-  const wantsOnlyServer = wantsServer && !wantsCluster;
-  const needsCluster = usesVariables && !wantsOnlyServer;
-  if (needsCluster && !wantsCluster && flags.envFile === undefined) suggestDotEnvFile(sources, problems);
+  const canUseVariables = (!isFileNamed || fileLacksConnections) && !sources.refused.has('PROXMOX_CONFIG');
+  const isBackupServerOnly = hasServerVariables && !hasClusterVariables;
+  const takesClusterFromVariables = canUseVariables && !isBackupServerOnly;
+  if (takesClusterFromVariables && !hasClusterVariables && flags.envFile === undefined) suggestDotEnvFile(sources, problems);
   return {
-    clusters: file?.clusters ?? toMapByName(needsCluster ? clusterFromEnvironment(sources, timeoutMs, problems) : undefined),
+    clusters:
+      file?.clusters ?? toMapByName(takesClusterFromVariables ? clusterFromEnvironment(sources, timeoutMs, problems) : undefined),
     backupServers:
-      file?.backupServers ?? toMapByName(wantsServer ? backupServerFromEnvironment(sources, timeoutMs, problems) : undefined),
+      file?.backupServers ??
+      toMapByName(hasServerVariables ? backupServerFromEnvironment(sources, timeoutMs, problems) : undefined),
   };
 }
 
@@ -148,10 +161,10 @@ function configPath(sources: Sources, flags: ConfigFlags): { name: string; path:
  * Returns the path of the file of accepted findings. Unless a variable names it, it lies beside the file that defines the
  * connections: `lab.env` and `lab.json` both give `lab.accepted.json`.
  */
-function acceptedPath(sources: Sources, config: string | undefined, { envFile }: ConfigFlags): string | undefined {
+function acceptedPath(sources: Sources, configFilePath: string | undefined, { envFile }: ConfigFlags): string | undefined {
   const explicitPath = sources.given.get('PROXMOX_ACCEPTED_FILE');
   if (explicitPath !== undefined) return resolvePath(explicitPath.text, explicitPath.base);
-  const connectionsFile = config ?? (envFile && resolvePath(envFile, sources.cwd));
+  const connectionsFile = configFilePath ?? (envFile && resolvePath(envFile, sources.cwd));
   // A pipe has no folder to keep a file in.
   if (connectionsFile === undefined || /^\/(?:dev|proc)\//.test(connectionsFile)) return undefined;
   return `${connectionsFile.replace(/(?<=[^/\\])\.(?:env|jsonc?)$/, '')}.accepted.json`;
@@ -202,12 +215,15 @@ function usableToolsets(
  * Rejects connection variables that are set alongside a configuration file that defines the same thing, because they would be
  * silently ignored.
  */
-function refuseTwoConnections(config: string, sources: Sources, file: FileSettings, problems: Problems): void {
+function refuseTwoConnections(configSettingName: string, sources: Sources, file: FileSettings, problems: Problems): void {
   const allowedNames = new Set<string>(file.secretVariables).add('PROXMOX_CONFIG');
   const refuse = (names: readonly VariableName[], what: string): void => {
     for (const name of names) {
       if (!sources.given.has(name) || allowedNames.has(name)) continue;
-      problems.add(name, { what: `is set together with ${config}, which defines the ${what}`, accepts: 'one of the two' });
+      problems.add(name, {
+        what: `is set together with ${configSettingName}, which defines the ${what}`,
+        accepts: 'one of the two',
+      });
     }
   };
   if (file.clusters !== undefined) refuse(CONNECTION_VARIABLES, 'clusters');

@@ -71,7 +71,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     return answeredAt !== undefined && call.now() - answeredAt < PROBE_VALID_MS;
   }
 
-  const countSnapshots = oncePerCall(async (_: ServerCall, store: string): Promise<number> => {
+  const walkAndCountSnapshots = oncePerCall(async (_: ServerCall, store: string): Promise<number> => {
     const { counts } = rawOf((await ignoringFileErrors(walkDatastore(store)))?.data);
     return Object.values(rawOf(counts)).reduce((sum: number, type) => sum + (intOf(rawOf(type)['snapshots']) ?? 0), 0);
   }, String);
@@ -83,7 +83,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     // Before the first garbage collection, the count is 0 whatever the size.
     const hasBeenCollected = textOf(gcStatus?.['upid']) !== undefined;
     if (hasBeenCollected && indexFiles <= MAX_SMALL_SNAPSHOTS) watch.noteSmall(store);
-    const isLarge = indexFiles > MAX_INDEX_FILES_TO_COUNT || (await countSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS;
+    const isLarge = indexFiles > MAX_INDEX_FILES_TO_COUNT || (await walkAndCountSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS;
     if (isLarge) largeStores.add(store);
     else watch.noteSmall(store);
     return !largeStores.has(store);
@@ -91,7 +91,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
 
   async function rehearse(store: string, groupsNamespace: string | undefined): Promise<void> {
     await lookUp(store);
-    await countSnapshots(call, store);
+    await walkAndCountSnapshots(call, store);
     // The walk doesn't open the groups' owner files, but listing the snapshots does.
     if (groupsNamespace !== undefined) await ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns: textOf(groupsNamespace) }));
   }
@@ -108,8 +108,8 @@ async function ignoringFileErrors<T>(response: Promise<T>): Promise<T | undefine
     return await response;
   } catch (thrown) {
     const error = toApiError(thrown);
-    const isAnswer = error.status === 400 || error.kind === 'unsupported-by-this-release';
-    if (!isAnswer || mayStillRun(error)) throw error;
+    const hasServerResponded = error.status === 400 || error.kind === 'unsupported-by-this-release';
+    if (!hasServerResponded || mayStillRun(error)) throw error;
     return undefined;
   }
 }

@@ -55,12 +55,12 @@ export function createWatch(call: UnguardedCall): Watch {
   const answeredAt = new Map<string, number>();
   const callWaits = new Set<Wait>();
   const smallStores = new Set<string>();
-  let ping: Promise<unknown> | undefined;
+  let pendingPing: Promise<unknown> | undefined;
 
   async function track(target: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
     const cancelPing = call.session.clock.after(LIMIT_MS.beforePing, sendPing, { inBackground: true });
     try {
-      const answer = await (target === undefined ? response : waitFor({ target, since: call.now(), response }));
+      const answer = await (target === undefined ? response : awaitAndRecord({ target, since: call.now(), response }));
       answeredAt.set(SERVER, call.now());
       return answer;
     } catch (thrown) {
@@ -72,7 +72,7 @@ export function createWatch(call: UnguardedCall): Watch {
   }
 
   /** Awaits a response, and records whether its target answered or was silent. */
-  async function waitFor(wait: Wait): Promise<ApiResponse> {
+  async function awaitAndRecord(wait: Wait): Promise<ApiResponse> {
     for (const set of [processWaits, callWaits]) set.add(wait);
     try {
       const answer = await wait.response;
@@ -118,10 +118,12 @@ export function createWatch(call: UnguardedCall): Watch {
 
   /** Checks that the server still responds. Skipped if it has answered nothing yet, which already shows that it is off. */
   function sendPing(): void {
-    if (ping !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
+    if (pendingPing !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
     // `waitFor` notes the outcome.
-    ping = Promise.allSettled([waitFor({ target: SERVER, since: call.now(), response: call.get('/ping', {}) })]).then(() => {
-      ping = undefined;
+    pendingPing = Promise.allSettled([
+      awaitAndRecord({ target: SERVER, since: call.now(), response: call.get('/ping', {}) }),
+    ]).then(() => {
+      pendingPing = undefined;
     });
   }
 
@@ -139,7 +141,8 @@ export function createWatch(call: UnguardedCall): Watch {
       return Promise.allSettled(unansweredWaits.map((wait) => withTimeout(call, msLeft(wait)).wait(wait.response)));
     },
     async hasStopped() {
-      if (ping !== undefined && !isSilent(SERVER)) await withTimeout(call, LIMIT_MS.backupServerSilence.server).wait(ping);
+      if (pendingPing !== undefined && !isSilent(SERVER))
+        await withTimeout(call, LIMIT_MS.backupServerSilence.server).wait(pendingPing);
       return isSilent(SERVER);
     },
     throwIfSilent(store) {

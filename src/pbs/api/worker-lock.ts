@@ -62,7 +62,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const firstSeenAt = new Map<string, number>();
   // The names of the records whose requests this call has found to be over.
   const endedNames = new Set<string>();
-  const openPending = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
+  const openRecords = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
   async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
     const rights = await readRights(call);
@@ -81,16 +81,16 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
 
   /** Waits until no request is pending, and then records ours. Ending that record as `answered` releases the lock. */
   async function acquire(stores: readonly string[]): Promise<OwnRequest> {
-    const pending = await openPending(call);
-    const listPending = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !endedNames.has(name));
+    const records = await openRecords(call);
+    const listPending = (): readonly PendingRequest[] => records.list().filter(({ name }) => !endedNames.has(name));
     for (;;) {
-      await throwIfBlocked();
+      await throwIfAnyMayHang();
       if (call.signal.aborted) throw cancelledError();
       if (call.remaining() <= 0) throw outOfTimeError();
       const earlier = listPending();
       if (earlier.length === 0) {
         // Each process records its request before it checks again, so of two that come at once, at least one sees the other.
-        const ownRecord = pending.add({ stores }, call.now());
+        const ownRecord = records.add({ stores }, call.now());
         if (listPending().every(({ name }) => name === ownRecord.name)) return ownRecord;
         // Another request was recorded at the same time, so withdraw ours and retry after a random pause.
         ownRecord.end('answered');
@@ -110,29 +110,29 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   }
 
   /** Throws if a request that nobody is waiting for may still be running on the server. */
-  async function throwIfBlocked(): Promise<void> {
-    const pending = await openPending(call);
-    for (const request of pending.list()) if (request.state !== 'awaited') await throwUnlessEnded(call, request);
-    if (pending.lacksFolder) await throwIfUnexplained(call);
+  async function throwIfAnyMayHang(): Promise<void> {
+    const records = await openRecords(call);
+    for (const request of records.list()) if (request.state !== 'awaited') await clearRecordOrThrow(call, request);
+    if (records.lacksFolder) await throwIfAnyReaderIsUnexplained(call);
   }
 
   /** Removes the record of an abandoned or failed request if its datastores have no unexplained readers, and otherwise throws. */
-  const throwUnlessEnded = oncePerCall(
+  const clearRecordOrThrow = oncePerCall(
     async (_: ServerCall, request: PendingRequest): Promise<void> => {
-      const [pending, visibleStores] = await Promise.all([openPending(call), readDatastoreNames(call)]);
+      const [records, visibleStores] = await Promise.all([openRecords(call), readDatastoreNames(call)]);
       // A damaged record names no datastore, so all are checked.
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
       // A probe can't replace the count of readers, because only a worker opens a group's notes, where the request may hang.
       if (verdicts.every((verdict) => verdict === 'explained')) {
-        pending.remove(request);
+        records.remove(request);
         endedNames.add(request.name);
         return;
       }
       const busyStores = stores.filter((_, index) => verdicts[index] === 'unexplained');
       const nameableStores = stores.filter((store) => visibleStores.includes(store));
-      const error = new HeldBack(blockText(nameableStores, clearingStep(pending, [request])), { busy: busyStores });
+      const error = new HeldBack(blockText(nameableStores, clearingStep(records, [request])), { busy: busyStores });
       if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteStuck(store, error);
       throw error;
     },
@@ -140,7 +140,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   );
 
   /** Throws if any datastore has unexplained readers. Without a state folder, nothing else shows other processes' requests. */
-  const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
+  const throwIfAnyReaderIsUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
     const stores = await readDatastoreNames(call);
     const verdicts = await Promise.all(
       stores.map((store) => judgeReaders(call, store, maxWaitMs, () => watch.countWaiting(store))),
@@ -153,10 +153,10 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   });
 
   const hasUnexplainedReaders = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
-    await throwIfBlocked();
-    const pending = await openPending(call);
+    await throwIfAnyMayHang();
+    const records = await openRecords(call);
     const countOwnRequests = (): number =>
-      watch.countWaiting(store) + pending.list().filter(({ stores }) => stores.includes(store)).length;
+      watch.countWaiting(store) + records.list().filter(({ stores }) => stores.includes(store)).length;
     return (await judgeReaders(call, store, 0, countOwnRequests)) === 'unexplained';
   }, String);
 

@@ -62,14 +62,14 @@ export function collectionOf(
   space: Space | undefined,
   problemTasks: readonly Task[],
 ): CollectionJob | undefined {
-  const [status, config] = [rows.status.get(datastore), rows.config.get(datastore)];
-  if (status === undefined && config === undefined) return undefined;
-  const figures = status ?? space?.collected ?? {};
+  const [statusRow, configRow] = [rows.status.get(datastore), rows.config.get(datastore)];
+  if (statusRow === undefined && configRow === undefined) return undefined;
+  const figures = statusRow ?? space?.collected ?? {};
   const goodRunUpid = textOf(figures['upid']);
   // Without its status, the job would look as if it had never run.
   if (goodRunUpid === undefined && rows.unread.includes(datastore)) return undefined;
   const goodRunStart = parseUpid(goodRunUpid)?.start;
-  const problemTask = problemTasks.find(
+  const problemSinceGoodRun = problemTasks.find(
     ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodRunStart ?? 0),
   );
   const amount = (key: string): number => numberOf(figures[key]) ?? 0;
@@ -79,10 +79,10 @@ export function collectionOf(
     datastore,
     namespace: '',
     maxDepth: undefined,
-    schedule: textOf(status?.['schedule'] ?? config?.['gc-schedule']),
+    schedule: textOf(statusRow?.['schedule'] ?? configRow?.['gc-schedule']),
     disabled: false,
-    nextRun: timeOf(status?.['next-run']),
-    last: problemTask ?? lastRunOf(status ?? {}, goodRunUpid, goodRunStart),
+    nextRun: timeOf(statusRow?.['next-run']),
+    last: problemSinceGoodRun ?? lastRunOf(statusRow ?? {}, goodRunUpid, goodRunStart),
     figures:
       goodRunUpid === undefined
         ? undefined

@@ -14,9 +14,9 @@ export function derive<S extends object, T>(from: S, make: (from: S) => T): T {
 
 /** Like {@link derive}, for a function with a second argument, of which there are only a few values. */
 export function derivedBy<S extends object, K, T>(make: (from: S, key: K) => T): (from: S, key: K) => T {
-  const empty = (): Map<K, T> => new Map();
+  const createResultsByKey = (): Map<K, T> => new Map();
   return (from, key) => {
-    const results = derive(from, empty);
+    const results = derive(from, createResultsByKey);
     const result = results.get(key) ?? make(from, key);
     results.set(key, result);
     return result;

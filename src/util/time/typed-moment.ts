@@ -70,7 +70,7 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
  *
  * @returns what the text can mean: nothing if it is no time, and two moments for `01/02/2027`
  */
-export function momentsMeant(text: string, now: number, local: TimeZone): readonly Moment[] {
+export function momentsMeant(text: string, now: number, localZone: TimeZone): readonly Moment[] {
   // Grafana writes months as M, and minutes as m.
   const typed = text
     .trim()
@@ -83,36 +83,37 @@ export function momentsMeant(text: string, now: number, local: TimeZone): readon
   // A Unix timestamp, in seconds or milliseconds.
   const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
   if (seconds !== undefined) return [{ at: Number(seconds), form: 'time' }];
-  return parseDayAndTime(plain, now, local);
+  return parseDayAndTime(plain, now, localZone);
 }
 
 /** Parses any combination of a day, a part of a day and a clock time, such as `yesterday evening 8:30`. */
-function parseDayAndTime(plain: string, now: number, local: TimeZone): readonly Moment[] {
+function parseDayAndTime(plain: string, now: number, localZone: TimeZone): readonly Moment[] {
   const clock = CLOCK.exec(plain)?.groups;
   const words = plain.replace(CLOCK, ' ').split(/[ ,]+/).filter(Boolean);
-  const part = PARTS_OF_DAY.get(words.at(-1) ?? '');
-  const day = (part === undefined ? words : words.slice(0, -1)).join(' ');
-  if (day === '' && clock === undefined && part === undefined) return [];
-  const isFullDate = /\d{4}/.test(day);
+  const partOfDay = PARTS_OF_DAY.get(words.at(-1) ?? '');
+  const dayText = (partOfDay === undefined ? words : words.slice(0, -1)).join(' ');
+  if (dayText === '' && clock === undefined && partOfDay === undefined) return [];
+  const isFullDate = /\d{4}/.test(dayText);
   const hasZone = clock?.['zone'] !== undefined || clock?.['sign'] !== undefined;
   const assumed = isFullDate ? 'UTC' : 'local';
-  const assumedZone = isFullDate ? UTC : local;
-  const zone = hasZone ? parseZone(clock, local.offsetAt(now)) : assumedZone;
+  const assumedZone = isFullDate ? UTC : localZone;
+  const zone = hasZone ? parseZone(clock, localZone.offsetAt(now)) : assumedZone;
   if (zone === undefined) return [];
 
-  const start = clock === undefined ? (part?.from ?? 0) * HOUR : timeOfDay(clock, part);
-  const midnights = day === '' ? [midnightOf(toLocal(now, zone) - start)] : midnightsMeant(day, midnightOf(toLocal(now, zone)));
+  const secondsIntoDay = clock === undefined ? (partOfDay?.from ?? 0) * HOUR : timeOfDay(clock, partOfDay);
+  const midnights =
+    dayText === '' ? [midnightOf(toLocal(now, zone) - secondsIntoDay)] : midnightsMeant(dayText, midnightOf(toLocal(now, zone)));
   return midnights.map((midnight) => {
     const moment = {
-      at: fromLocal(midnight + start, zone),
+      at: fromLocal(midnight + secondsIntoDay, zone),
       day: midnight,
-      timeOfDay: start,
+      timeOfDay: secondsIntoDay,
       zone,
       assumed: hasZone ? undefined : assumed,
     } as const;
-    if (clock !== undefined) return { ...moment, form: day === '' ? 'clock' : 'time' };
-    const end = fromLocal(midnight + (part?.to ?? 24) * HOUR, zone);
-    return { ...moment, end, form: part === undefined ? 'day' : 'part of a day' };
+    if (clock !== undefined) return { ...moment, form: dayText === '' ? 'clock' : 'time' };
+    const end = fromLocal(midnight + (partOfDay?.to ?? 24) * HOUR, zone);
+    return { ...moment, end, form: partOfDay === undefined ? 'day' : 'part of a day' };
   });
 }
 
@@ -129,13 +130,14 @@ function parseZone({ zone = 'z', sign, hours = '0', minutes = '0' }: ClockGroups
 /** In seconds after midnight. The small hours of a night belong to the next day, and 8:30 in the evening is 20:30. */
 function timeOfDay(
   { hour = '0', minute = '0', second = '0', half }: ClockGroups,
-  part: { readonly from: number; readonly to: number } | undefined,
+  partOfDay: { readonly from: number; readonly to: number } | undefined,
 ): number {
   const pmOffset = half === 'pm' ? 12 : 0;
   const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + pmOffset;
   const canBePm = half === undefined && !hour.startsWith('0');
   const candidates = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
-  const hourOfDay = candidates.find((candidate) => part !== undefined && candidate >= part.from && candidate <= part.to) ?? hours;
+  const hourOfDay =
+    candidates.find((candidate) => partOfDay !== undefined && candidate >= partOfDay.from && candidate <= partOfDay.to) ?? hours;
   return hourOfDay * HOUR + Number(minute) * MINUTE + Number(second);
 }
 
@@ -144,15 +146,15 @@ function midnightOf(time: number): number {
 }
 
 /** Returns the starts of the days that `yesterday`, `3 days ago`, `last monday` or a date can mean, as local times. */
-function midnightsMeant(day: string, today: number): readonly number[] {
-  const daysAgo = DAYS_BACK.get(day) ?? /^(\d{1,3}) days? ago$/.exec(day)?.[1];
+function midnightsMeant(dayText: string, today: number): readonly number[] {
+  const daysAgo = DAYS_BACK.get(dayText) ?? /^(\d{1,3}) days? ago$/.exec(dayText)?.[1];
   if (daysAgo !== undefined) return [today - Number(daysAgo) * DAY];
-  const [, isLast, first = '', date = ''] = /^(last )?(\S+) ?(.*)$/.exec(day) ?? [];
-  const weekday = first.length < 3 ? -1 : WEEKDAYS.findIndex((name) => name.startsWith(first));
-  if (weekday < 0) return midnightsOfDate(day, today + MAX_FUTURE_S);
+  const [, lastPrefix, firstWord = '', date = ''] = /^(last )?(\S+) ?(.*)$/.exec(dayText) ?? [];
+  const weekday = firstWord.length < 3 ? -1 : WEEKDAYS.findIndex((name) => name.startsWith(firstWord));
+  if (weekday < 0) return midnightsOfDate(dayText, today + MAX_FUTURE_S);
   // Logs put the weekday before the date.
   if (date !== '') return midnightsOfDate(date, today + MAX_FUTURE_S);
-  const latest = isLast === undefined ? today : today - DAY;
+  const latest = lastPrefix === undefined ? today : today - DAY;
   const daysBack = (new Date(latest * 1000).getUTCDay() - weekday + 7) % 7;
   return [latest - daysBack * DAY];
 }

@@ -105,11 +105,11 @@ export interface MissingTools {
 export function stepFor(missing: MissingTools | undefined, words: Words): string {
   const canFollow = ({ tools = [], grant }: Part): boolean =>
     grant === undefined && !tools.some((tool) => missing?.names.has(tool));
-  const withScope = (text: string, tool: string): string => {
-    const scope = missing?.scopes?.get(tool);
-    return scope === undefined ? text : text.replace(new RegExp(`\\b${tool}\\b`), `${tool} ${scope}`);
+  const addClusterArgument = (text: string, tool: string): string => {
+    const clusterArgument = missing?.scopes?.get(tool);
+    return clusterArgument === undefined ? text : text.replace(new RegExp(`\\b${tool}\\b`), `${tool} ${clusterArgument}`);
   };
-  const renderPart = ({ text, tools }: Part): string => [...new Set(tools)].reduce(withScope, text);
+  const renderPart = ({ text, tools }: Part): string => [...new Set(tools)].reduce(addClusterArgument, text);
   return partsOf(words).filter(canFollow).map(renderPart).join('').trim();
 }
 
