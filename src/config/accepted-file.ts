@@ -56,11 +56,13 @@ function parseEntryList(text: string): {
   readonly repeats: ReadonlyMap<number, ValueProblem>;
 } {
   const repeats = new Map<number, ValueProblem>();
-  const parsed = parseJsonFile(text, MAX_VALUES, ([, index], problem) => {
-    if (typeof index !== 'number') return false;
-    repeats.set(index, problem);
-    return true;
-  });
+  // A repeated key spoils only its own entry, whose path is `['accepted', index]`. Anywhere else, it spoils the file.
+  const tolerateRepeatInEntry = ([, index]: readonly (string | number)[], problem: ValueProblem): boolean => {
+    const isInEntry = typeof index === 'number';
+    if (isInEntry) repeats.set(index, problem);
+    return isInEntry;
+  };
+  const parsed = parseJsonFile(text, MAX_VALUES, tolerateRepeatInEntry);
   const problems = new Problems();
   const json = problems.take(WHOLE_FILE_LABEL, parsed);
   problems.throwIfAny();

@@ -35,18 +35,11 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     const [, name, rawValue = ''] = ASSIGNMENT.exec(written) ?? [];
     if (name === undefined || /^\$env:/i.test(name)) return fault(whyNoAssignment(written));
     const ownName = OWN_VARIABLE.exec(name)?.[0];
-    let value = unquotedValue(name, rawValue);
-    const [quote] = OPENING_QUOTE.exec(rawValue) ?? [];
-    if (quote !== undefined) {
-      const closingQuote = rawValue.indexOf(quote, 1);
-      if (closingQuote !== -1) {
-        value = rawValue.slice(1, closingQuote);
-      } else if (ownName !== undefined) {
-        return fault(`has an unclosed quotation mark in the value of ${ownName}`);
-      } else {
-        // Skip the remaining lines of another program's multi-line value.
-        index = endOfQuotation(lines, index, quote);
-      }
+    const { value, unclosedQuote } = parseValue(name, rawValue);
+    if (unclosedQuote !== undefined) {
+      if (ownName !== undefined) return fault(`has an unclosed quotation mark in the value of ${ownName}`);
+      // Skip the remaining lines of another program's multi-line value.
+      index = endOfQuotation(lines, index, unclosedQuote);
     }
     const earlier = assignments.get(name);
     if (ownName !== undefined && earlier !== undefined && earlier.value !== value)
@@ -54,6 +47,15 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     assignments.set(name, { value, line });
   }
   return { value: { env: Object.fromEntries([...assignments].map(([name, { value }]) => [name, value])), repeated } };
+}
+
+/** Returns a value without its quotes or comment, and the opening quotation mark if the line doesn't close it. */
+function parseValue(name: string, rawValue: string): { readonly value: string; readonly unclosedQuote?: string } {
+  const [quote] = OPENING_QUOTE.exec(rawValue) ?? [];
+  if (quote === undefined) return { value: unquotedValue(name, rawValue) };
+  const closingIndex = rawValue.indexOf(quote, 1);
+  if (closingIndex === -1) return { value: unquotedValue(name, rawValue), unclosedQuote: quote };
+  return { value: rawValue.slice(1, closingIndex) };
 }
 
 /**

@@ -73,23 +73,14 @@ export function readConfigFile(
   if (!validatedFile.success) noteSchemaIssues(variable, json.value, validatedFile.error.issues, problems);
 
   const context: EntryContext = { sources, folder: dirname(file.path), timeoutMs, problems };
-  const secretVariables = new Set<string>();
-  let hasInlineSecret = false;
-  const readSection = (section: Section): ReadonlyMap<string, ClusterSettings> => {
-    const connections = new Map<string, ClusterSettings>();
-    for (const { name, raw } of rawEntries[section] ?? []) {
-      // Validate each entry separately, so that an error in one doesn't hide errors in another.
-      const entry = SECTIONS[section].schema.safeParse(raw);
-      if (!entry.success) continue;
-      if (entry.data.tokenSecretEnv !== undefined) secretVariables.add(entry.data.tokenSecretEnv);
-      hasInlineSecret ||= entry.data.tokenSecret !== undefined;
-      const connection = readConnection(section, name, entry.data, context);
-      if (connection !== undefined) connections.set(name, connection);
-    }
-    return connections;
-  };
-  const clusters = readSection('clusters');
-  const backupServers = rawEntries.backupServers && readSection('backupServers');
+  const clusterEntries = keepWellFormed('clusters', rawEntries.clusters ?? []);
+  const serverEntries = keepWellFormed('backupServers', rawEntries.backupServers ?? []);
+  const clusters = readConnections('clusters', clusterEntries, context);
+  const backupServers = rawEntries.backupServers && readConnections('backupServers', serverEntries, context);
+
+  const allEntries = [...clusterEntries.values(), ...serverEntries.values()];
+  const secretVariables = new Set(allEntries.flatMap(({ tokenSecretEnv }) => tokenSecretEnv ?? []));
+  const hasInlineSecret = allEntries.some(({ tokenSecret }) => tokenSecret !== undefined);
   const warning = hasInlineSecret ? permissionWarning(variable, file) : undefined;
   if (warning !== undefined) sources.warnings.push(warning);
 
@@ -112,6 +103,32 @@ export function readConfigFile(
     /** The environment variables that connections take their secrets from. */
     secretVariables,
   };
+}
+
+/** Returns the entries that match the schema, by name. Each is tested alone, so that an error in one doesn't hide another's. */
+function keepWellFormed(
+  section: Section,
+  rawEntries: readonly { name: string; raw: unknown }[],
+): ReadonlyMap<string, ConnectionEntry> {
+  const entries = new Map<string, ConnectionEntry>();
+  for (const { name, raw } of rawEntries) {
+    const parsed = SECTIONS[section].schema.safeParse(raw);
+    if (parsed.success) entries.set(name, parsed.data);
+  }
+  return entries;
+}
+
+function readConnections(
+  section: Section,
+  entries: ReadonlyMap<string, ConnectionEntry>,
+  context: EntryContext,
+): ReadonlyMap<string, ClusterSettings> {
+  const connections = new Map<string, ClusterSettings>();
+  for (const [name, entry] of entries) {
+    const connection = readConnection(section, name, entry, context);
+    if (connection !== undefined) connections.set(name, connection);
+  }
+  return connections;
 }
 
 /**

@@ -52,9 +52,10 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
     backupServers: options.backupServers ?? new Map(),
   };
   const problems = new Problems();
-  const sources = gatherSources({ env, flags, readFile, cwd, connection: suppliedConnections === undefined }, problems);
+  const readsConnections = suppliedConnections === undefined;
+  const sources = gatherSources({ env, flags, readFile, cwd, connection: readsConnections }, problems);
   const behaviour = behaviourFromEnvironment(sources, flags, problems);
-  const configSetting = suppliedConnections === undefined ? configPath(sources, flags) : undefined;
+  const configSetting = readsConnections ? configPath(sources, flags) : undefined;
 
   // Imported lazily, because the schema library is slow to load and only needed for a configuration file.
   const configFile =
@@ -78,6 +79,7 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const { toolsets: chosenToolsets, small }: ToolChoice = behaviour.tools ?? configFile?.tools ?? { toolsets: DEFAULT_GROUP };
   const toolsets = usableToolsets(chosenToolsets, { clusters, backupServers }, problems);
   problems.throwIfAny();
+  const configDefinesConnections = configFile?.clusters !== undefined;
   return {
     clusters: options.recordsOrigin ? withOrigin(clusters, configFile?.clusters, flags) : clusters,
     backupServers: options.recordsOrigin ? withOrigin(backupServers, configFile?.backupServers, flags) : backupServers,
@@ -89,7 +91,7 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
       behaviour.maxAnswerChars ?? configFile?.maxAnswerChars ?? (small ? SMALL_PRESET.answerChars : MAX_ANSWER_CHARS.default),
     logExcerpts: behaviour.logExcerpts ?? configFile?.logExcerpts,
     health: { ...(configFile?.health ?? NO_HEALTH), ...(behaviour.healthSkip && { skip: behaviour.healthSkip }) },
-    acceptedFile: acceptedPath(sources, configFile?.clusters && configFile.path, flags),
+    acceptedFile: acceptedPath(sources, configDefinesConnections ? configFile?.path : undefined, flags),
     warnings: sources.warnings,
   };
 }

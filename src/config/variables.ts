@@ -83,8 +83,10 @@ export function misspeltVariables(env: Environment): Misspelt[] {
     const prefix = products.map((product) => `${product.prefix}_`).find((start) => upperCaseName.startsWith(start));
     if (value === undefined || prefix === undefined || BACKUP_CLIENT_VARIABLES.includes(written)) continue;
     const meant = VARIABLES.find((name) => name === upperCaseName) ?? findClosestVariable(upperCaseName, prefix);
+    if (meant === undefined || written === meant) continue;
     // A difference in case isn't a mistake if the correct name is also set (on Windows, names are case-insensitive).
-    if (meant === undefined || written === meant || (upperCaseName === meant && env[meant] !== undefined)) continue;
+    const differsOnlyInCase = upperCaseName === meant;
+    if (differsOnlyInCase && env[meant] !== undefined) continue;
     misspellings.push({ written, meant });
   }
   return misspellings;

@@ -55,8 +55,8 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     const ns = textOf(listableNamespace(await readRights(call), store));
     watch.throwIfSilent(store);
     let latestLookUp = lookUps.get(store);
-    // Share a look-up that is still pending or fresh.
-    if (latestLookUp === undefined || (latestLookUp.answeredAt !== undefined && !isFresh(store))) {
+    const hasExpired = latestLookUp?.answeredAt !== undefined && !isFresh(store);
+    if (latestLookUp === undefined || hasExpired) {
       // The server's access log shows this name.
       const id = `mcp-proxmox-probe-${randomBytes(4).toString('hex')}`;
       latestLookUp = { done: ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns, 'backup-id': id })) };
@@ -80,7 +80,8 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
     if (largeStores.has(store)) return false;
     const [gcStatus] = rowsOf((await ignoringFileErrors(call.get('/admin/gc', {}, { store })))?.data);
     const indexFiles = intOf(gcStatus?.['index-file-count']) ?? 0;
-    // Before the first garbage collection, the count is 0 whatever the size.
+    // Tell the watch early if we can, because the walk below may hang. Before the first garbage collection, the count of
+    // index files is 0 whatever the size.
     const hasBeenCollected = textOf(gcStatus?.['upid']) !== undefined;
     if (hasBeenCollected && indexFiles <= MAX_SMALL_SNAPSHOTS) watch.noteSmall(store);
     const isLarge = indexFiles > MAX_INDEX_FILES_TO_COUNT || (await walkAndCountSnapshots(call, store)) > MAX_SMALL_SNAPSHOTS;

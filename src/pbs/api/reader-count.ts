@@ -45,10 +45,13 @@ export async function judgeReaders(
   if (!canCountReaders(rights, store)) return 'unknown';
   const { data = 'unknown' } = await attempt({}, async (): Promise<Readers> => {
     let msLeft = Math.max(MIN_WAIT_MS, waitMs);
-    for (let pauseMs = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countHarmless(); pauseMs *= 2) {
+    let pauseMs = FIRST_PAUSE_MS;
+    while ((await countSurplus(call, store)) > countHarmless()) {
+      // If other users' tasks are hidden from the token, one of them may explain the surplus.
       if (msLeft <= 0) return rights.has('Sys.Audit', '/system/tasks') ? 'unexplained' : 'unknown';
       await call.session.clock.sleep(Math.min(pauseMs, msLeft));
       msLeft -= pauseMs;
+      pauseMs *= 2;
     }
     return 'explained';
   });

@@ -71,8 +71,9 @@ export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl:
     for (const ancestor of pathAndAncestors(path)) {
       if (deniedPaths.has(ancestor)) return false;
       const held = granted.get(ancestor);
-      // Entries that don't propagate are passed over; the nearest one that does replaces all above it.
-      if (held !== undefined && [...held.values()].includes(true)) return held.get(privilege) === true;
+      // The nearest path on which anything propagates decides, and replaces all above it.
+      const propagatesAnything = held !== undefined && [...held.values()].includes(true);
+      if (propagatesAnything) return held.get(privilege) === true;
     }
     return false;
   }

@@ -47,13 +47,18 @@ export interface Watch extends Silence {
   countWaiting(store: string): number;
 }
 
+/**
+ * Creates the watch for one call. A target counts as silent in three cases:
+ * - A request to it has ended without a response (`silenceErrors`).
+ * - A request to it is still outstanding, and overdue (`callWaits`).
+ * - An earlier call found it silent, and it is still being left alone (`pauses`).
+ */
 export function createWatch(call: UnguardedCall): Watch {
   const { pauses, waits: processWaits } = sharedStateOf(call);
-  // The targets that this call has found silent, each with the error that showed it.
   const silenceErrors = new Map<string, ApiError>();
+  const callWaits = new Set<Wait>();
   // When each target last responded in this call. Any successful request counts for `SERVER` too.
   const answeredAt = new Map<string, number>();
-  const callWaits = new Set<Wait>();
   const smallStores = new Set<string>();
   let pendingPing: Promise<unknown> | undefined;
 

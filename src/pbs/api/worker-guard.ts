@@ -33,6 +33,21 @@ const STEP_TIME_SHARE = 0.55;
 type Path = keyof typeof endpoints;
 type Request<P extends Path = Path> = readonly [path: P, params: PathParams<P>, query?: Query | undefined];
 
+/** The datastores that a request opens on a worker. */
+interface Opened {
+  readonly stores: readonly string[];
+  /** The datastore that counts as silent if no response comes. A request that opens them all can't blame any. */
+  readonly storeToBlame?: string;
+}
+
+/** One request to the server, which two parties wait for. */
+interface SentRequest {
+  /** Rejects when the caller's time is up. */
+  readonly forCaller: Promise<ApiResponse>;
+  /** Outlasts the caller, as the work on the server does. The lock is held meanwhile. */
+  readonly forLock: Promise<ApiResponse>;
+}
+
 /** Returns the same call with a `get` that applies the probes and the lock. */
 export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const { clock } = unguarded.session;
@@ -68,7 +83,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.track(undefined, unguarded.get(...request));
-    if (opens === 'all-on-a-worker') return sendWithLock(request, undefined, await readEveryDatastore(call));
+    if (opens === 'all-on-a-worker') return sendWithLock(request, { stores: await readEveryDatastore(call) });
     const store = requiredStoreName(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
@@ -78,54 +93,52 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     // The request opens one datastore on a worker.
     const groupsNamespace = path === GROUPS ? namespace : undefined;
     if (path === NAMESPACES || path === GROUPS) await withStepTimeout(probeListing(store, groupsNamespace));
-    const response = await sendWithLock(request, store, [store]);
+    const response = await sendWithLock(request, { stores: [store], storeToBlame: store });
     if (path === GROUPS) watch.noteListed(store);
     return response;
   }
 
-  /**
-   * Probes before a listing of namespaces, or of the groups in `groupsNamespace`. A small datastore is probed in full, and a
-   * large one gets only a look-up. But if a large one has readers that no task explains, which may be requests that hang, a
-   * listing of groups is refused, and a listing of namespaces is probed in full.
-   */
+  /** Probes before a listing of the groups in `groupsNamespace` or, without that, a listing of namespaces. */
   async function probeListing(store: string, groupsNamespace: string | undefined): Promise<void> {
     await probes.lookUp(store);
     if (await probes.isSmall(store)) return probes.rehearse(store, groupsNamespace);
-    if (!(await workerLock.hasUnexplainedReaders(store))) return;
-    if (groupsNamespace !== undefined) throw new HeldBack('the datastore has readers that no task explains');
+    // Rehearsing on a large datastore is costly, so the look-up must do, unless something may hang there already.
+    const mayHaveHungRequest = await workerLock.hasUnexplainedReaders(store);
+    if (!mayHaveHungRequest) return;
+    const listsGroups = groupsNamespace !== undefined;
+    if (listsGroups) throw new HeldBack('the datastore has readers that no task explains');
     await probes.rehearse(store, undefined);
   }
 
   /**
-   * Probes the datastores, and sends the request once it has the lock. The probe comes first, so that a dead datastore holds
-   * up no other. If it expires during the wait for the lock, both steps are repeated.
-   *
-   * @param store the datastore to blame if no response comes; undefined if the request opens all
+   * Probes the datastores, waits for the lock, and sends the request. The probes come before the lock, so that a dead
+   * datastore holds up no other. If they have expired by the time the lock is ours, we start again.
    */
-  async function sendWithLock(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
-    const [path, params, query = {}] = request;
-    await withStepTimeout(Promise.all(stores.map(probes.lookUp)));
-    // If the endpoint needs a minimum release, read the server's now. The session would otherwise do so as part of the
-    // request, and a failure would be blamed on the datastore.
-    if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
-    let response: Promise<ApiResponse> | undefined;
-    await workerLock.take(stores, () => {
-      if (!stores.every(probes.isFresh)) return undefined;
-      // The session merges the two `get` calls into one request. The first is the caller's. The second holds the lock, and
-      // goes on if the caller gives up, as the server does.
-      response = withStepTimeout(unguarded.get(path, params, query));
-      // Avoid an unhandled rejection: the caller gets the failure below, once `take` has returned.
-      void Promise.allSettled([response]);
-      const detachedRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
-      return watch.track(store, call.session.get(path, params, query, detachedRequester));
-    });
-    // If `response` is unset, a probe had expired and nothing was sent.
-    return response ?? sendWithLock(request, store, stores);
+  async function sendWithLock(request: Request, opened: Opened): Promise<ApiResponse> {
+    const [path] = request;
+    await withStepTimeout(Promise.all(opened.stores.map(probes.lookUp)));
+    // Get the release into the cache now. If it were read as part of the request, its failure would be blamed on the datastore.
+    const needsRelease = endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined;
+    if (needsRelease) await call.release();
+    const sent = await workerLock.take(opened.stores, () => sendIfProbesAreFresh(request, opened));
+    return sent === undefined ? sendWithLock(request, opened) : sent.forCaller;
   }
 
+  function sendIfProbesAreFresh([path, params, query = {}]: Request, { stores, storeToBlame }: Opened): SentRequest | undefined {
+    if (!stores.every(probes.isFresh)) return undefined;
+    const forCaller = withStepTimeout(unguarded.get(path, params, query));
+    // Avoid an unhandled rejection: it can fail before `sendWithLock` returns it.
+    void Promise.allSettled([forCaller]);
+    // This sends nothing more: the session joins it to the identical request above, but with a deadline of its own.
+    const patientRequester = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
+    const forLock = watch.track(storeToBlame, call.session.get(path, params, query, patientRequester));
+    return { forCaller, forLock };
+  }
+
+  /** Returns the step's result, or throws if it takes longer than `stepMs`. */
   async function withStepTimeout<T>(step: Promise<T>): Promise<T> {
-    const ended = await withTimeout(call, stepMs).wait(Promise.allSettled([step]));
-    if (ended === undefined) throw lateError('It');
+    const hasEnded = (await withTimeout(call, stepMs).wait(Promise.allSettled([step]))) !== undefined;
+    if (!hasEnded) throw lateError('It');
     return step;
   }
 
@@ -147,6 +160,7 @@ async function readEveryDatastore(call: ServerCall): Promise<readonly string[]> 
   const { hidden } = rights.canSeeAll('datastores', 'Datastore.Audit', '/datastore');
   // A longer path than `/datastore/main` is only a namespace.
   const isWholeDatastore = (path: string): boolean => path.split('/').length <= 3;
-  if (rights.ownAcl === undefined || hidden.some(({ path }) => isWholeDatastore(path))) throw needsAudit('/datastore');
+  const canRuleOutNoAccess = rights.ownAcl !== undefined;
+  if (!canRuleOutNoAccess || hidden.some(({ path }) => isWholeDatastore(path))) throw needsAudit('/datastore');
   return (await readListedDatastores(call)).filter(isReadable).map(({ datastore }) => datastore);
 }

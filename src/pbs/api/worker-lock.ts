@@ -42,15 +42,20 @@ export class HeldBack extends ApiError {
   }
 }
 
+interface Sent {
+  /** Settles when the request itself ends, even if its caller has given up before. */
+  readonly forLock: Promise<unknown>;
+}
+
 export interface WorkerLock {
   /**
-   * Runs `send` once no other request is pending, or throws `HeldBack`. Returns when the request ends or has taken too long;
-   * in the second case, the request keeps the lock.
+   * Runs `send` once no other request is pending, or throws `HeldBack`. Returns the result of `send` when the request ends or
+   * has taken too long; in the second case, the request keeps the lock.
    *
    * @param stores the datastores that the request opens
-   * @param send returns a promise that settles when the request itself ends, or undefined if it has sent nothing
+   * @param send returns undefined if it has sent nothing
    */
-  take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void>;
+  take<S extends Sent>(stores: readonly string[], send: () => S | undefined): Promise<S | undefined>;
   /** Whether a datastore has readers that nothing explains. One may be a hung request from another user or machine. */
   hasUnexplainedReaders(store: string): Promise<boolean>;
 }
@@ -64,19 +69,23 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
   const endedNames = new Set<string>();
   const openRecords = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
-  async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
+  async function take<S extends Sent>(stores: readonly string[], send: () => S | undefined): Promise<S | undefined> {
     const rights = await readRights(call);
     const ownRecord = await acquire(stores);
-    const request = send();
-    if (request === undefined) return ownRecord.end('answered');
+    const sent = send();
+    if (sent === undefined) {
+      release(ownRecord);
+      return undefined;
+    }
     firstSeenAt.set(ownRecord.name, call.now());
-    const outcomeRecorded = request.then(
-      () => ownRecord.end('answered'),
+    const outcomeRecorded = sent.forLock.then(
+      () => release(ownRecord),
       (thrown: unknown) => ownRecord.end(outcomeOf(toApiError(thrown))),
     );
     // If the token can't count readers, only the response shows that the request has ended, so wait for it even at exit.
     if (!stores.every((store) => canCountReaders(rights, store))) call.session.closeAfter(outcomeRecorded);
     await withTimeout(call, maxWaitMs).wait(outcomeRecorded);
+    return sent;
   }
 
   /** Waits until no request is pending, and then records ours. Ending that record as `answered` releases the lock. */
@@ -93,7 +102,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
         const ownRecord = records.add({ stores }, call.now());
         if (listPending().every(({ name }) => name === ownRecord.name)) return ownRecord;
         // Another request was recorded at the same time, so withdraw ours and retry after a random pause.
-        ownRecord.end('answered');
+        release(ownRecord);
       }
       throwIfWaitedTooLong(earlier);
       await call.session.clock.sleep(POLL_MS * Math.random());
@@ -124,8 +133,9 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
-      // A probe can't replace the count of readers, because only a worker opens a group's notes, where the request may hang.
-      if (verdicts.every((verdict) => verdict === 'explained')) {
+      // Only the readers show that it is over. A test request can't, because the hang may be in a file that only a worker opens.
+      const hasEnded = verdicts.every((verdict) => verdict === 'explained');
+      if (hasEnded) {
         records.remove(request);
         endedNames.add(request.name);
         return;
@@ -157,13 +167,19 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     const records = await openRecords(call);
     const countOwnRequests = (): number =>
       watch.countWaiting(store) + records.list().filter(({ stores }) => stores.includes(store)).length;
-    return (await judgeReaders(call, store, 0, countOwnRequests)) === 'unexplained';
+    const extraWaitMs = 0;
+    return (await judgeReaders(call, store, extraWaitMs, countOwnRequests)) === 'unexplained';
   }, String);
 
   return {
-    take: (stores, send) => oneAtATime(take, stores, send),
+    take: (stores, send) => oneAtATime(() => take(stores, send)),
     hasUnexplainedReaders: (store) => hasUnexplainedReaders(call, store),
   };
+}
+
+/** Releases the lock by removing our record. */
+function release(record: OwnRequest): void {
+  record.end('answered');
 }
 
 /**

@@ -59,7 +59,11 @@ export async function readDatastores(call: ServerCall, only?: readonly string[])
   const readingsByStore = namespaceReads.byItem;
   const datastores = listed.map((store): Datastore => {
     const base = { ...store, isSilent: false, namespaces: undefined };
-    if (!isReadable(store) || readingsByStore.has(store)) return { ...base, ...readingsByStore.get(store)?.data };
+    // An offline or unplugged datastore wasn't asked.
+    if (!isReadable(store)) return base;
+    const reading = readingsByStore.get(store);
+    if (reading !== undefined) return { ...base, ...reading.data };
+    // The request failed. `upstream` means that the server itself reported an error.
     const problem = namespaceReads.gaps.problems.find(({ where }) => where.datastore === store.datastore);
     const isSilent = call.silence.isSilent(store.datastore);
     const state = problem?.kind === 'upstream' && !isSilent ? 'error' : 'unknown';
@@ -100,7 +104,8 @@ export function visibleGroupsAt(rights: Rights, place: Place): VisibleGroups {
  */
 export function lacksNamespace({ datastore, namespaces }: Datastore, rights: Rights, namespace: string): boolean {
   if (namespaces === undefined || namespaces.includes(namespace)) return false;
-  return rights.ownAcl !== undefined && visibleGroupsAt(rights, { datastore, namespace }) === 'all';
+  const canSeeAcl = rights.ownAcl !== undefined;
+  return canSeeAcl && visibleGroupsAt(rights, { datastore, namespace }) === 'all';
 }
 
 /** What is missing from a place's groups because of the token's privileges. */
@@ -119,7 +124,9 @@ const readNamespaces = oncePerCall(
       const namespaces = listOf(data, 'the namespaces')
         .map((row) => textOf(row['ns']) ?? '')
         .sort(byText);
-      lastNamespaces.set(call, (lastNamespaces.get(call) ?? new Map<string, readonly string[]>()).set(store, namespaces));
+      const namespacesByStore = lastNamespaces.get(call) ?? new Map<string, readonly string[]>();
+      namespacesByStore.set(store, namespaces);
+      lastNamespaces.set(call, namespacesByStore);
       return withGaps({ namespaces });
     } catch (thrown) {
       if (!(thrown instanceof HeldBack)) throw thrown;

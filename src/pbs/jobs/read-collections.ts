@@ -66,13 +66,13 @@ export function collectionOf(
   if (statusRow === undefined && configRow === undefined) return undefined;
   const figures = statusRow ?? space?.collected ?? {};
   const goodRunUpid = textOf(figures['upid']);
-  // Without its status, the job would look as if it had never run.
-  if (goodRunUpid === undefined && rows.unread.includes(datastore)) return undefined;
+  // Leave the job out if its status couldn't be read and no good run is known, or it would look as if it had never run.
+  const hasGoodRun = goodRunUpid !== undefined;
+  if (!hasGoodRun && rows.unread.includes(datastore)) return undefined;
   const goodRunStart = parseUpid(goodRunUpid)?.start;
   const problemSinceGoodRun = problemTasks.find(
     ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodRunStart ?? 0),
   );
-  const amount = (key: string): number => numberOf(figures[key]) ?? 0;
   return {
     kind: 'gc',
     id: datastore,
@@ -83,17 +83,19 @@ export function collectionOf(
     disabled: false,
     nextRun: timeOf(statusRow?.['next-run']),
     last: problemSinceGoodRun ?? lastRunOf(statusRow ?? {}, goodRunUpid, goodRunStart),
-    figures:
-      goodRunUpid === undefined
-        ? undefined
-        : {
-            time: goodRunStart,
-            indexFiles: amount('index-file-count'),
-            logical: amount('index-data-bytes'),
-            onDisk: amount('disk-bytes'),
-            removed: amount('removed-bytes'),
-            pending: amount('pending-bytes'),
-          },
+    figures: hasGoodRun ? parseFigures(figures, goodRunStart) : undefined,
+  };
+}
+
+function parseFigures(row: Raw, time: number | undefined): CollectionJob['figures'] {
+  const amount = (key: string): number => numberOf(row[key]) ?? 0;
+  return {
+    time,
+    indexFiles: amount('index-file-count'),
+    logical: amount('index-data-bytes'),
+    onDisk: amount('disk-bytes'),
+    removed: amount('removed-bytes'),
+    pending: amount('pending-bytes'),
   };
 }
 

@@ -92,13 +92,18 @@ async function readGroupRows(call: ServerCall, { datastore, namespace }: Place):
     const { data } = await call.get('/admin/datastore/{store}/groups', params, query);
     return listOf(data, 'the backup groups');
   } catch (thrown) {
-    if (!(thrown instanceof HeldBack) || thrown.busy.includes(datastore) || call.silence.isSilent(datastore)) throw thrown;
-    // If the server is merely slow, don't burden it with a large datastore's snapshots.
-    if (!thrown.isBlocked && !call.silence.isSmall(datastore)) throw thrown;
-    // Listing the snapshots blocks no worker, but it opens every one, and may hang like the request before it.
+    if (!(thrown instanceof HeldBack) || !canListSnapshotsInstead(call, datastore, thrown)) throw thrown;
+    // Listing the snapshots blocks no worker, but it may hang, so it gets only half of the time.
     const { data } = await withTimeout(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
     return groupRowsFrom(listOf(data, 'the snapshots'));
   }
+}
+
+function canListSnapshotsInstead({ silence }: ServerCall, datastore: string, heldBack: HeldBack): boolean {
+  const mayHangItself = heldBack.busy.includes(datastore) || silence.isSilent(datastore);
+  if (mayHangItself) return false;
+  // If the server is merely slow, and not blocked, don't burden it with a large datastore's snapshots.
+  return heldBack.isBlocked || silence.isSmall(datastore);
 }
 
 /** The list of groups that a list of snapshots implies. It lacks only empty groups, and the groups' notes. */

@@ -135,17 +135,18 @@ function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly Miss
 }
 
 /**
- * Returns the snapshot that needs a missing chunk. Removing that snapshot fixes nothing, so the next later one then takes
- * its place, or else the newest. Returns undefined if garbage collection has shown that the later one doesn't need the
- * chunk.
+ * Returns the snapshot to mark for a missing chunk. That is the one that garbage collection named, if it still exists.
+ * Removing it fixes nothing, because snapshots share chunks, so its successor is marked then, or else the newest.
  */
-function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
+function snapshotNeeding({ time: namedTime, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
   const finished = newestFirst.filter((snapshot) => snapshot.finished);
-  const next = finished.findLast((snapshot) => snapshot.time >= time);
-  if (next === undefined) return finished[0];
-  // Garbage collection begins with the newest snapshot, so it would have named a later one that existed and needed the
-  // chunk.
-  return next.time === time || next.time > foundAt ? next : undefined;
+  const named = finished.findLast(({ time }) => time === namedTime);
+  if (named !== undefined) return named;
+  const successor = finished.findLast(({ time }) => time > namedTime);
+  if (successor === undefined) return finished[0];
+  // Garbage collection goes from new to old. If the successor existed then and needed the chunk, it would have been named.
+  const isSuccessorCleared = successor.time <= foundAt;
+  return isSuccessorCleared ? undefined : successor;
 }
 
 /** Plans one request per group, or a single one for a place where that is cheaper. */
