@@ -22,7 +22,7 @@ export interface AcceptedFile {
   readonly skipped: readonly SkippedEntry[];
 }
 
-/** True if the text has nothing but space and finished comments. */
+/** True if the text has nothing but space and finished comments. Only then does appending `{}` make it valid JSON. */
 export function hasNoList(text: string): boolean {
   return parseJsonFile(`${text}\n{}`).fault === undefined;
 }

@@ -34,6 +34,7 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     const fault = (what: string): Parsed<never> => ({ fault: sentenceProblem(`line ${line} ${what}`, ACCEPTS) });
     const [, name, rawValue = ''] = ASSIGNMENT.exec(written) ?? [];
     if (name === undefined || /^\$env:/i.test(name)) return fault(whyNoAssignment(written));
+    // Undefined for another program's variable.
     const ownName = OWN_VARIABLE.exec(name)?.[0];
     const { value, unclosedQuote } = parseValue(name, rawValue);
     if (unclosedQuote !== undefined) {

@@ -119,6 +119,7 @@ function resolveConnections({ sources, flags, isFileNamed, file, timeoutMs }: Co
 
   // If a configuration file was specified but couldn't be read (already reported), don't fall back to the environment.
   const canUseVariables = (!isFileNamed || fileLacksConnections) && !sources.refused.has('PROXMOX_CONFIG');
+  // With no variables at all, still try to read a cluster, so that its variables are reported as missing.
   const isBackupServerOnly = hasServerVariables && !hasClusterVariables;
   const takesClusterFromVariables = canUseVariables && !isBackupServerOnly;
   if (takesClusterFromVariables && !hasClusterVariables && flags.envFile === undefined) suggestDotEnvFile(sources, problems);
@@ -153,6 +154,7 @@ function withOrigin<T extends ConnectionSettings>(
   return new Map([...connections].map(([name, connection]) => [name, { ...connection, origin }]));
 }
 
+/** Returns the configuration file's path, and the name of the flag or variable that gave it. */
 function configPath(sources: Sources, flags: ConfigFlags): { name: string; path: RawSetting } | undefined {
   if (flags.config !== undefined) return { name: '--config', path: { text: flags.config, base: sources.cwd } };
   const path = sources.given.get('PROXMOX_CONFIG');

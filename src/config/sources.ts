@@ -1,3 +1,5 @@
+/** Collects our variables from the environment and from the settings file (`--settings`, which is `flags.envFile`). */
+
 import { dirname } from 'node:path';
 import { parseEnvironmentFile } from './environment-file.ts';
 import type { ConfigFlags } from './flags.ts';
@@ -59,7 +61,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
   const warnings: string[] = [];
   const file = flags.envFile === undefined ? undefined : readEnvironmentFile(flags.envFile, options, problems, warnings);
   hideSecrets(env, problems);
-  // Without the file, every setting in it would be reported as missing.
+  // Stop now if the file couldn't be read, or every setting in it would be reported as missing too.
   problems.throwIfAny();
   if (file !== undefined) hideSecrets(file.env, problems);
 
@@ -147,6 +149,7 @@ function whyUnusable(text: string): string | undefined {
   return undefined;
 }
 
+/** Registers the secrets, so that no message about a problem shows them. */
 function hideSecrets(env: Environment, problems: Problems): void {
   for (const name of SECRET_VARIABLES) problems.hide(env[name] ?? '');
 }

@@ -4,6 +4,7 @@ import { type Parsed, sentenceProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 import { closest } from './suggest.ts';
 
+/** The cluster's toolsets that are on by default. `DEFAULT_GROUP` adds the backup server's. */
 export const DEFAULT_TOOLSETS = [
   'cluster',
   'nodes',

@@ -22,6 +22,7 @@ interface PendingRequests extends RequestFiles {
   list(): readonly PendingRequest[];
 }
 
+/** Returns what this process knows of a server's requests without reading files, such as those that couldn't be written. */
 const memoryOf = perServer(createRequestMemory);
 
 /** Opens the record of one server's pending requests. The server is recognised by its URLs and certificate fingerprints. */

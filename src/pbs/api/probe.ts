@@ -44,6 +44,7 @@ export interface Probes {
 /**
  * Creates the probes for one call.
  *
+ * @param watch tracks which datastores have stopped responding. It gives a small one less time, so it is told of those
  * @param walkDatastore sends a request that opens every directory on a separate thread, and counts the snapshots. It uses a
  * worker only to load the datastore, which `lookUp` has done already
  */
@@ -92,6 +93,7 @@ export function createProbes(call: ServerCall, watch: Watch, walkDatastore: (sto
 
   async function rehearse(store: string, groupsNamespace: string | undefined): Promise<void> {
     await lookUp(store);
+    // Only the walk matters here, not the count.
     await walkAndCountSnapshots(call, store);
     // The walk doesn't open the groups' owner files, but listing the snapshots does.
     if (groupsNamespace !== undefined) await ignoringFileErrors(call.get(SNAPSHOTS, { store }, { ns: textOf(groupsNamespace) }));

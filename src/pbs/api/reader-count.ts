@@ -63,7 +63,7 @@ async function countSurplus(call: ServerCall, store: string): Promise<number> {
   if (before.readers === 0) return 0;
   const { data } = await call.get('/nodes/localhost/tasks', {}, { running: true, limit: 1_000 });
   const tasks = rowsOf(data).flatMap((row) => parseUpid(textOf(row['upid'])) ?? []);
-  // Count again, so that a task that has started meanwhile can't explain a reader of the first count.
+  // Count again and take the higher count. A task that has just started would otherwise cancel out a request that hangs.
   const after = await readCount(call, store);
   return Math.max(before.readers, after.readers) - countReadingTasks(tasks, store, after.writers);
 }

@@ -58,10 +58,9 @@ async function readOwnAcl(call: ServerCall) {
 }
 
 /**
- * Combines the token's effective permissions with its ACL entries.
- *
- * @param granted omits the paths on which the token has nothing, so a NoAccess entry looks like an inherited grant
- * @param ownAcl tells the two apart
+ * Combines the token's effective permissions with its ACL entries. The permissions omit a path on which the token has
+ * nothing, so by them alone, it would seem to inherit from its parent. Such a path is denied if the ACL has an entry for it,
+ * such as NoAccess.
  */
 export function rightsFrom(granted: ReadonlyMap<string, HeldPrivileges>, ownAcl: Rights['ownAcl']): Rights {
   const deniedPaths = new Set(ownAcl?.map(({ path }) => path).filter((path) => !granted.has(path)));

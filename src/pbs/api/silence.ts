@@ -62,6 +62,7 @@ export function createWatch(call: UnguardedCall): Watch {
   const smallStores = new Set<string>();
   let pendingPing: Promise<unknown> | undefined;
 
+  /** Awaits a response, and pings the server if it is slow or never comes. */
   async function track(target: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
     const cancelPing = call.session.clock.after(LIMIT_MS.beforePing, sendPing, { inBackground: true });
     try {
@@ -113,6 +114,7 @@ export function createWatch(call: UnguardedCall): Watch {
     return smallStores.has(target) && waitedMs >= LIMIT_MS.backupServerSilence.small;
   }
 
+  /** Records the error, and starts a pause twice as long as the target's last one. */
   function noteSilence(target: string, error: ApiError): void {
     if (silenceErrors.has(target)) return;
     silenceErrors.set(target, error);
@@ -124,7 +126,7 @@ export function createWatch(call: UnguardedCall): Watch {
   /** Checks that the server still responds. Skipped if it has answered nothing yet, which already shows that it is off. */
   function sendPing(): void {
     if (pendingPing !== undefined || !answeredAt.has(SERVER) || silenceErrors.has(SERVER)) return;
-    // `waitFor` notes the outcome.
+    // The result isn't needed here: `awaitAndRecord` records it.
     pendingPing = Promise.allSettled([
       awaitAndRecord({ target: SERVER, since: call.now(), response: call.get('/ping', {}) }),
     ]).then(() => {

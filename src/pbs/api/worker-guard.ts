@@ -2,9 +2,14 @@
  * Keeps a datastore that hangs from freezing the whole backup server. The server has one worker thread per core and never
  * cancels a request, so each request that opens a dead mount on a worker blocks that worker for good.
  *
- * Such a request must take a lock (worker-lock.ts), so that we never block more than one worker. A probe comes first
- * (probe.ts), so that we rarely block any. One risk remains: after a restart or a change to datastore.cfg, any client's
- * first request reopens all datastores while it holds a lock within the server.
+ * Three things guard such a request:
+ * - A probe comes first, so that we rarely block a worker. It opens the datastore on a separate thread: a look-up tries one
+ *   name, and a rehearsal opens what the real request will.
+ * - A lock admits one such request at a time, so that we never block more than one worker.
+ * - A watch notes which datastores are silent, so that they aren't asked again at once.
+ *
+ * One risk remains: after a restart or a change to datastore.cfg, any client's first request reopens all datastores while it
+ * holds a lock within the server.
  */
 
 import { formatDuration } from '../../answer/units.ts';

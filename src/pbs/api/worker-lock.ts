@@ -1,10 +1,12 @@
 /**
- * A lock, shared between processes through files, on the requests that can block one of a backup server's worker threads.
- * While one such request is pending, no process sends another. A request that is under way is waited for.
+ * A lock, shared between processes, on the requests that can block one of a backup server's worker threads. Each such
+ * request has a record, a small file, and holds the lock for as long as that exists. The record's state says what to do:
+ * - `awaited`: a process is waiting for the response, so we wait too.
+ * - `left` (abandoned) or `failed`: the request may still run on the server, so we send nothing until it is known to be
+ *   over.
  *
- * A request that has been abandoned or has failed may still run on the server, so it keeps the lock until it is known to
- * have ended. The server's count of a datastore's readers shows that (reader-count.ts): a reader that no running task
- * accounts for is "unexplained", and may be that request.
+ * The server's count of a datastore's readers shows that (reader-count.ts): a reader that no running task accounts for is
+ * "unexplained", and may be that request.
  */
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
@@ -88,7 +90,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     return sent;
   }
 
-  /** Waits until no request is pending, and then records ours. Ending that record as `answered` releases the lock. */
+  /** Waits until no request is pending, and then takes the lock by recording ours. */
   async function acquire(stores: readonly string[]): Promise<OwnRequest> {
     const records = await openRecords(call);
     const listPending = (): readonly PendingRequest[] => records.list().filter(({ name }) => !endedNames.has(name));
@@ -131,6 +133,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       const [records, visibleStores] = await Promise.all([openRecords(call), readDatastoreNames(call)]);
       // A damaged record names no datastore, so all are checked.
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
+      // Give an abandoned request until it is overdue to end by itself. A failed one is overdue at once.
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
       // Only the readers show that it is over. A test request can't, because the hang may be in a file that only a worker opens.
@@ -141,6 +144,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
         return;
       }
       const busyStores = stores.filter((_, index) => verdicts[index] === 'unexplained');
+      // The record can be another token's, so name only the datastores that this one can see.
       const nameableStores = stores.filter((store) => visibleStores.includes(store));
       const error = new HeldBack(blockText(nameableStores, clearingStep(records, [request])), { busy: busyStores });
       if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteStuck(store, error);

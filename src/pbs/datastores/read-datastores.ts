@@ -73,10 +73,10 @@ export async function readDatastores(call: ServerCall, only?: readonly string[])
 }
 
 /**
- * Brings a datastore's state up to date at the end of a call: its first request may have been answered since, and any other
- * may have gone unanswered.
+ * Updates a datastore's state and `isSilent` at the end of a call. Since it was listed, a late response may have arrived, or
+ * another request may have got none.
  *
- * @param hasServerStopped if so, a silence is no evidence against the datastore
+ * @param hasServerStopped whether the whole server has stopped responding, in which case the datastore isn't blamed
  */
 export function withSilence<D extends Datastore>(store: D, call: ServerCall, hasServerStopped: boolean): D {
   if (!call.silence.isSilent(store.datastore)) return { ...store, isSilent: false };
@@ -119,7 +119,8 @@ export function visibilityGaps(rights: Rights, place: Place): Gaps {
 const readNamespaces = oncePerCall(
   async (call: ServerCall, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
     try {
-      // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
+      // Wait only half of the time. This is the first request that opens the datastore, and if it hangs, others need the
+      // rest.
       const { data } = await withTimeout(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
       const namespaces = listOf(data, 'the namespaces')
         .map((row) => textOf(row['ns']) ?? '')

@@ -1,3 +1,8 @@
+/**
+ * Reads each datastore's garbage collection, which frees the space of deleted backups, and presents it as a job. The server
+ * keeps the figures and the task id (UPID) only of the last good run.
+ */
+
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, textOf, timeOf } from '../../api/lenient.ts';
@@ -15,6 +20,7 @@ export interface CollectionRows {
   readonly status: ReadonlyMap<string, Raw | undefined>;
   /** The datastores on which garbage collection may run, but whose status couldn't be read. */
   readonly unread: readonly string[];
+  /** The rows of `/config/datastore`, which have the schedule too. */
   readonly config: ReadonlyMap<string, Raw>;
 }
 
@@ -64,6 +70,7 @@ export function collectionOf(
 ): CollectionJob | undefined {
   const [statusRow, configRow] = [rows.status.get(datastore), rows.config.get(datastore)];
   if (statusRow === undefined && configRow === undefined) return undefined;
+  // The datastore's usage has a copy of the figures, which serves if there is no status.
   const figures = statusRow ?? space?.collected ?? {};
   const goodRunUpid = textOf(figures['upid']);
   // Leave the job out if its status couldn't be read and no good run is known, or it would look as if it had never run.

@@ -1,3 +1,8 @@
+/**
+ * Lists a backup server's groups. A group holds the snapshots of one guest or host in one place: a namespace of a
+ * datastore.
+ */
+
 import { withTimeout } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -23,7 +28,6 @@ export interface GroupName {
   readonly id: string;
 }
 
-/** The snapshots of one guest or host in one place. */
 export interface Group extends Place, GroupName {
   /** The number of snapshots, unfinished ones included. */
   readonly count: number;
@@ -116,6 +120,7 @@ function groupRowsFrom(snapshots: readonly Raw[]): readonly Raw[] {
   }));
   const newestFirst = rows.sort((a, b) => b.time - a.time);
   return [...groupBy(newestFirst, ({ type, id }) => `${type}/${id}`).values()].map((groupSnapshots) => {
+    // A group is described by its newest finished snapshot, or else by its newest.
     const { row, time, files } = groupSnapshots.find((snapshot) => snapshot.files.includes(MANIFEST)) ?? groupSnapshots[0];
     return { ...row, comment: undefined, 'backup-count': groupSnapshots.length, 'last-backup': time, files };
   });

@@ -1,3 +1,8 @@
+/**
+ * Lists a backup server's snapshots. A group holds those of one guest or host, in a place: a namespace of a datastore.
+ * Snapshots share their data, which is stored in chunks, and each has a manifest, the file that is written last.
+ */
+
 import pLimit, { type LimitFunction } from 'p-limit';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, outOfTimeError } from '../../api/errors.ts';
@@ -53,7 +58,7 @@ export const SNAPSHOT_BUDGET = 20_000;
  * it even if nobody waits.
  */
 const MAX_SNAPSHOTS_PER_REQUEST = 300;
-/** How many lists a datastore is asked for at a time. That leaves one of its three slots to other reads. */
+/** How many lists a datastore is asked for at a time. It gets at most three requests at once, so one is left for other reads. */
 const LISTS_AT_A_TIME = 2;
 /** A request costs the server about as much as this many snapshots. */
 const REQUEST_COST_IN_SNAPSHOTS = 20;
@@ -165,6 +170,7 @@ export function planSnapshotRequests<G extends Group>(
   return nonEmptyGroups.flatMap((group): SnapshotRequest<G>[] => {
     const placeGroups = wholePlaces.get(placeText(group));
     if (placeGroups === undefined) return [{ place: group, groups: [group], only: group }];
+    // The request for a whole place takes the position of its first group, which keeps the wanted order.
     return placeGroups[0] === group ? [{ place: group, groups: placeGroups, only: undefined }] : [];
   });
 }

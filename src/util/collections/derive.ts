@@ -1,8 +1,10 @@
 const derived = new WeakMap<object, Map<unknown, unknown>>();
 
 /**
- * Memoises a pure function of an API response or of another derived value. The result is cached until its source is
- * garbage-collected. It is shared between calls, so never mutate it.
+ * Returns `make(from)`, and computes it only once for each source object, such as an API response. The function itself is
+ * part of the cache's key, so pass the same pure function each time, and not an inline one.
+ *
+ * The result is kept until its source is garbage-collected. It is shared between calls, so never mutate it.
  */
 export function derive<S extends object, T>(from: S, make: (from: S) => T): T {
   const results = derived.get(from) ?? new Map<unknown, unknown>();
@@ -12,8 +14,9 @@ export function derive<S extends object, T>(from: S, make: (from: S) => T): T {
   return results.get(make) as T;
 }
 
-/** Like {@link derive}, for a function with a second argument, of which there are only a few values. */
+/** Returns a memoised version of a function that takes a source and a key. The key should have only a few values. */
 export function derivedBy<S extends object, K, T>(make: (from: S, key: K) => T): (from: S, key: K) => T {
+  // `derive` runs this once per source, so each source gets one map that belongs to this `make` alone.
   const createResultsByKey = (): Map<K, T> => new Map();
   return (from, key) => {
     const results = derive(from, createResultsByKey);

@@ -23,9 +23,12 @@ export const LIMIT_MS = {
   // Parts of an answer
   /** A part that the answer can do without. Two such waits fit in a call. */
   optionalPart: 7_500,
-  /** After that, a health check goes on while responses arrive this often, so that a slow cluster is read in full. */
+  /**
+   * Once `optionalPart` is over, a health check goes on while responses arrive this often, so that a slow cluster is read in
+   * full.
+   */
   nextResponse: 1_000,
-  /** A node's pools and disks, in an answer about something else. It also applies to the request ahead in the queue. */
+  /** Reading a node's pools and disks for an answer about something else, or queuing for that behind another request. */
   impatient: 6_000,
   /** Listing a node's services. It takes about a second, and a loss of quorum mustn't go unreported if it hangs. */
   services: 5_000,
@@ -72,11 +75,14 @@ export const LIMIT_MS = {
   nodeCheck: 4_000,
   /** Without a response by then, a backup server is asked whether it still responds at all. */
   beforePing: 2_000,
-  /** If a call ends while it waits for a component, only a wait this long marks that as unresponsive. */
+  /** If a call ends while a request is unanswered, its target counts as unresponsive only if it has had this long. */
   fairWait: 8_000,
   /**
-   * The same for a backup server, which can take 3 s to notice a request after losing a worker. A large datastore that has
-   * responded has no such limit, because cold disks can take longer than a call to list it.
+   * Like `fairWait`, for a backup server, which can take 3 s to notice a request after losing a worker:
+   * - `unopened`: a datastore that hasn't responded in this call
+   * - `small`: a small datastore that has. A large one has no limit, because cold disks can take longer than a call to list
+   *   it
+   * - `server`: the server itself, which is pinged
    */
   backupServerSilence: { unopened: 3_000, small: 8_000, server: 5_000 },
   /** Retrying a node or component that was silent. It probably still is, so a call hardly waits for it. */

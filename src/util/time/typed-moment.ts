@@ -1,4 +1,7 @@
-/** Reads a moment in the past as people type it: `last night`, `monday`, `Dec 24 03:00`, `now-2h`, `2026-12-24T03:00Z`. */
+/**
+ * Reads a moment in the past as people type it: `last night`, `monday`, `Dec 24 03:00`, `now-2h`, `2026-12-24T03:00Z`. A
+ * "local time" is a timestamp plus its zone's offset, so that each local midnight is a multiple of `DAY`.
+ */
 
 import { DAY, HOUR, MINUTE } from './durations.ts';
 import { ageIn, daysMeant } from './typed-times.ts';
@@ -13,7 +16,7 @@ export interface Moment {
   readonly timeOfDay?: number;
   /** Set for a day, or a part of one. */
   readonly end?: number;
-  /** A `clock` is a time of day without a day. */
+  /** How it was typed: an `age` is `2h ago`, a `time` is `monday 03:00`, and a `clock` is `03:00` without a day. */
   readonly form: 'age' | 'time' | 'clock' | 'day' | 'part of a day';
   readonly zone?: TimeZone;
   /** Where its zone came from, if the text names none. */
@@ -101,6 +104,7 @@ function parseDayAndTime(plain: string, now: number, localZone: TimeZone): reado
   if (zone === undefined) return [];
 
   const secondsIntoDay = clock === undefined ? (partOfDay?.from ?? 0) * HOUR : timeOfDay(clock, partOfDay);
+  // Without a day, take the latest on which that time has passed: today, or else yesterday.
   const midnights =
     dayText === '' ? [midnightOf(toLocal(now, zone) - secondsIntoDay)] : midnightsMeant(dayText, midnightOf(toLocal(now, zone)));
   return midnights.map((midnight) => {
@@ -120,6 +124,7 @@ function parseDayAndTime(plain: string, now: number, localZone: TimeZone): reado
 type ClockGroups = Readonly<Partial<Record<string, string>>>;
 
 function parseZone({ zone = 'z', sign, hours = '0', minutes = '0' }: ClockGroups, localOffset: number): TimeZone | undefined {
+  // An ambiguous abbreviation gets its other meaning if that is the local zone's offset.
   const hoursAhead = OTHER_ZONE_MEANINGS[zone]?.find((ahead) => ahead * HOUR === localOffset) ?? ZONES.get(zone);
   if (hoursAhead === undefined) return zoneNamed(zone);
   const offset = Number(hours) * HOUR + Number(minutes) * MINUTE;
@@ -135,6 +140,7 @@ function timeOfDay(
   const pmOffset = half === 'pm' ? 12 : 0;
   const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + pmOffset;
   const canBePm = half === undefined && !hour.startsWith('0');
+  // Try the hour as typed, as p.m. and on the next day, and take the first that lies within the part of the day.
   const candidates = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
   const hourOfDay =
     candidates.find((candidate) => partOfDay !== undefined && candidate >= partOfDay.from && candidate <= partOfDay.to) ?? hours;
@@ -165,5 +171,6 @@ function midnightsOfDate(date: string, latest: number): readonly number[] {
   if (/\d{4}/.test(date)) return midnights(date);
   const year = new Date(latest * 1000).getUTCFullYear();
   const inLastYear = midnights(`${date} ${year - 1}`);
+  // `01/02` has two meanings, in the same order in both years. Replace each that is too late with last year's.
   return midnights(`${date} ${year}`).flatMap((midnight, index) => (midnight <= latest ? midnight : (inLastYear[index] ?? [])));
 }

@@ -16,12 +16,19 @@ export const ANYWHERE: Invocation = { program: 'mcp-proxmox', settingsFlags: [],
 
 let invocation = ANYWHERE;
 
-/** The entry point calls this before it loads a command, so that constants can hold commands too. */
+/**
+ * Records how the program was started. The entry point calls this before it imports a subcommand's modules, because they can
+ * build commands while they load.
+ */
 export function setInvocation(actual: Invocation): void {
   invocation = actual;
 }
 
-/** @param rest what follows the program's name, with values quoted by `ownWord` */
+/**
+ * Returns a command line such as `mcp-proxmox check`.
+ *
+ * @param rest what follows the program's name, with values quoted by `ownWord`
+ */
 export function ownCommand(rest: string): string {
   return `${invocation.program} ${rest}`;
 }
@@ -42,7 +49,7 @@ export function setupCommand(): string {
   return ownCommand(file === undefined ? 'setup' : `setup --settings ${file}`);
 }
 
-/** Returns the quoted path that `--config` gave, unless the callers are remote. */
+/** Returns the quoted path that `--config` gave. Undefined for remote callers, whose invocation has no flags. */
 export function configFileWord(): string | undefined {
   return flagValue('--config');
 }

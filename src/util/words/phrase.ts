@@ -103,6 +103,7 @@ export interface MissingTools {
 
 /** Renders a next step for this caller: drops the parts that they can't follow, and adds the cluster to suggested calls. */
 export function stepFor(missing: MissingTools | undefined, words: Words): string {
+  // A part that still has its `grant` wasn't confirmed by `keepGranted`, so it is dropped.
   const canFollow = ({ tools = [], grant }: Part): boolean =>
     grant === undefined && !tools.some((tool) => missing?.names.has(tool));
   const addClusterArgument = (text: string, tool: string): string => {
