@@ -74,8 +74,8 @@ export function waitingText({ targets = [] }: GuestCoverage): string | false {
   return titles.length > 0 && `it wasn't in the last run of job ${shortList(titles, 2)}, and waits for the next run`;
 }
 
-export function overdueText({ state, judged, good, age = 0 }: GuestCoverage): string | false {
-  return state === 'stale' && judged !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
+export function overdueText({ state, judged: lastScheduled, good, age = 0 }: GuestCoverage): string | false {
+  return state === 'stale' && lastScheduled !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
 }
 
 export function vanishedText({ time, fate, storage, deletion }: GuestRun, runs: readonly GuestRun[]): string {
@@ -85,8 +85,8 @@ export function vanishedText({ time, fate, storage, deletion }: GuestRun, runs: 
   return `${backup} ${deleted}${runs.some((run) => run.fate === 'unsure') ? '; an older one may exist' : ''}`;
 }
 
-export function unloggedText({ allowed = 0 }: GuestCoverage): string {
-  return `no run has backed it up for over ${formatDuration(allowed)}; an older backup may exist`;
+export function unloggedText({ allowed: maxAge = 0 }: GuestCoverage): string {
+  return `no run has backed it up for over ${formatDuration(maxAge)}; an older backup may exist`;
 }
 
 /** Counts a guest's failed runs since its last success. Only the last days' runs are read, so the count can be too low. */
@@ -122,9 +122,9 @@ export function loggedErrorsText({ errors }: GuestCoverage): string | undefined 
 }
 
 /** Mentions a run that wrote outside the storages, if it is newer than every backup on them. */
-function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
-  if (dump === undefined || (newest?.time ?? 0) >= dump.time - MINUTE) return undefined;
-  return `saved outside the storages on ${isoTime(dump.time)?.slice(0, 10)}, where the backup can't be checked`;
+function dumpText({ dump: runOutsideStorages, good: [newest] }: GuestCoverage): string | undefined {
+  if (runOutsideStorages === undefined || (newest?.time ?? 0) >= runOutsideStorages.time - MINUTE) return undefined;
+  return `saved outside the storages on ${isoTime(runOutsideStorages.time)?.slice(0, 10)}, where the backup can't be checked`;
 }
 
 /** What casts doubt on a backup that has no defect of its own. */
@@ -143,8 +143,8 @@ export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
 
 /** Names the best copy if that isn't the newest usable backup on the cluster's storages, which a row shows anyway. */
 export function betterCopyText({ best, good: [newest] }: GuestCoverage, now: number): string | undefined {
-  const isShown = newest !== undefined && newest.isDoubtful !== true && (newest.time ?? 0) >= (best?.time ?? 0);
-  return best === undefined || best.mayBeUnfinished || isShown ? undefined : bestCopyText(best, now);
+  const isNewestBest = newest !== undefined && newest.isDoubtful !== true && (newest.time ?? 0) >= (best?.time ?? 0);
+  return best === undefined || best.mayBeUnfinished || isNewestBest ? undefined : bestCopyText(best, now);
 }
 
 export function othersText(others: readonly BackupCopy[]): string | undefined {

@@ -92,13 +92,19 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
   );
   const savedKeys =
     mayBeRenumbered && matchedKeys.size < loggedVolumes.length ? new Set(loggedVolumes.map(({ key }) => key)) : matchedKeys;
-  const added = included.filter(({ key }) => !savedKeys.has(key)).map(({ key }) => ({ key, isNew: true }));
+  const addedSinceBackup = included.filter(({ key }) => !savedKeys.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.
   const dropped = today.data.filter(({ key, isSkipped }) => savedKeys.has(key) && !isSkipped);
-  if (added.length + dropped.length === 0) return today;
-  const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...added];
+  if (addedSinceBackup.length + dropped.length === 0) return today;
+  const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...addedSinceBackup];
   const loss = loggedVolumes.length === 0 ? 'all' : 'some';
-  return { ...today, volumes: [...today.volumes, ...added], data, dropped, loss: data.length === 0 ? 'nothing' : loss };
+  return {
+    ...today,
+    volumes: [...today.volumes, ...addedSinceBackup],
+    data,
+    dropped,
+    loss: data.length === 0 ? 'nothing' : loss,
+  };
 }
 
 /**

@@ -17,7 +17,7 @@ import { readBackupHistory } from './history/read-history.ts';
 /** Matches a backup on a backup server, such as `pbs:backup/vm/101/2026-11-29T02:00:00Z`. */
 const SNAPSHOT_VOLID = /:backup\/(?:vm|ct)\//;
 
-const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
+const FLAGS_BY_COMPLETION: Readonly<Record<Completion, Partial<Backup>>> = {
   whole: {},
   untraced: {},
   running: { unfinished: true, isBeingWritten: true },
@@ -56,7 +56,7 @@ export async function markUnfinishedSnapshots(
   const completions = new Map(
     tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]),
   );
-  return backups.map((backup) => ({ ...backup, ...MARKS[completions.get(backup) ?? 'untraced'] }));
+  return backups.map((backup) => ({ ...backup, ...FLAGS_BY_COMPLETION[completions.get(backup) ?? 'untraced'] }));
 }
 
 /** Returns the runs that may have made a snapshot, unless all of them succeeded, or a log has already named it. */

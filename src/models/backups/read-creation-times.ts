@@ -18,7 +18,7 @@ import { groupsOf, type ServerListing } from './servers/listing.ts';
 /** Maximum number of VMs whose configuration is read in one call on a large cluster. */
 export const MAX_LOOKUPS = 30;
 /** Among this many guests or fewer, all are looked up. */
-const MAX_GUESTS_FOR_FULL_LOOKUP = 60;
+const SMALL_CLUSTER_GUESTS = 60;
 
 /** A VM's configuration records its creation, and a restore keeps that record. A clone inherits its source's. */
 export function creationTimeOf(config: GuestConfig | undefined): number | undefined {
@@ -61,31 +61,31 @@ export async function readCreationTimes(
   const uncertainGuests = guests
     .filter(({ node }) => isOnline(inventory.nodes, node))
     .flatMap((guest) => toUncertainGuest(guest, copiesOf(guest).own, listing, now) ?? [])
-    .sort(decisiveThenOldestFirst);
+    .sort(mostAtRiskFirst);
   const { chosenGuests, skippedCount } = chooseLookups(
     call,
     uncertainGuests.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid)),
     guests.length,
   );
   const why = `the check for a reused VMID was skipped for ${counted(skippedCount, 'guest')}; vmid= runs it`;
-  const readRecorded = async (_: Call, guest: Guest): Promise<number | undefined> =>
+  const readTimeInConfig = async (_: Call, guest: Guest): Promise<number | undefined> =>
     creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
   const guestsToTrace = uncertainGuests.map(({ guest }) => guest);
-  const [recorded, { data: history, problems }] = await Promise.all([
-    eachGuest(call, chosenGuests, readRecorded),
+  const [timesInConfigs, { data: history, problems }] = await Promise.all([
+    eachGuest(call, chosenGuests, readTimeInConfig),
     guestsToTrace.length === 0 ? NOT_ASKED : readHistoryWithRestores(call, inventory, guestsToTrace),
   ]);
   const creationTimes = uncertainGuests.map(({ guest, times }): [number, number] => {
-    const logged = history === undefined ? 0 : loggedCreationOf(history, guest, times);
-    return [guest.vmid, Math.max(logged, recorded.byItem.get(guest) ?? 0)];
+    const timeByTasks = history === undefined ? 0 : loggedCreationOf(history, guest, times);
+    return [guest.vmid, Math.max(timeByTasks, timesInConfigs.byItem.get(guest) ?? 0)];
   });
   // Only a task that is found changes anything, so it is no gap that older ones have been dropped.
-  const failures = problems.filter(({ where }) => uncertainGuests.some(({ guest }) => guest.node === where.node));
+  const taskListProblems = problems.filter(({ where }) => uncertainGuests.some(({ guest }) => guest.node === where.node));
   return withGaps(
     new Map(creationTimes.filter(([, time]) => time > 0)),
     capGaps(skippedCount > 0, "some guests' creation times", why),
-    recorded.gaps,
-    problemGaps(failures),
+    timesInConfigs.gaps,
+    problemGaps(taskListProblems),
   );
 }
 
@@ -105,14 +105,14 @@ function toUncertainGuest(
   return oldest < startedAt ? { guest, times, newest, isDecisive: newest < startedAt } : undefined;
 }
 
-function decisiveThenOldestFirst(a: UncertainGuest, b: UncertainGuest): number {
+function mostAtRiskFirst(a: UncertainGuest, b: UncertainGuest): number {
   if (a.isDecisive !== b.isDecisive) return a.isDecisive ? -1 : 1;
   return a.newest - b.newest;
 }
 
 /** Chooses the guests whose configurations are read, and counts the decisive ones that the limit leaves out. */
 function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestCount: number) {
-  const usualLimit = guestCount <= MAX_GUESTS_FOR_FULL_LOOKUP ? MAX_GUESTS_FOR_FULL_LOOKUP : MAX_LOOKUPS;
+  const usualLimit = guestCount <= SMALL_CLUSTER_GUESTS ? SMALL_CLUSTER_GUESTS : MAX_LOOKUPS;
   const limit = call.readsAll ? Math.max(usualLimit, candidates.filter(({ isDecisive }) => isDecisive).length) : usualLimit;
   return {
     chosenGuests: candidates.slice(0, limit).map(({ guest }) => guest),
@@ -123,9 +123,9 @@ function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestC
 /** The vmids of the guests whose creation time was asked for, and didn't arrive in time. */
 export function undatedAmong(guests: readonly Guest[], { data, problems }: Reading<CreationTimes>): ReadonlySet<number> {
   const timeouts = problems.filter(({ kind }) => kind === 'timeout').map(({ where }) => where);
-  const isLate = (guest: Guest) =>
+  const hasTimedOut = (guest: Guest) =>
     timeouts.some(({ vmid, node }) => (vmid === undefined || vmid === guest.vmid) && (node === undefined || node === guest.node));
-  return new Set(guests.filter((guest) => !data.has(guest.vmid) && isLate(guest)).map(({ vmid }) => vmid));
+  return new Set(guests.filter((guest) => !data.has(guest.vmid) && hasTimedOut(guest)).map(({ vmid }) => vmid));
 }
 
 /** The time of the oldest snapshot in each of a guest's groups; 0 if it wasn't read. */

@@ -55,12 +55,12 @@ export async function readLeftOut(
   );
 
   // A job lists a volume as included even if it skips its path, so containers with mount points need a closer check.
-  const withMounts = new Set(jobVolumes.results.flatMap(({ data }) => data.withMounts));
-  const containers = guests.filter(({ vmid, node }) => withMounts.has(vmid) && isOnline(nodes, node));
+  const vmidsWithMounts = new Set(jobVolumes.results.flatMap(({ data }) => data.withMounts));
+  const containers = guests.filter(({ vmid, node }) => vmidsWithMounts.has(vmid) && isOnline(nodes, node));
   const patterns = await readNodePatterns(call, containers, enabledJobs);
   const exclusions = { jobs: enabledJobs, nodePatterns: patterns.data };
   const guestsWithSkippedPaths = guests
-    .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
+    .filter(({ vmid }) => vmidsWithMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
 
   // These guests count as unread until their configurations say more.

@@ -45,18 +45,21 @@ export async function addLoggedBackups(
 ): Promise<Reading<FoundWithLogs>> {
   const { guests, removed = [] } = query;
   const allGuests = [...guests, ...removed];
-  const [markedPlaces, { data: jobs }, { data: definitions = [] }] = await Promise.all([
+  const [searchedPlaces, { data: jobs }, { data: definitions = [] }] = await Promise.all([
     Promise.all(clusterBackups.places.map((place) => markRefusedOrBlocked(call, place, server, allGuests))),
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
   ]);
 
   // Read the history, searching harder for the backups that no list shows.
-  const offStorages = mergeStorages(inventory, definitions).filter((storage) => isOffNow(storage, markedPlaces));
-  const placesWithoutList = [...markedPlaces.filter((place) => usesLogs(place) || place.state === 'unreachable'), ...offStorages];
+  const offStorages = mergeStorages(inventory, definitions).filter((storage) => isOffNow(storage, searchedPlaces));
+  const placesWithoutList = [
+    ...searchedPlaces.filter((place) => usesLogs(place) || place.state === 'unreachable'),
+    ...offStorages,
+  ];
   const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
   const unlisted = new Set([...placesWithoutList.map(({ storage }) => storage), ...directories]);
-  const search = { ...query, unlisted, lacksList: markedPlaces.some(usesLogs), followsMoves: true };
+  const search = { ...query, unlisted, lacksList: searchedPlaces.some(usesLogs), followsMoves: true };
   const { data: history, ...historyGaps } = await readBackupHistory(
     call,
     inventory,
@@ -71,7 +74,7 @@ export async function addLoggedBackups(
   );
   const absences = await readAbsences(call, offButInUse, inventory);
   const asleep = offButInUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
-  const places = markAsleep(markedPlaces, asleep).map((place) =>
+  const places = markAsleep(searchedPlaces, asleep).map((place) =>
     wasOffAtLastRun(history, place.storage) ? { ...place, standIn: undefined } : place,
   );
 

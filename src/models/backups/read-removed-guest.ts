@@ -58,7 +58,7 @@ export async function readRemovedGuest(
     readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], clusterBackups.data.byGuest, 1),
     withSnapshots(call, clusterBackups.data, ofEitherType),
   ]);
-  const unreachableStorages = new Set(
+  const unreachableSharedStorages = new Set(
     clusterBackups.data.places
       .filter(({ state, node }) => state === 'unreachable' && node === undefined)
       .map(({ storage }) => storage),
@@ -66,32 +66,32 @@ export async function readRemovedGuest(
   const withLoggedBackups = await addLoggedBackups(call, inventory, withServerSnapshots.data, server, {
     guests: [],
     removed: ofEitherType,
-    extraSearches: [searchBackupsOfRemoved(vmid, unreachableStorages)],
+    extraSearches: [searchBackupsOfRemoved(vmid, unreachableSharedStorages)],
   });
   const { history, backups, places, listing } = withLoggedBackups.data;
 
   const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
-  const runs = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
+  const runsThatSavedIt = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
   const copies = [...backups, ...server.backups]
     .filter((copy) => copy.vmid === vmid)
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
   const createdAt = removedGuestExistedSince(history, vmid, removal);
   const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
   const best = bestCopy(ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined));
-  const lastKeptRun = runs.find(({ time, fate }) => time >= createdAt && fate === 'kept');
+  const lastKeptRun = runsThatSavedIt.find(({ time, fate }) => time >= createdAt && fate === 'kept');
   const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
   const guest = {
     name: lastKeptRun?.part?.name,
     removal,
     copies,
     best,
-    excluded: runThatMade(best, runs)?.part?.excluded ?? [],
+    excluded: runThatMade(best, runsThatSavedIt)?.part?.excluded ?? [],
     outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
     flaws: describeBackupFlaws(ownCopies, undefined, history.now),
     others: copies.filter((copy) => !ownCopies.includes(copy)),
     isByLogs: places.some(usesLogs),
   };
-  const hasTrace = removal !== undefined || copies.length + runs.length > 0;
+  const hasTrace = removal !== undefined || copies.length + runsThatSavedIt.length > 0;
   return withGaps(
     hasTrace ? guest : undefined,
     clusterBackups,

@@ -37,8 +37,8 @@ const NO_SCAN: ServerScan = {
 };
 
 /** The guests that the earlier pages of a scan haven't covered. */
-export function listUnscannedGuests(guests: readonly Guest[], after: SortKey | undefined): readonly Guest[] {
-  return remainingGuests(guests, after, SCAN_KEY_PREFIX) ?? [];
+export function listUnscannedGuests(guests: readonly Guest[], cursor: SortKey | undefined): readonly Guest[] {
+  return remainingGuests(guests, cursor, SCAN_KEY_PREFIX) ?? [];
 }
 
 /** Infinite if no backup server must be asked guest by guest. */
@@ -51,20 +51,20 @@ export async function scanBackupServers(
   inventory: Inventory,
   guests: readonly Guest[],
   clusterBackups: ClusterBackups,
-  after: SortKey | undefined,
+  cursor: SortKey | undefined,
   limit: number | undefined,
 ): Promise<ServerScan> {
   const servers = clusterBackups.byGuest;
   if (servers.length === 0) return NO_SCAN;
-  const continued = after?.[0] === SCAN_KEY_PREFIX;
-  const pendingGuests = listUnscannedGuests(guests, after);
+  const continued = cursor?.[0] === SCAN_KEY_PREFIX;
+  const pendingGuests = listUnscannedGuests(guests, cursor);
   const maxGuests = capFor(call, guestsPerCall(clusterBackups));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const spansPages = continued || pendingGuests.length > maxGuests;
   const guestLimit = spansPages && limit !== undefined ? Math.min(maxGuests, limit) : maxGuests;
   const server = await readServerBackups(call, inventory, pendingGuests, servers, guestLimit);
   if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
-  const previousVmid = continued ? Number(after?.[1] ?? 0) : 0;
+  const previousVmid = continued ? Number(cursor?.[1] ?? 0) : 0;
   const isReached = (vmid: number): boolean =>
     server.stoppedAfter === undefined || server.asked.has(vmid) || server.failed.has(vmid);
   // A report reads the guests in another order, so the last VMID that was read needn't be the highest.

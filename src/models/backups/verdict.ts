@@ -97,61 +97,61 @@ export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageO
   const maxAgeOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
   const overdueJobs = (targets ?? []).filter((target) => age === undefined || age > maxAgeOf(target));
   // The backups on an unreachable storage can't be checked, so only the logs can show that its job has failed.
-  const failedJobs = overdueJobs.filter((target) => !isOutOfReach(target) || target.hasStopped);
+  const provenOverdueJobs = overdueJobs.filter((target) => !isOutOfReach(target) || target.hasStopped);
   const strictestMaxAge = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(maxAgeOf)));
-  const allowed = strictestMaxAge(targets);
+  const ageLimit = strictestMaxAge(targets);
 
   if (guest.template) return notRecentVerdict('template', evidence, undefined, now);
   if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknownVerdict('hidden', undefined);
   if (targets?.length === 0) return judgeWithoutJob(evidence, now);
   // Without the schedules, an age can only be held against an explicit max_age.
-  if (allowed === undefined || (targets === undefined && age === undefined)) return unknownVerdict('hidden', allowed);
+  if (ageLimit === undefined || (targets === undefined && age === undefined)) return unknownVerdict('hidden', ageLimit);
   if (overdueJobs.length > 0 && mayHaveNewer(evidence, overdueJobs, maxAge))
     return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
-  const areAllOverdueOutOfReach = overdueJobs.length > 0 && failedJobs.length === 0;
+  const areAllOverdueOutOfReach = overdueJobs.length > 0 && provenOverdueJobs.length === 0;
   if (areAllOverdueOutOfReach) {
     const writesOutside = overdueJobs.some(({ state }) => state === 'outside');
     return unknownVerdict(writesOutside ? 'hidden' : 'unreachable', strictestMaxAge(overdueJobs));
   }
   if (judged === undefined) {
-    const mayBeTooNew = failedJobs.every(({ state }) => state === 'not-logged');
-    if (mayBeTooNew) return unknownVerdict('hidden', allowed);
-    return notRecentVerdict('no-usable-backup-found', evidence, strictestMaxAge(failedJobs), now);
+    const mayBeTooNew = provenOverdueJobs.every(({ state }) => state === 'not-logged');
+    if (mayBeTooNew) return unknownVerdict('hidden', ageLimit);
+    return notRecentVerdict('no-usable-backup-found', evidence, strictestMaxAge(provenOverdueJobs), now);
   }
-  if (age === undefined || age > allowed) return notRecentVerdict('stale', evidence, strictestMaxAge(failedJobs), now);
-  return judgeRecentBackup(evidence, judged, allowed, now);
+  if (age === undefined || age > ageLimit) return notRecentVerdict('stale', evidence, strictestMaxAge(provenOverdueJobs), now);
+  return judgeRecentBackup(evidence, judged, ageLimit, now);
 }
 
 /** Judges a guest whose backup is recent enough, by whether that is its own, is sound, and holds its data. */
-function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, allowed: number, now: number): BackupVerdict {
+function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, ageLimit: number, now: number): BackupVerdict {
   const { leftOut } = evidence;
-  const freshSince = now - allowed;
-  const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
-  const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
-  if (mayBeAnotherGuests(evidence, judged, freshSince)) return unknownVerdict('hidden', allowed);
-  if (fresh.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknownVerdict('doubtful', allowed);
-  if (fresh.every(({ isDoubtful }) => isDoubtful)) return { ...recent, state: 'doubtful' };
-  if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recent, state: 'doubtful' };
-  if (leftOut.loss !== 'nothing') return { ...recent, state: 'incomplete' };
-  if (leftOut.isUnread || !fresh.some(isSound)) return { ...recent, state: 'hidden' };
-  return { ...recent, state: 'covered' };
+  const freshSince = now - ageLimit;
+  const recentBackups = evidence.good.filter(({ time = 0 }) => time >= freshSince);
+  const recentVerdict = { isRecent: true, allowed: ageLimit, restorable: restorableSince(freshSince, evidence) };
+  if (mayBeAnotherGuests(evidence, judged, freshSince)) return unknownVerdict('hidden', ageLimit);
+  if (recentBackups.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknownVerdict('doubtful', ageLimit);
+  if (recentBackups.every(({ isDoubtful }) => isDoubtful)) return { ...recentVerdict, state: 'doubtful' };
+  if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recentVerdict, state: 'doubtful' };
+  if (leftOut.loss !== 'nothing') return { ...recentVerdict, state: 'incomplete' };
+  if (leftOut.isUnread || !recentBackups.some(isSound)) return { ...recentVerdict, state: 'hidden' };
+  return { ...recentVerdict, state: 'covered' };
 }
 
-function unknownVerdict(state: CoverageState, allowed: number | undefined): BackupVerdict {
-  return { state, allowed, isRecent: false, restorable: 'unseen' };
+function unknownVerdict(state: CoverageState, ageLimit: number | undefined): BackupVerdict {
+  return { state, allowed: ageLimit, isRecent: false, restorable: 'unseen' };
 }
 
 function notRecentVerdict(
   state: CoverageState,
   evidence: BackupEvidence,
-  allowed: number | undefined,
+  ageLimit: number | undefined,
   now: number,
 ): BackupVerdict {
-  const verdict = { state, allowed, isRecent: false };
+  const verdict = { state, allowed: ageLimit, isRecent: false };
   // Without a job, any storage is as likely as another to hold a newer backup.
-  if (state === 'no-job' && evidence.hasUnreadStorage) return unknownVerdict(state, allowed);
+  if (state === 'no-job' && evidence.hasUnreadStorage) return unknownVerdict(state, ageLimit);
   // A synced copy or a backup by hand can be fresh, although the job has left none.
-  if (allowed !== undefined && restorableSince(now - allowed, evidence) === 'fresh') return { ...verdict, restorable: 'fresh' };
+  if (ageLimit !== undefined && restorableSince(now - ageLimit, evidence) === 'fresh') return { ...verdict, restorable: 'fresh' };
   if (evidence.best !== undefined) return { ...verdict, restorable: 'old' };
   return { ...verdict, restorable: mayHaveUnseen(evidence) ? 'unseen' : 'none' };
 }
@@ -163,17 +163,17 @@ export function mayHaveUnseen({ hasUnreadStorage, isByLogs, source }: BackupEvid
 
 function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
   const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
-  const allowed = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
+  const ageLimit = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
   if (judged === undefined || age === undefined || age > formerMaxAge) {
     // The API can't show whether the file that a run wrote outside the storages is still there.
     return dump === undefined
-      ? notRecentVerdict('no-job', evidence, allowed, now)
+      ? notRecentVerdict('no-job', evidence, ageLimit, now)
       : { ...unknownVerdict('no-job', undefined), isRecent: true };
   }
   if (judged.mayBeUnfinished) return unknownVerdict('no-job', undefined);
   if (otherGuestNameOn(judged, guest) !== undefined || judged.otherOwner !== undefined)
     return unknownVerdict('no-job', undefined);
-  return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
+  return { state: 'no-job', allowed: ageLimit, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }
 
 /** What a guest whose backups are recent enough can be restored from. */

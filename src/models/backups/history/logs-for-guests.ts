@@ -168,13 +168,17 @@ export function searchOtherNodes(group: GroupInJob): Search {
     );
     const recent = endedSince(dueSince(group, history), possibleRuns);
     const isJobKnown = history.runs.some((run) => run.log?.command && isReadRunOf(job, run));
-    const forSelection = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, SPOT_CHECK_RUNS);
-    if (!first.restsOnLogs) return forSelection;
+    const runsShowingJobsGuests = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, SPOT_CHECK_RUNS);
+    if (!first.restsOnLogs) return runsShowingJobsGuests;
     // For a moment after a move, a guest still shows its former uptime. Only a logged failure proves where it was.
     const beforeMove = recent.filter((task) =>
       missing.some(({ guest, isFailing }) => !isFailing || mayHaveSaved(task, guest, history.now)),
     );
-    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), possibleRuns).slice(0, SPOT_CHECK_RUNS)];
+    return [
+      ...runsShowingJobsGuests,
+      ...beforeMove,
+      ...endedBefore(dueSince(group, history), possibleRuns).slice(0, SPOT_CHECK_RUNS),
+    ];
   };
 }
 
