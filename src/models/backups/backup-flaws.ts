@@ -44,8 +44,9 @@ function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; rea
   if (copy.verification === 'failed') return { kind: 'verification', why: 'failed verification' };
   if (copy.hasDamagedManifest === true) return { kind: 'manifest', why: 'damaged manifest' };
   if (copy.unfinished === true) return { kind: 'unfinished', why: 'unfinished' };
-  // A backup server knows whether a backup is whole. For a file, the size is the only sign.
-  if (copy.unfinished === undefined && copy.size !== undefined && copy.size < MIN_BYTES[copy.type ?? 'qemu'])
+  // Only backups on a backup server say whether they are finished. For a file, the size is the only sign.
+  const isCompletionKnown = copy.unfinished !== undefined;
+  if (!isCompletionKnown && copy.size !== undefined && copy.size < MIN_BYTES[copy.type ?? 'qemu'])
     return { kind: 'empty', why: `only ${counted(copy.size, 'byte')}` };
   // A backup from the future would look fresh until then. The day's margin is for file names, which use their node's time
   // zone.
@@ -76,9 +77,12 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
     return defect === undefined ? [] : [{ ...defect, copy }];
   });
   const byKindAndStorage = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
-  const flaws = byKindAndStorage.map(([{ kind, why, copy }, ...olderCopies]) => {
-    const older = `${counted(olderCopies.length + 1, 'older backup')} ${olderCopies.length === 0 ? 'is' : 'are'}`;
-    return { kind, copy, text: `${copy === copies[0] ? 'newest backup is' : older} unusable: ${why} (${placeAndTime(copy)})` };
+  const flaws = byKindAndStorage.map((group) => {
+    const [{ kind, why, copy }] = group;
+    const includesNewest = copy === copies[0];
+    const verb = group.length === 1 ? 'is' : 'are';
+    const opening = includesNewest ? 'newest backup is' : `${counted(group.length, 'older backup')} ${verb}`;
+    return { kind, copy, text: `${opening} unusable: ${why} (${placeAndTime(copy)})` };
   });
   return [...flaws, ...findShrinkage(copies.filter((copy) => defectOf(copy, now) === undefined))];
 }

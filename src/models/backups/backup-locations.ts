@@ -37,7 +37,9 @@ function findUnmountedRows(rows: readonly StorageRow[], { nodes }: Inventory): r
     const unmounted = rowsWithSize.filter((row) => isOnRoot(row) && !isSeenByOthers(row));
     // With nothing to compare it to, a directory on the root file system may be meant that way.
     if (rowsWithSize.length < 2) return [];
-    return unmounted.length === rowsWithSize.length ? storageRows : unmounted;
+    // If no node that reports a size has it mounted, the nodes without a size are taken to lack it too.
+    const isMountedNowhere = unmounted.length === rowsWithSize.length;
+    return isMountedNowhere ? storageRows : unmounted;
   });
 }
 

@@ -9,9 +9,13 @@ export type Verification = 'yes' | 'no' | 'doubtful' | 'unseen';
 /** Whether this very copy passed verification. A result that came along with a sync doesn't count. */
 export function verificationOf(copy: BackupCopy): Verification {
   if (copy.isDoubtful === true) return 'doubtful';
-  if (copy.source === 'group' || copy.server !== undefined) return 'unseen';
-  if (copy.verification !== 'ok' || copy.isVerifiedHere === false) return 'no';
-  return copy.isVerifiedHere === true ? 'yes' : 'unseen';
+  const isOnlyGroupRead = copy.source === 'group';
+  const isServerUnread = copy.server !== undefined;
+  if (isOnlyGroupRead || isServerUnread) return 'unseen';
+  if (copy.verification !== 'ok') return 'no';
+  // A verification has passed, but it may have read another copy.
+  if (copy.isVerifiedHere === undefined) return 'unseen';
+  return copy.isVerifiedHere ? 'yes' : 'no';
 }
 
 /**

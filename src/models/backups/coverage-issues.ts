@@ -41,9 +41,7 @@ export function listCoverageIssues(coverage: GuestCoverage): readonly string[] {
     vanished && vanishedText(vanished, coverage.runs),
     ...coverage.flaws,
     ...doubtsOn(coverage.good[0]),
-    coverage.newFor !== undefined &&
-      coverage.runs.length === 0 &&
-      `created ${formatDuration(coverage.newFor)} ago, so its first backup isn't overdue`,
+    newGuestText(coverage),
     coverage.good.length === 0 && othersText(coverage.others),
     coverage.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
     otherNameText(coverage.otherName),
@@ -57,6 +55,11 @@ export function listCoverageIssues(coverage: GuestCoverage): readonly string[] {
     !coverage.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+function newGuestText({ newFor: ageIfNew, runs }: GuestCoverage): string | undefined {
+  if (ageIfNew === undefined || runs.length > 0) return undefined;
+  return `created ${formatDuration(ageIfNew)} ago, so its first backup isn't overdue`;
 }
 
 /** Says why a guest for which no backup was found may have one all the same. */
@@ -198,12 +201,17 @@ function targetIssue(
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];
 }
 
-/** Sort key: the worst coverage comes first. The states are ten apart, which leaves room for ranks between them. */
+/** Leaves room for ranks between those of two states. */
+const RANKS_PER_STATE = 10;
+/** Comes just after the worst state. */
+const NO_JOB_AND_NO_BACKUP_RANK = 1;
+
+/** Sort key: the worst coverage comes first, and a covered guest without any issue comes after those that have one. */
 export function coverageRank(coverage: GuestCoverage): number {
-  const rank = COVERAGE_STATES.indexOf(coverage.state) * 10;
-  // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
-  if (coverage.state === 'no-job') return coverage.good.length === 0 && coverage.dump === undefined ? 1 : rank;
+  const rank = COVERAGE_STATES.indexOf(coverage.state) * RANKS_PER_STATE;
+  const hasNoBackup = coverage.good.length === 0 && coverage.dump === undefined;
+  if (coverage.state === 'no-job' && hasNoBackup) return NO_JOB_AND_NO_BACKUP_RANK;
   const isFlawless =
     coverage.state === 'covered' && listCoverageIssues(coverage).length === 0 && coverage.leftOut.volumes.length === 0;
-  return isFlawless ? rank + 5 : rank;
+  return isFlawless ? rank + RANKS_PER_STATE / 2 : rank;
 }

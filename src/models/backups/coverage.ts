@@ -125,9 +125,12 @@ interface GuestFacts
 
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function createBackupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
-  // A missing list is expected, and the logs stand in for it, if the storage is off as usual or refuses the token. An
-  // auditor's token is refused every day.
-  const listablePlaces = facts.everywhere.places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep');
+  // No list is expected from a storage that refuses the token, as happens to an auditor's every day, or that is off as usual.
+  const listablePlaces = facts.everywhere.places.filter(({ state, standIn }) => {
+    const refusesToken = state === 'logs';
+    const isOffAsUsual = standIn === 'asleep';
+    return !refusesToken && !isOffAsUsual;
+  });
   const shared: SharedFacts = {
     facts,
     listableFacts: { ...facts, everywhere: { ...facts.everywhere, places: listablePlaces } },
@@ -276,7 +279,8 @@ function withLogState(
     isAwaited,
   });
   if (isTargetJudgedByLogs(target)) return { ...target, state };
-  return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
+  const areLogsConclusive = state === 'logged';
+  return { ...target, hasStopped: areLogsConclusive && newest !== undefined && newest < dueSince };
 }
 
 /** Returns the backups that runs have logged on targets that are out of reach. */
@@ -365,7 +369,11 @@ function findVanishedRun(
 ): GuestRun | undefined {
   const run = runs.find(({ ok }) => ok);
   if (run === undefined) return undefined;
-  if (run.fate === 'deleted' || run.fate === 'astray') return runThatMade(copies[0], runs) === run ? undefined : run;
+  const isGoneByLogs = run.fate === 'deleted' || run.fate === 'astray';
+  if (isGoneByLogs) {
+    const isListedAnyway = runThatMade(copies[0], runs) === run;
+    return isListedAnyway ? undefined : run;
+  }
   const isThereOrReplaced = copies.some(
     (copy) => copy.time === undefined || copy.time >= run.time - MINUTE || runThatMade(copy, runs) === run,
   );

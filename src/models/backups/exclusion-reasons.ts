@@ -33,8 +33,10 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   if (isSystemDisk(disk, config)) return undefined;
   if (LUN_PLUGINS.has(definitions.find((definition) => definition.storage === storage)?.plugin)) return 'a whole SAN disk';
   const isExcludedByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
-  // A mount point that outlived its guest, or was made to, is as easily forgotten as any other.
-  if (owner !== guest.vmid && (vmids.has(owner) || !isExcludedByDefault)) return `owned by VMID ${owner}`;
+  // Another VMID's volume is left out on purpose, except for a mount point that is only excluded by default and whose owner
+  // doesn't exist. That is as easily forgotten as any other.
+  const mayBeForgotten = isExcludedByDefault && !vmids.has(owner);
+  if (owner !== guest.vmid && !mayBeForgotten) return `owned by VMID ${owner}`;
   if (servesBackups(guest, config, definitions, guestAddresses)) return 'the guest serves a backup storage';
   if (kind === 'mount') return isExcludedByDefault ? undefined : 'set to backup=0';
   if (room !== undefined && size > room) return 'larger than the whole backup storage';

@@ -95,7 +95,10 @@ function maxAgeByJobs(
   return formerJobs.length === 0 ? undefined : Math.min(...formerJobs.map(allowedAge));
 }
 
-/** Whether a job would back the guest up if it were enabled, or if it ran on the guest's node and lists it or its pool. */
+/** Whether a job's selection has the guest, even if the job is disabled. */
 export function namesGuest(job: BackupJob, guest: Guest): boolean {
-  return jobSelects(job.selection.kind === 'all' ? job : { ...job, node: undefined }, guest) === true;
+  if (job.selection.kind === 'all') return jobSelects(job, guest) === true;
+  // A job that lists the guest or its pool names it, even if that job is limited to another node.
+  const jobOnAnyNode = { ...job, node: undefined };
+  return jobSelects(jobOnAnyNode, guest) === true;
 }

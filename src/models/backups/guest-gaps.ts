@@ -13,25 +13,37 @@ export async function backupGapsForGuest(
   searchGaps: readonly Gaps[],
 ): Promise<Gaps> {
   const { guest, targets = [], copies, judged, best, restorable, safety } = coverage;
-  const shownCopies = [judged, best].filter((copy) => copy !== undefined);
-  const detailGaps = await hiddenDetails(call, shownCopies);
+  const backupsInAnswer = [judged, best].filter((copy) => copy !== undefined);
+  const detailGaps = await hiddenDetails(call, backupsInAnswer);
   const serverGaps = listing?.gaps ?? NO_GAPS;
-  // Any place that wasn't read may hold the backup, or the second copy, that the answer lacks.
+  // If a fresh backup or a second copy wasn't found, any unread storage may hold it, so all gaps are kept.
   if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...searchGaps, serverGaps, detailGaps);
 
   const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
-  const concernsGuest = ({ where: { node, storage }, kind }: ReadProblem): boolean => {
-    const isOnOtherNode = node !== undefined && node !== guest.node;
-    if (storage === undefined) return !isOnOtherNode;
-    // A shared storage is read through any node that is online.
-    if (isOnOtherNode && kind === 'node-unreachable') return false;
-    return guestStorages.has(storage);
-  };
-  // The servers' explanation matters only if the guest uses a storage on a backup server that only the cluster could list.
-  const usesUnmatchedStorage = [...guestStorages].some((storage) => listing?.unjoined.has(storage));
-  const allGaps = mergeGaps(...searchGaps, usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined }, detailGaps);
-  const problems = allGaps.problems.filter(concernsGuest);
-  const isNothingMissing = problems.length === 0 && allGaps.hidden.length === 0 && allGaps.why === undefined;
-  const becomesComplete = allGaps.coverage === 'partial' && isNothingMissing;
-  return { ...allGaps, problems, coverage: becomesComplete ? 'complete' : allGaps.coverage };
+  // `serverGaps.why` explains why some storages weren't matched to a backup server. Drop it unless the guest uses one of them.
+  const unmatchedStorages = listing?.unjoined;
+  const usesUnmatchedStorage = [...guestStorages].some((storage) => unmatchedStorages?.has(storage));
+  const relevantServerGaps = usesUnmatchedStorage ? serverGaps : { ...serverGaps, why: undefined };
+  const allGaps = mergeGaps(...searchGaps, relevantServerGaps, detailGaps);
+  return keepProblems(allGaps, (problem) => concernsGuest(problem, guest.node, guestStorages));
+}
+
+function concernsGuest(
+  { where: { node, storage }, kind }: ReadProblem,
+  guestNode: string,
+  guestStorages: ReadonlySet<string>,
+): boolean {
+  const isOnOtherNode = node !== undefined && node !== guestNode;
+  if (storage === undefined) return !isOnOtherNode;
+  // Another node that is down hides only its local storages, because a shared one is read through any node that is online.
+  if (isOnOtherNode && kind === 'node-unreachable') return false;
+  return guestStorages.has(storage);
+}
+
+/** Keeps only the relevant problems. If nothing is missing then, the data counts as complete. */
+function keepProblems(gaps: Gaps, isRelevant: (problem: ReadProblem) => boolean): Gaps {
+  const problems = gaps.problems.filter(isRelevant);
+  const isNothingMissing = problems.length === 0 && gaps.hidden.length === 0 && gaps.why === undefined;
+  const becomesComplete = gaps.coverage === 'partial' && isNothingMissing;
+  return { ...gaps, problems, coverage: becomesComplete ? 'complete' : gaps.coverage };
 }

@@ -67,7 +67,11 @@ function mayBePartTime({ hasHook }: BackupJob, { plugin, mountPoint }: StorageDe
 
 /** Whether this guest was skipped when the backup servers were queried per guest. If so, it may still have backups on them. */
 export function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupSearch): boolean {
-  return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
+  return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(isListedPerGuest);
+}
+
+function isListedPerGuest({ state }: LocationReading): boolean {
+  return state === 'guests';
 }
 
 /** Determines which storage a job backs the guest up to, and whether the backups on that storage could be listed. */
@@ -80,13 +84,15 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
       storage: `the default storage of ${guest.node}`,
       state: isOnline(facts.nodes, guest.node) ? 'hidden' : 'unreachable',
     };
-  if (findUnlistedPlace(facts.everywhere.places, storage, guest)) return { job, storage, state: 'logs-unread' };
+  const isKnownOnlyFromLogs = findUnlistedPlace(facts.everywhere.places, storage, guest) !== undefined;
+  if (isKnownOnlyFromLogs) return { job, storage, state: 'logs-unread' };
   if (facts.server.failed.get(guest.vmid)?.includes(storage) === true) return { job, storage, state: 'unreachable' };
   const place = facts.everywhere.places.find((candidate) => isStorageOfNode(candidate, storage, guest.node));
   if (place === undefined) return targetWithoutPlace(job, storage, facts);
-  // The list was refused, but this guest's backups were listed all the same.
+  // The storage refused its full list. As this guest doesn't depend on the logs, its own backups were listed all the same.
   if (place.state === 'logs') return { job, storage, state: 'read' };
-  if (place.state === 'guests') return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
+  const isPerGuest = place.state === 'guests';
+  if (isPerGuest) return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
   return { job, storage, state: place.state, needs: place.needs };
 }
 
@@ -103,11 +109,11 @@ function targetWithoutPlace(job: BackupJob, storage: string, facts: BackupSearch
  * count.
  */
 export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, onlyStorage?: string): boolean {
-  const isRead = ({ state, node, listed }: LocationReading): boolean =>
-    state === 'read' ||
-    listed?.has(guest.vmid) === true ||
-    (state === 'guests' && server.asked.has(guest.vmid)) ||
-    (node !== undefined && node !== guest.node);
+  const isRead = (place: LocationReading): boolean => {
+    const isOnOtherNode = place.node !== undefined && place.node !== guest.node;
+    if (isOnOtherNode || place.state === 'read' || place.listed?.has(guest.vmid)) return true;
+    return isListedPerGuest(place) && server.asked.has(guest.vmid);
+  };
   if (server.failed.has(guest.vmid)) return false;
   if (onlyStorage === undefined) return allStorages && everywhere.places.every(isRead);
   const places = everywhere.places.filter((place) => isStorageOfNode(place, onlyStorage, guest.node));

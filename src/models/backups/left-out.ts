@@ -84,14 +84,11 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
   const loggedVolumes = run?.part?.volumes;
   if (run === undefined || loggedVolumes === undefined) return today;
   const { included = [] } = today;
-  const matchedKeys = matchVolumes(loggedVolumes, [...included, ...today.volumes]);
-  // These tasks renumber the disks, so one can get another's id. If two logged volumes then match the same disk, only the
-  // keys are reliable.
+  // These tasks renumber the disks, so one can get another's id.
   const mayBeRenumbered = tasks.some(
     (task) => isTaskType(task, 'restore', 'migrate', 'move-disk') && wasActiveAfter(task, run.time),
   );
-  const savedKeys =
-    mayBeRenumbered && matchedKeys.size < loggedVolumes.length ? new Set(loggedVolumes.map(({ key }) => key)) : matchedKeys;
+  const savedKeys = findSavedKeys(loggedVolumes, [...included, ...today.volumes], mayBeRenumbered);
   const addedSinceBackup = included.filter(({ key }) => !savedKeys.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.
   const dropped = today.data.filter(({ key, isSkipped }) => savedKeys.has(key) && !isSkipped);
@@ -111,9 +108,16 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
  * Returns today's keys of the volumes that a backup holds. Each matches at most one: first by its id, which survives a move to
  * another bus, and then by its key, which survives a move to another storage.
  */
-function matchVolumes(loggedVolumes: readonly IncludedVolume[], today: readonly IncludedVolume[]): ReadonlySet<string> {
+function findSavedKeys(
+  loggedVolumes: readonly IncludedVolume[],
+  today: readonly IncludedVolume[],
+  mayBeRenumbered: boolean,
+): ReadonlySet<string> {
   const findById = (id: string | undefined) => today.find(({ volume }) => id !== undefined && volume === id);
-  return new Set(loggedVolumes.map(({ key, volume }) => findById(volume)?.key ?? key));
+  const matchedKeys = new Set(loggedVolumes.map(({ key, volume }) => findById(volume)?.key ?? key));
+  const isDiskMatchedTwice = matchedKeys.size < loggedVolumes.length;
+  const areIdsUnreliable = mayBeRenumbered && isDiskMatchedTwice;
+  return areIdsUnreliable ? new Set(loggedVolumes.map(({ key }) => key)) : matchedKeys;
 }
 
 /** How much of a guest a restore loses with these volumes. */

@@ -33,26 +33,39 @@ export function findLostCopies(history: History, jobs: readonly BackupJob[], now
     const [last, previous] = times;
     if (last === undefined || previous === undefined || !wasSecondCopy(history, last)) return [];
     const storageJobs = jobs.filter((job) => job.storage === storage);
-    if (storageJobs.some(({ selection }) => selection.kind === 'all' && selection.exclude.includes(guest.vmid))) return [];
-    const namingJobs = storageJobs.filter((job) => namesGuest(job, guest));
-    // Backups by hand must not pass for those of a job that doesn't name the guest.
-    const formerJobs =
-      namingJobs.length === 0 && showsSchedule(times) ? storageJobs.filter(({ enabled }) => enabled) : namingJobs;
+    const formerJobs = listFormerJobs(guest, storageJobs, times);
     const job = formerJobs.find((formerJob) => hasStoppedLately(formerJob, last - previous, now - last));
     return job === undefined ? [] : [{ job, storage, age: now - last }];
   });
 }
 
-/** Whether all of today's jobs already saved the guest before `time`. A job that began later has replaced the former one. */
+/** Returns those of a storage's jobs that may have made the guest's backups there; none if the guest is excluded on purpose. */
+function listFormerJobs(
+  guest: History['guest'],
+  storageJobs: readonly BackupJob[],
+  backupTimes: readonly number[],
+): readonly BackupJob[] {
+  if (storageJobs.some(({ selection }) => selection.kind === 'all' && selection.exclude.includes(guest.vmid))) return [];
+  const namingJobs = storageJobs.filter((job) => namesGuest(job, guest));
+  if (namingJobs.length > 0) return namingJobs;
+  // The guest may have been taken out of a job. That is assumed only for regular backups, since others were made by hand.
+  return showsSchedule(backupTimes) ? storageJobs.filter(({ enabled }) => enabled) : [];
+}
+
+/**
+ * Whether a backup from this time was made besides those of today's jobs: all of these had saved the guest before, and one
+ * had done so repeatedly. Otherwise they have simply replaced the former job.
+ */
 function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
-  const counts = targets.map(
+  const earlierBackupsPerJob = targets.map(
     ({ storage }) => good.filter((copy) => copy.storage === storage && copy.time !== undefined && copy.time < time).length,
   );
-  return counts.every((count) => count > 0) && counts.some((count) => count > 1);
+  return earlierBackupsPerJob.every((count) => count > 0) && earlierBackupsPerJob.some((count) => count > 1);
 }
 
 /** @param lastPause the time between the last two backups, in seconds */
 function hasStoppedLately(job: BackupJob, lastPause: number, age: number): boolean {
   const allowed = Math.max(MIN_AGE_WITHOUT_JOB, allowedAge(job));
-  return lastPause <= allowed && age > allowed && age <= allowed + REPORTED_FOR_SECONDS;
+  const followedSchedule = lastPause <= allowed;
+  return followedSchedule && age > allowed && age <= allowed + REPORTED_FOR_SECONDS;
 }

@@ -40,12 +40,14 @@ export async function markUnfinishedSnapshots(
   const guests = new Map<number | undefined, Guest>(inventory.guests.map((guest) => [guest.vmid, guest]));
   snapshots.sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
   const groups = [...groupBy(snapshots, ({ storage, vmid }) => `${storage} ${vmid}`).values()];
-  const tracers = groups.map((group) => (history: BackupHistory) => traceSnapshots(history, guests.get(group[0].vmid), group));
-  const searches = tracers.map(
-    (trace): Search =>
-      (history) =>
-        trace(history).flatMap(tasksWorthReading),
-  );
+  const traceGroup = (history: BackupHistory, group: readonly Backup[]) =>
+    traceSnapshots(history, guests.get(group[0]?.vmid), group);
+
+  // Each group is traced while the history is being read, to choose the logs, and once more at the end, for the result.
+  function createLogSearch(group: readonly Backup[]): Search {
+    return (historySoFar) => traceGroup(historySoFar, group).flatMap(tasksWorthReading);
+  }
+  const searches = groups.map(createLogSearch);
   const nodes = groups.flatMap(([{ vmid }]) => guests.get(vmid)?.node ?? onlineNodes(inventory));
   const { data: history } = await readBackupHistory(
     call,
@@ -54,7 +56,7 @@ export async function markUnfinishedSnapshots(
     nodes,
   );
   const completions = new Map(
-    tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]),
+    groups.flatMap((group) => traceGroup(history, group)).map(({ snapshot, completion }) => [snapshot, completion]),
   );
   return backups.map((backup) => ({ ...backup, ...FLAGS_BY_COMPLETION[completions.get(backup) ?? 'untraced'] }));
 }

@@ -109,11 +109,14 @@ export async function readGuestBackups(
   });
   const { listing, places, history, backups } = withLoggedBackups.data;
   const now = call.now() / 1000;
+  const noStorageDefinitions: [] = [];
   const copiesWithVmid = withServerFacts(
     backups.filter(({ vmid }) => vmid === guest.vmid),
     listing,
-    [],
+    noStorageDefinitions,
   );
+
+  // Set apart the backups of earlier guests that had this VMID.
   const creationTimes = await readCreationTimes(
     call,
     inventory,
@@ -125,17 +128,15 @@ export async function readGuestBackups(
   const { own: copies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
   const good = copies.filter((copy) => whyUnusable(copy, now) === undefined);
   const { storages, unreadCount } = summarisePlaces(places, copies, now);
-  const hasRecentBackup = storages.some(
-    (summary) => summary.newest?.time !== undefined && summary.newest.time > now - RECENT_SECONDS,
-  );
-  // Hidden storages matter even beside a recent backup if the answer says whether there is a second copy.
-  const visibility = checkedVisibility ?? (hasRecentBackup && listing === undefined ? NO_GAPS : await storageAuditGaps(call));
+
+  // Work out what the search may have missed.
+  const visibility =
+    checkedVisibility ?? (doHiddenStoragesMatter(storages, listing, now) ? await storageAuditGaps(call) : NO_GAPS);
   const notAsked = listSkippedStorages(inventory, guest, query, listing);
   // Finding no backups is inconclusive unless the other nodes' local storages were also read.
-  const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((summary) => summary.count === 0);
-  // As in the coverage, what another node keeps on its own disks is no second copy to count on.
-  const hasUnlistedPlace = places.some(({ state, node }) => state !== 'read' && (node === undefined || node === guest.node));
-  const isAllRead = !hasUnlistedPlace && notAsked.length === 0 && visibility.hidden.length === 0;
+  const isInconclusive = !thorough && inventory.nodes.length > 1 && storages.every((summary) => summary.count === 0);
+  const isAllRead = !hasUnlistedPlace(places, guest) && notAsked.length === 0 && visibility.hidden.length === 0;
+
   const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
   const safety = listing && judgeBackupSafety(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
@@ -164,6 +165,17 @@ export async function readGuestBackups(
       await hiddenDetails(call, good.slice(0, 1)),
     ),
   );
+}
+
+/** A hidden storage may hold the recent backup that wasn't found, or the second copy that an answer with a listing asks for. */
+function doHiddenStoragesMatter(storages: readonly StorageBackups[], listing: ServerListing | undefined, now: number): boolean {
+  const hasRecentBackup = storages.some(({ newest }) => newest?.time !== undefined && newest.time > now - RECENT_SECONDS);
+  return !hasRecentBackup || listing !== undefined;
+}
+
+/** Ignores other nodes' local storages, because what they hold is no second copy to count on. */
+function hasUnlistedPlace(places: readonly LocationReading[], guest: Guest): boolean {
+  return places.some(({ state, node }) => state !== 'read' && (node === undefined || node === guest.node));
 }
 
 /** Sums up the copies on each storage. A storage that couldn't be read is only counted, or it would appear to have no backups. */

@@ -38,24 +38,11 @@ export async function readLeftOut(
   definitions: readonly StorageDefinition[],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const enabledJobs = (jobs ?? []).filter((job) => job.enabled);
-  const jobVolumes = await fanOut(
-    call,
-    enabledJobs.slice(0, capFor(call, MAX_JOBS)),
-    () => ({}),
-    async ({ id }) => {
-      const { data } = await call.get('/cluster/backup/{id}/included_volumes', { id });
-      return { leftOut: parseIncludedVolumes(data), withMounts: guestsWithMounts(data) };
-    },
-  );
-  const leftOut = new Map(jobVolumes.results.flatMap(({ data }) => [...data.leftOut]));
-  const isSelectedBy = (jobList: readonly BackupJob[], guest: Guest): boolean => jobList.some((job) => jobSelects(job, guest));
-  const answeredJobs = jobVolumes.results.map(({ item }) => item);
-  const guestsWithoutAnswer = guests.filter(
-    (guest) => jobs === undefined || (isSelectedBy(enabledJobs, guest) && !isSelectedBy(answeredJobs, guest)),
-  );
+  const jobVolumes = await readJobVolumes(call, enabledJobs);
+  const { leftOut, vmidsWithMounts } = jobVolumes;
+  const guestsWithoutAnswer = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
 
   // A job lists a volume as included even if it skips its path, so containers with mount points need a closer check.
-  const vmidsWithMounts = new Set(jobVolumes.results.flatMap(({ data }) => data.withMounts));
   const containers = guests.filter(({ vmid, node }) => vmidsWithMounts.has(vmid) && isOnline(nodes, node));
   const patterns = await readNodePatterns(call, containers, enabledJobs);
   const exclusions = { jobs: enabledJobs, nodePatterns: patterns.data };
@@ -85,6 +72,23 @@ export async function readLeftOut(
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${guestsToRead.length} guests; use node= or pool=`,
     ),
   );
+}
+
+/** Asks each job for its volumes, and merges the answers. */
+async function readJobVolumes(call: Call, jobs: readonly BackupJob[]) {
+  const noLocation = () => ({});
+  const { results, gaps } = await fanOut(call, jobs.slice(0, capFor(call, MAX_JOBS)), noLocation, async ({ id }) => {
+    const { data } = await call.get('/cluster/backup/{id}/included_volumes', { id });
+    return { leftOut: parseIncludedVolumes(data), withMounts: guestsWithMounts(data) };
+  });
+  return {
+    gaps,
+    leftOut: new Map(results.flatMap(({ data }) => [...data.leftOut])),
+    vmidsWithMounts: new Set(results.flatMap(({ data }) => data.withMounts)),
+    /** Whether jobs select the guest, but none of them answered. */
+    isUnanswered: (guest: Guest): boolean =>
+      jobs.some((job) => jobSelects(job, guest)) && !results.some(({ item: job }) => jobSelects(job, guest)),
+  };
 }
 
 /**
@@ -121,8 +125,8 @@ export async function readLeftOutByConfigs(
   definitions: readonly StorageDefinition[],
 ): Promise<ReadonlyMap<number, LeftOut>> {
   const guestsWithScratchDisks = guests.filter(({ guest, config }) => {
-    const { volumes, data } = leftOutByConfig(guest, config, definitions);
-    return data.length < volumes.length;
+    const { volumes: excluded, data: excludedWithData } = leftOutByConfig(guest, config, definitions);
+    return excludedWithData.length < excluded.length;
   });
   const { data: fileSystems } = await readExcludedFileSystems(call, guestsWithScratchDisks);
   return new Map(

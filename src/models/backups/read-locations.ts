@@ -30,17 +30,14 @@ export async function readLocations(
   guest?: GuestId,
 ): Promise<Reading<SearchedStorages>> {
   const pendingListing = readServerListing(call);
+  // Only a storage on a backup server has to wait for the servers' listing. The others are read at once.
+  const readUnlessServerLists = async (place: StorageLocation): Promise<ListedCopies | undefined> => {
+    if (place.plugin === 'pbs' && isListedByServer((await pendingListing).data, place.storage)) return undefined;
+    return readLocation(call, place, guest);
+  };
   const [{ data: listing, ...gaps }, clusterLists] = await Promise.all([
     pendingListing,
-    fanOut(
-      call,
-      places,
-      ({ node, storage }) => ({ node, storage }),
-      async (place) =>
-        place.plugin === 'pbs' && isListedByServer((await pendingListing).data, place.storage)
-          ? undefined
-          : readLocation(call, place, guest),
-    ),
+    fanOut(call, places, ({ node, storage }) => ({ node, storage }), readUnlessServerLists),
   ]);
   const readingByPlace = new Map(clusterLists.results.map(({ item, data }) => [item, data]));
   const searched = {

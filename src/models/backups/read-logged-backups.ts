@@ -3,6 +3,7 @@
 import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { readVisibleJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
@@ -53,12 +54,7 @@ export async function addLoggedBackups(
 
   // Read the history, searching harder for the backups that no list shows.
   const offStorages = mergeStorages(inventory, definitions).filter((storage) => isOffNow(storage, searchedPlaces));
-  const placesWithoutList = [
-    ...searchedPlaces.filter((place) => usesLogs(place) || place.state === 'unreachable'),
-    ...offStorages,
-  ];
-  const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
-  const unlisted = new Set([...placesWithoutList.map(({ storage }) => storage), ...directories]);
+  const unlisted = nameUnlistedTargets(searchedPlaces, offStorages, jobs);
   const search = { ...query, unlisted, lacksList: searchedPlaces.some(usesLogs), followsMoves: true };
   const { data: history, ...historyGaps } = await readBackupHistory(
     call,
@@ -68,27 +64,54 @@ export async function addLoggedBackups(
   );
   const runs = unique(allGuests.map(({ vmid }) => vmid)).flatMap((vmid) => history.byGuest.get(vmid) ?? []);
 
-  // The logs also stand in for a storage that is usually off, as long as it is on for its jobs.
-  const offButInUse = offStorages.filter(
-    ({ storage }) => runs.some((run) => run.storage === storage) && !wasOffAtLastRun(history, storage),
-  );
-  const absences = await readAbsences(call, offButInUse, inventory);
-  const asleep = offButInUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
-  const places = markAsleep(searchedPlaces, asleep).map((place) =>
-    wasOffAtLastRun(history, place.storage) ? { ...place, standIn: undefined } : place,
-  );
+  const { data: asleep, ...absenceGaps } = await readAsleepStorages(call, inventory, offStorages, runs, history);
+  const places = markAsleep(searchedPlaces, asleep).map((place) => withoutStandInIfBroken(place, history));
 
-  const guestJobs = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
-  const isUnused = (storage: string): boolean =>
-    query.isBrief === true && guestJobs !== undefined && !guestJobs.flatMap(targetStoragesOf).includes(storage);
+  const storagesOfInterest = query.isBrief && jobs !== undefined ? listJobStorages(jobs, guests) : 'all';
   const backups = [...clusterBackups.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
   const byGuest = clusterBackups.byGuest.filter(({ storage }) => !server.refused.has(storage));
   return withGaps(
     { ...clusterBackups, places, byGuest, backups, history, historyGaps },
-    ...places.map((place) => gapsOf(place, place.standIn === 'asleep' || isUnused(place.storage))),
+    ...places.map((place) => gapsOf(place, storagesOfInterest)),
     places.some(usesLogs) ? historyGaps : NO_GAPS,
-    absences,
+    absenceGaps,
   );
+}
+
+/** Names the storages whose backups no list shows, and the plain directories that jobs write to. */
+function nameUnlistedTargets(
+  places: readonly LocationReading[],
+  offStorages: readonly Storage[],
+  jobs: readonly BackupJob[] = [],
+): ReadonlySet<string> {
+  const placesWithoutList = places.filter((place) => usesLogs(place) || place.state === 'unreachable');
+  const directories = jobs.flatMap(({ directory }) => directory ?? []);
+  return new Set([...[...placesWithoutList, ...offStorages].map(({ storage }) => storage), ...directories]);
+}
+
+/** Of the storages that are off now, returns those that these runs wrote to, and that are often off. */
+async function readAsleepStorages(
+  call: Call,
+  inventory: Inventory,
+  offStorages: readonly Storage[],
+  runs: readonly GuestRun[],
+  history: BackupHistory,
+): Promise<Reading<readonly Storage[]>> {
+  const inUse = offStorages.filter(
+    ({ storage }) => runs.some((run) => run.storage === storage) && !wasOffAtLastRun(history, storage),
+  );
+  const absences = await readAbsences(call, inUse, inventory);
+  return { ...absences, data: inUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes)) };
+}
+
+/** The logs can't vouch for a storage that its last run didn't reach. */
+function withoutStandInIfBroken(place: LocationReading, history: BackupHistory): LocationReading {
+  return wasOffAtLastRun(history, place.storage) ? { ...place, standIn: undefined } : place;
+}
+
+/** The storages of the enabled jobs that may select any of these guests. */
+function listJobStorages(jobs: readonly BackupJob[], guests: LogQuery['guests']): readonly string[] {
+  return jobs.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false)).flatMap(targetStoragesOf);
 }
 
 /** Lets the logs stand in for a place whose list was refused, or wasn't requested because a hanging request blocks its node. */
@@ -105,7 +128,8 @@ async function markRefusedOrBlocked(
   const isBlocked = problems.length > 0 && problems.every(({ isNodeBlocked }) => isNodeBlocked);
   // A storage that a request still waits for may be what blocks the node.
   if (!isBlocked || nodesWaitingFor(call, storage).length > 0) return place;
-  const listedVmids = [...server.asked].filter((vmid) => state === 'guests' && !server.failed.get(vmid)?.includes(storage));
+  const isListedPerGuest = state === 'guests';
+  const listedVmids = isListedPerGuest ? [...server.asked].filter((vmid) => !server.failed.get(vmid)?.includes(storage)) : [];
   return { ...place, standIn: 'blocked', listed: new Set(listedVmids) };
 }
 
@@ -119,16 +143,15 @@ function isPlaceOf({ storage, nodes }: Storage, place: LocationReading): boolean
   return place.storage === storage && (place.node === undefined || nodes.includes(place.node));
 }
 
-/**
- * Whether the last scheduled run to a storage ended before logging its command. The storage may then be broken, not just
- * off.
- */
+/** Whether the last scheduled run to a storage couldn't reach it. The storage may then be broken, not just off. */
 function wasOffAtLastRun({ runs }: BackupHistory, storage: string): boolean {
+  // A run that can't reach its storage ends before it logs its command.
+  const hasReachedStorage = ({ log }: BackupRun): boolean => log?.command !== undefined;
   const isScheduled = ({ task, jobs }: BackupRun): boolean => jobs.some((job) => isOnSchedule(task, job));
-  const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
+  const last = runs.find((run) => run.target === storage && (hasReachedStorage(run) || isScheduled(run)));
   if (last === undefined) return false;
-  // Another node may have reached it in the same night.
-  return !runs.some(({ task, target, log }) => target === storage && log?.command && wasActiveAfter(task, last.task.start ?? 0));
+  // It is enough if any node's run has reached it since that one began.
+  return !runs.some((run) => run.target === storage && hasReachedStorage(run) && wasActiveAfter(run.task, last.task.start ?? 0));
 }
 
 /**
@@ -145,7 +168,10 @@ function markAsleep(places: readonly LocationReading[], asleep: readonly Storage
   );
 }
 
-function gapsOf({ problems = [] }: LocationReading, hasFallback: boolean): Gaps {
+/** Returns a place's problems. If the answer can do without its list, `hasFallback` keeps them out of the headline. */
+function gapsOf({ storage, standIn, problems = [] }: LocationReading, storagesOfInterest: readonly string[] | 'all'): Gaps {
+  const isOfInterest = storagesOfInterest === 'all' || storagesOfInterest.includes(storage);
+  const hasFallback = standIn === 'asleep' || !isOfInterest;
   return problemGaps(problems.map((problem) => (hasFallback ? { ...problem, hasFallback } : problem)));
 }
 

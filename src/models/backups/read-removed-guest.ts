@@ -8,7 +8,7 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { describeBackupFlaws, whyUnusable } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
-import type { GuestRun } from './history/history.ts';
+import type { BackupHistory, GuestRun } from './history/history.ts';
 import { removedGuestExistedSince } from './history/lineage.ts';
 import { copyOfRun, runThatMade } from './history/log-evidence.ts';
 import { searchBackupsOfRemoved } from './history/logs-for-former-backups.ts';
@@ -54,8 +54,9 @@ export async function readRemovedGuest(
     { vmid, type: 'qemu' },
     { vmid, type: 'lxc' },
   ];
+  const onAnyNode = [{ vmid, node: onlineNodes(inventory)[0] ?? '' }];
   const [server, withServerSnapshots] = await Promise.all([
-    readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], clusterBackups.data.byGuest, 1),
+    readServerBackups(call, inventory, onAnyNode, clusterBackups.data.byGuest, onAnyNode.length),
     withSnapshots(call, clusterBackups.data, ofEitherType),
   ]);
   const unreachableSharedStorages = new Set(
@@ -69,31 +70,9 @@ export async function readRemovedGuest(
     extraSearches: [searchBackupsOfRemoved(vmid, unreachableSharedStorages)],
   });
   const { history, backups, places, listing } = withLoggedBackups.data;
-
-  const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
-  const runsThatSavedIt = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
-  const copies = [...backups, ...server.backups]
-    .filter((copy) => copy.vmid === vmid)
-    .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-  const createdAt = removedGuestExistedSince(history, vmid, removal);
-  const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
-  const best = bestCopy(ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined));
-  const lastKeptRun = runsThatSavedIt.find(({ time, fate }) => time >= createdAt && fate === 'kept');
-  const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
-  const guest = {
-    name: lastKeptRun?.part?.name,
-    removal,
-    copies,
-    best,
-    excluded: runThatMade(best, runsThatSavedIt)?.part?.excluded ?? [],
-    outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
-    flaws: describeBackupFlaws(ownCopies, undefined, history.now),
-    others: copies.filter((copy) => !ownCopies.includes(copy)),
-    isByLogs: places.some(usesLogs),
-  };
-  const hasTrace = removal !== undefined || copies.length + runsThatSavedIt.length > 0;
+  const guest = summariseRemovedGuest(vmid, [...backups, ...server.backups], history, places);
   return withGaps(
-    hasTrace ? guest : undefined,
+    guest,
     clusterBackups,
     storageGaps,
     server.gaps,
@@ -101,6 +80,37 @@ export async function readRemovedGuest(
     withLoggedBackups,
     listing?.gaps ?? NO_GAPS,
   );
+}
+
+/** @param places the storages that were searched */
+function summariseRemovedGuest(
+  vmid: number,
+  backups: readonly BackupCopy[],
+  history: BackupHistory,
+  places: readonly LocationReading[],
+): RemovedGuest | undefined {
+  const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
+  const runsThatSavedIt = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
+  const copies = backups.filter((copy) => copy.vmid === vmid).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+  const createdAt = removedGuestExistedSince(history, vmid, removal);
+  const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
+  const best = bestCopy(ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined));
+  const lastKeptRun = runsThatSavedIt.find(({ time, fate }) => time >= createdAt && fate === 'kept');
+  const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
+  const noLock = undefined;
+  const guest = {
+    name: lastKeptRun?.part?.name,
+    removal,
+    copies,
+    best,
+    excluded: runThatMade(best, runsThatSavedIt)?.part?.excluded ?? [],
+    outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
+    flaws: describeBackupFlaws(ownCopies, noLock, history.now),
+    others: copies.filter((copy) => !ownCopies.includes(copy)),
+    isByLogs: places.some(usesLogs),
+  };
+  const hasTrace = removal !== undefined || copies.length + runsThatSavedIt.length > 0;
+  return hasTrace ? guest : undefined;
 }
 
 /** A backup from before its creation is an earlier guest's. One from after its removal, or of the other type, is another cluster's. */

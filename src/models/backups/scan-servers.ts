@@ -63,21 +63,21 @@ export async function scanBackupServers(
   const spansPages = continued || pendingGuests.length > maxGuests;
   const guestLimit = spansPages && limit !== undefined ? Math.min(maxGuests, limit) : maxGuests;
   const server = await readServerBackups(call, inventory, pendingGuests, servers, guestLimit);
-  if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
-  const previousVmid = continued ? Number(cursor?.[1] ?? 0) : 0;
-  const isReached = (vmid: number): boolean =>
-    server.stoppedAfter === undefined || server.asked.has(vmid) || server.failed.has(vmid);
-  // A report reads the guests in another order, so the last VMID that was read needn't be the highest.
+  const haveAllRefused = server.refused.size === servers.length;
+  if (haveAllRefused && !continued) return { ...NO_SCAN, server };
+
+  const hasStoppedEarly = server.stoppedAfter !== undefined;
+  const lastVmidOfPreviousPage = continued ? Number(cursor?.[1] ?? 0) : 0;
+  const wasTried = (vmid: number): boolean => server.asked.has(vmid) || server.failed.has(vmid);
+  const isOnThisPage = (vmid: number): boolean => vmid > lastVmidOfPreviousPage && (!hasStoppedEarly || wasTried(vmid));
+  // The next page resumes after the highest VMID. That needn't be the last one read, since a report reads in another order.
   const highestVmid = server.stoppedAfter && Math.max(...server.asked, ...server.failed.keys());
+  const why = `${servers.map(({ storage }) => storage).join(', ')} can only be read one guest at a time`;
   return {
     server,
-    byNumber: spansPages || server.stoppedAfter !== undefined,
+    byNumber: spansPages || hasStoppedEarly,
     continued,
-    unfinished: resumePoint(
-      SCAN_KEY_PREFIX,
-      highestVmid,
-      `${servers.map((backupServer) => backupServer.storage).join(', ')} can only be read one guest at a time`,
-    ),
-    looksAt: (vmid) => vmid > previousVmid && isReached(vmid),
+    unfinished: resumePoint(SCAN_KEY_PREFIX, highestVmid, why),
+    looksAt: isOnThisPage,
   };
 }

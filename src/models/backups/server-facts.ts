@@ -26,14 +26,25 @@ export function withServerFacts(
   const doubtful = new Set([...groupBy(copies, ({ storage }) => storage).values()].flatMap(findDoubtfulCopies));
   return copies.map((copy) => {
     if (doubtful.has(copy)) return { ...copy, isDoubtful: true };
-    if (copy.source !== 'dry-run' && copy.source !== 'log') return copy;
-    const site = listing?.unjoined.get(copy.storage);
-    if (site !== undefined && listing?.gaps.problems.some((problem) => leavesSiteUnread(problem, site)))
-      return { ...copy, server: 'silent' };
-    const isOnServer =
-      site !== undefined || definitions.some((definition) => definition.storage === copy.storage && definition.plugin === 'pbs');
-    return isOnServer ? { ...copy, server: 'not-asked' } : copy;
+    // Neither a prune dry run nor a task's log shows a verification.
+    const lacksVerification = copy.source === 'dry-run' || copy.source === 'log';
+    const server = lacksVerification ? whyServerUnread(copy.storage, listing, definitions) : undefined;
+    return server === undefined ? copy : { ...copy, server };
   });
+}
+
+/** Returns `silent` after a temporary problem, or else `not-asked`; undefined if the storage isn't on a backup server. */
+function whyServerUnread(
+  storage: string,
+  listing: ServerListing | undefined,
+  definitions: readonly StorageDefinition[],
+): BackupCopy['server'] {
+  // `unjoined` has the site (server and datastore) of each storage that its backup server hasn't listed.
+  const site = listing?.unjoined.get(storage);
+  if (site !== undefined)
+    return listing?.gaps.problems.some((problem) => leavesSiteUnread(problem, site)) ? 'silent' : 'not-asked';
+  const isOnServer = definitions.some((definition) => definition.storage === storage && definition.plugin === 'pbs');
+  return isOnServer ? 'not-asked' : undefined;
 }
 
 /**
@@ -42,7 +53,10 @@ export function withServerFacts(
  */
 function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
   if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
-  return datastore === undefined || site === siteAt({ server, datastore: datastore.replace(/\/.*/, '') });
+  // Storages are matched to a server by its certificate. If the whole server fails, that is unknown, so any site may be on it.
+  if (datastore === undefined) return true;
+  const withoutNamespace = datastore.replace(/\/.*/, '');
+  return site === siteAt({ server, datastore: withoutNamespace });
 }
 
 /** Takes a guest's copies on one storage, and returns those that a failed verification of another puts in doubt. */

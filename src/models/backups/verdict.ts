@@ -104,8 +104,9 @@ export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageO
   if (guest.template) return notRecentVerdict('template', evidence, undefined, now);
   if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknownVerdict('hidden', undefined);
   if (targets?.length === 0) return judgeWithoutJob(evidence, now);
-  // Without the schedules, an age can only be held against an explicit max_age.
-  if (ageLimit === undefined || (targets === undefined && age === undefined)) return unknownVerdict('hidden', ageLimit);
+  // If the jobs can't be read, a verdict takes both an explicit max_age and a backup to hold against it.
+  const areJobsUnread = targets === undefined;
+  if (ageLimit === undefined || (areJobsUnread && age === undefined)) return unknownVerdict('hidden', ageLimit);
   if (overdueJobs.length > 0 && mayHaveNewer(evidence, overdueJobs, maxAge))
     return unknownVerdict('hidden', strictestMaxAge(overdueJobs));
   const areAllOverdueOutOfReach = overdueJobs.length > 0 && provenOverdueJobs.length === 0;

@@ -10,6 +10,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
+import type { GuestRun } from './history.ts';
 import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
 /**
@@ -38,7 +39,8 @@ export function traceSnapshots(
   snapshots: readonly Backup[],
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
-  const isBackupRunningUnlisted = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
+  const isTaskListUnread = guest !== undefined && !Number.isFinite(history.listedSince.get(guest.node));
+  const isBackupRunningUnlisted = guest?.lock === 'backup' && isTaskListUnread;
   let hasUsableSnapshot = false;
   let hasNewerFailure = false;
   for (const snapshot of snapshots) {
@@ -81,28 +83,54 @@ function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: 
 
 /**
  * Judges a snapshot by the runs that span its time. There can be several: one on each node, and those waiting for a node's
- * backup lock. What a log says about the guest outranks a guess from a task's state, and a log that names this very snapshot
- * ends the search.
+ * backup lock. What a log says about the guest outranks a guess from a task's state.
  */
 function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
   if (runs.length > 0 && haveAllSucceeded(runs)) return 'whole';
-  let likeliest: Completion = 'untraced';
-  for (const run of runs) {
-    const guestPart = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
-    const namesSnapshot = guestPart?.snapshotTime !== undefined && guestPart.snapshotTime === snapshot.time;
-    const hasOtherTarget = run.target !== undefined && run.target !== snapshot.storage;
-    if (!namesSnapshot && hasOtherTarget) continue;
-    if (guestPart === undefined) {
-      if (likeliest === 'untraced') likeliest = guessFromTask(run, guest);
-      continue;
-    }
-    const namesOtherSnapshot = !namesSnapshot && guestPart.snapshotTime !== undefined;
-    if (namesOtherSnapshot && runs.length > 1) continue;
+  const candidates = runs
+    .map((run) => toCandidate(run, snapshot))
+    .filter((candidate) => mayHaveMade(candidate, snapshot, runs.length));
+  return judgeByLogs(candidates) ?? guessFromTasks(candidates, guest);
+}
+
+/** A run that may have made a snapshot. */
+interface Candidate {
+  readonly run: BackupRun;
+  /** The part of its log about the snapshot's guest, if there is one. */
+  readonly guestPart: GuestRun['part'];
+  /** Whether that part names this very snapshot. */
+  readonly namesSnapshot: boolean;
+}
+
+function toCandidate(run: BackupRun, snapshot: Backup): Candidate {
+  const guestPart = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
+  return { run, guestPart, namesSnapshot: guestPart?.snapshotTime !== undefined && guestPart.snapshotTime === snapshot.time };
+}
+
+function mayHaveMade({ run, guestPart, namesSnapshot }: Candidate, snapshot: Backup, runCount: number): boolean {
+  if (namesSnapshot) return true;
+  const hasOtherStorage = run.target !== undefined && run.target !== snapshot.storage;
+  if (hasOtherStorage) return false;
+  const namesOtherSnapshot = guestPart?.snapshotTime !== undefined;
+  const isOnlyRun = runCount === 1;
+  return isOnlyRun || !namesOtherSnapshot;
+}
+
+/** Goes through the logs until one shows a success, or names the snapshot. Returns undefined if none mentions the guest. */
+function judgeByLogs(candidates: readonly Candidate[]): Completion | undefined {
+  let completion: Completion | undefined;
+  for (const { run, guestPart, namesSnapshot } of candidates) {
+    if (guestPart === undefined) continue;
     if (guestPart.result === 'ok' || guestPart.isSaved || hasSucceeded(run.task)) return 'whole';
-    likeliest = guestPart.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
+    completion = guestPart.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
     if (namesSnapshot) break;
   }
-  return likeliest;
+  return completion;
+}
+
+function guessFromTasks(candidates: readonly Candidate[], guest: Guest | undefined): Completion {
+  const guesses = candidates.map(({ run }) => guessFromTask(run, guest));
+  return guesses.find((guess) => guess !== 'untraced') ?? 'untraced';
 }
 
 /**

@@ -85,7 +85,8 @@ function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[])
   const similarityIfScheduled = ({ log }: BackupRun): number =>
     log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
   const similarity = similarityIfScheduled(run);
-  if (similarity === 0 || similarity === 1) return false;
+  const sharesOnlySomeGuests = similarity !== 0 && similarity !== 1;
+  if (!sharesOnlySomeGuests) return false;
   const pause = longestPause(job.schedule ?? '') ?? 0;
   return runs.some(
     (other) => other.jobs.includes(job) && followsWithin(pause, run.task, other.task) && similarityIfScheduled(other) === 1,
@@ -190,15 +191,31 @@ function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): re
  * Whether the job's run would have had this task's id. The id is the VMID if the run had just one guest on the node, and is
  * missing otherwise.
  */
-function fitsTaskId({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
-  const isForOneGuest = task.id !== undefined;
-  if (!isForOneGuest && (job.selection.kind === 'all' || vmids.length > 1)) return true;
-  const previousRun = loggedTasks.find((other) => newestTaskFirst(task, other) < 0);
+function fitsTaskId(candidate: Candidate, task: Task): boolean {
+  return task.id === undefined ? fitsMultiGuestTask(candidate, task) : fitsSingleGuestTask(candidate, task);
+}
+
+/** Whether the job has several guests on the node today, or had at its previous run. */
+function fitsMultiGuestTask({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
+  if (job.selection.kind === 'all' || vmids.length > 1) return true;
+  const previousRun = findTaskBefore(task, loggedTasks);
+  return previousRun !== undefined && previousRun.id === undefined;
+}
+
+/** Whether the task's guest is the job's only one on the node today, or was at its previous run. */
+function fitsSingleGuestTask({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
+  const previousRun = findTaskBefore(task, loggedTasks);
+  if (previousRun !== undefined && looksManual(task, job, previousRun)) return false;
+  const isOnlyGuestToday = vmids.length === 1 && vmids[0] === task.id;
+  return isOnlyGuestToday || previousRun?.id === task.id;
+}
+
+/** Whether a task began off the schedule and before the job was due again, as a guest's "Backup now" would. */
+function looksManual(task: Task, job: BackupJob, previousRun: Task): boolean {
   const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
-  const isTooSoonForJob = previousRun !== undefined && followsWithin(pause, task, previousRun) && !isOnSchedule(task, job);
-  // Such a task could just as well be the guest's "Backup now".
-  if (isForOneGuest && isTooSoonForJob) return false;
-  // The job may have gained or lost guests since, so its previous run counts as well as today's guests.
-  if (previousRun !== undefined && previousRun.id === task.id) return true;
-  return vmids.length === 1 && vmids[0] === task.id;
+  return followsWithin(pause, task, previousRun) && !isOnSchedule(task, job);
+}
+
+function findTaskBefore(task: Task, newestFirst: readonly Task[]): Task | undefined {
+  return newestFirst.find((other) => newestTaskFirst(task, other) < 0);
 }

@@ -65,21 +65,31 @@ function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: num
  */
 export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
   const changes = listIdentityChanges(history, guest.vmid);
-  // When the guest that had the VMID at `time` was created. A restore is followed back to the guest in its backup.
-  const creationOfGuestAt = (time: number): number => {
-    const change = changes.find(({ start = 0 }) => start < time);
-    if (change?.start === undefined) return 0;
-    if (!isTaskType(change, 'restore')) return change.start;
-    const restoredBackupTime = findRestoredBackupTime(history, change, guest, backupTimes);
-    if (restoredBackupTime === undefined) return change.start;
-    return creationOfGuestAt(Math.min(restoredBackupTime, change.start));
-  };
-  const currentGuestCreation = creationOfGuestAt(Number.POSITIVE_INFINITY);
-  // Another guest may have been backed up under the VMID before this one was restored. Only later backups then count.
-  const otherGuestsBackupTime = backupTimes.find(
-    (time) => time >= currentGuestCreation && creationOfGuestAt(time) !== currentGuestCreation,
-  );
-  return otherGuestsBackupTime === undefined ? currentGuestCreation : otherGuestsBackupTime + 1;
+  const findBackupTime = (restore: Task) => findRestoredBackupTime(history, restore, guest, backupTimes);
+  const createdAt = traceCreation(Number.POSITIVE_INFINITY, changes, findBackupTime);
+  // Between this guest's removal and its restore, another may have had the VMID. Only backups after that one's last count.
+  const isOtherGuestsBackup = (time: number): boolean => traceCreation(time, changes, findBackupTime) !== createdAt;
+  const otherGuestsLastBackup = backupTimes.find((time) => time >= createdAt && isOtherGuestsBackup(time));
+  return otherGuestsLastBackup === undefined ? createdAt : otherGuestsLastBackup + 1;
+}
+
+/**
+ * Returns when the guest that had the VMID at `time` was created, by going back through the changes. If 101 was created in
+ * May, destroyed in July and restored in August from June's backup, the search jumps from August to June, and then finds May.
+ *
+ * @param findBackupTime gives the time of the backup that a restore used, or undefined if that is another guest's
+ */
+function traceCreation(time: number, changes: readonly Task[], findBackupTime: (restore: Task) => number | undefined): number {
+  let searchBefore = time;
+  for (const change of changes) {
+    const { start = 0 } = change;
+    if (start >= searchBefore) continue;
+    const backupTime = isTaskType(change, 'restore') ? findBackupTime(change) : undefined;
+    const beginsNewGuest = backupTime === undefined;
+    if (beginsNewGuest) return start;
+    searchBefore = Math.min(backupTime, start);
+  }
+  return 0;
 }
 
 /**

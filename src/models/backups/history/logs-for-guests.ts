@@ -45,35 +45,42 @@ export interface GroupInJob extends GuestGroup {
   readonly job: BackupJob;
 }
 
+/**
+ * Groups the guests for which `listRunsOf` returns the very same array. That works because `derive` and `derivedBy` memoise
+ * the arrays. A guest with an array of its own is simply searched for alone.
+ */
 export function groupGuestsByRuns(history: BackupHistory, query: HistoryQuery): readonly GuestGroup[] {
-  return [...groupBy(query.guests, (guest) => listRunsOf(guest, history, query))].map(([runs, guests]) => ({
-    query,
-    guests,
-    runs,
-  }));
+  const guestsByRuns = groupBy(query.guests, (guest) => listRunsOf(guest, history, query));
+  return [...guestsByRuns].map(([runs, guests]) => ({ query, guests, runs }));
 }
 
-/** Returns the runs since a guest's creation, on the nodes where it has been. Guests with the same runs mostly share one array. */
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
-  const hostNodes = hostNodesOf(history, guest.vmid, guest.node);
-  // The creation time is ignored if backups can be listed, because a search then ends after a log or two anyway.
-  const created = lacksList ? guestExistsSince(history, guest.vmid) : 0;
-  const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
-  const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'destroy'));
-  const runs =
-    hostNodes.length === 1 && !hasOwnRuns
-      ? derive(runsOn(history, guest.node), listMultiGuestRuns)
-      : hostNodes
-          .flatMap((node) => tasksOf(runsOn(history, node)))
-          .filter((task) => mayHaveSaved(task, guest, history.now))
-          .sort(newestTaskFirst);
-  if (created === 0) return runs;
-  const countSinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, created)) + 1;
-  // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
-  return takeNewest(runs, countSinceCreation + (isReused ? SPOT_CHECK_RUNS : 0));
+  const runs = listRunsOnHostNodes(guest, history);
+  // With a list, a search ends after a log or two, so the old runs needn't be dropped.
+  return lacksList ? dropRunsBeforeCreation(runs, guest, history) : runs;
 }
 
-/** Cached, so that equal slices are the same array: guests are grouped by its identity. */
+/** Returns the runs that may have saved a guest, on all the nodes where it has been. */
+function listRunsOnHostNodes(guest: Guest, history: BackupHistory): readonly Task[] {
+  const hostNodes = hostNodesOf(history, guest.vmid, guest.node);
+  const wasBackedUpAlone = history.tasksByGuest.get(guest.vmid)?.some((task) => isTaskType(task, 'backup'));
+  if (hostNodes.length === 1 && !wasBackedUpAlone) return derive(runsOn(history, guest.node), listMultiGuestRuns);
+  return hostNodes
+    .flatMap((node) => tasksOf(runsOn(history, node)))
+    .filter((task) => mayHaveSaved(task, guest, history.now))
+    .sort(newestTaskFirst);
+}
+
+function dropRunsBeforeCreation(runs: readonly Task[], { vmid }: Guest, history: BackupHistory): readonly Task[] {
+  const createdAt = guestExistsSince(history, vmid);
+  const isCreationUnknown = createdAt === 0;
+  if (isCreationUnknown) return runs;
+  const countSinceCreation = runs.findLastIndex((task) => wasActiveAfter(task, createdAt)) + 1;
+  // If the VMID was used before, a few earlier runs are kept. They show that the backups under it are another guest's.
+  const isVmidReused = history.tasksByGuest.get(vmid)?.some((task) => isTaskType(task, 'destroy'));
+  return takeNewest(runs, countSinceCreation + (isVmidReused ? SPOT_CHECK_RUNS : 0));
+}
+
 const takeNewest = derivedBy((runs: readonly Task[], count: number) => (count < runs.length ? runs.slice(0, count) : runs));
 
 function listMultiGuestRuns(runs: readonly BackupRun[]): readonly Task[] {
@@ -89,7 +96,7 @@ export function lastKeptBackupTime(results: readonly GuestRun[]): number {
 interface MissingBackup {
   readonly guest: Guest;
   /** The time of its last known backup on the job's storage, or 0. */
-  readonly last: number;
+  readonly lastBackupAt: number;
   readonly isFailing: boolean;
   /** True if no list shows the backups on that storage. */
   readonly restsOnLogs: boolean;
@@ -107,9 +114,9 @@ function findMissingBackups(group: GroupInJob, history: BackupHistory): readonly
   return guests.flatMap((guest) => {
     const target = job.directory ?? targetStorageOn(job, guest.node);
     const results = ownRunsOf(history, guest).filter(({ storage }) => target === undefined || storage === target);
-    const last = lastKeptBackupTime(results);
-    if (last >= since || awaitsFirstRun(history, job, guest)) return [];
-    return { guest, last, isFailing: results.some(({ ok }) => !ok), restsOnLogs: query.unlisted?.has(target) === true };
+    const lastBackupAt = lastKeptBackupTime(results);
+    if (lastBackupAt >= since || awaitsFirstRun(history, job, guest)) return [];
+    return { guest, lastBackupAt, isFailing: results.some(({ ok }) => !ok), restsOnLogs: query.unlisted?.has(target) === true };
   });
 }
 
@@ -124,10 +131,19 @@ export function searchLastJobBackups(group: GroupInJob, initialHistory: BackupHi
     const nodeRuns = nodes.flatMap((node) => runsOn(history, node));
     const otherJobsRuns = new Set(tasksOf(nodeRuns.filter((run) => isOtherJobsRun(run, job))));
     const runs = likeliest.filter((task) => !otherJobsRuns.has(task));
-    // Guests that were last saved by the same run need the same logs.
-    const byNeededLogs = groupBy(missing, ({ isFailing, last }) => `${isFailing} ${last && endedSince(last, runs).length}`);
-    return [...byNeededLogs.values()].flatMap(([first]) => chooseRuns(first, endedSince(first.last, runs), group, history));
+    return dropEquivalent(missing, runs).flatMap((backup) =>
+      chooseRuns(backup, endedSince(backup.lastBackupAt, runs), group, history),
+    );
   };
+}
+
+/** Keeps one of the missing backups that need the same logs: their guests were last saved by the same run, and fare alike. */
+function dropEquivalent(missing: readonly MissingBackup[], runs: readonly Task[]): readonly MissingBackup[] {
+  const equivalents = groupBy(missing, ({ isFailing, lastBackupAt }) => {
+    const runsSinceBackup = lastBackupAt === 0 ? 0 : endedSince(lastBackupAt, runs).length;
+    return `${isFailing} ${runsSinceBackup}`;
+  });
+  return [...equivalents.values()].map(([first]) => first);
 }
 
 /**
@@ -170,37 +186,41 @@ export function searchOtherNodes(group: GroupInJob): Search {
     const isJobKnown = history.runs.some((run) => run.log?.command && isReadRunOf(job, run));
     const runsShowingJobsGuests = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, SPOT_CHECK_RUNS);
     if (!first.restsOnLogs) return runsShowingJobsGuests;
-    // For a moment after a move, a guest still shows its former uptime. Only a logged failure proves where it was.
-    const beforeMove = recent.filter((task) =>
-      missing.some(({ guest, isFailing }) => !isFailing || mayHaveSaved(task, guest, history.now)),
-    );
-    return [
-      ...runsShowingJobsGuests,
-      ...beforeMove,
-      ...endedBefore(dueSince(group, history), possibleRuns).slice(0, SPOT_CHECK_RUNS),
-    ];
+    const runsOnFormerNodes = recent.filter((task) => missing.some((backup) => mayBeInRun(backup, task, history.now)));
+    const runsShowingJobIsOld = endedBefore(dueSince(group, history), possibleRuns).slice(0, SPOT_CHECK_RUNS);
+    return [...runsShowingJobsGuests, ...runsOnFormerNodes, ...runsShowingJobIsOld];
   };
 }
 
 /**
- * Searches for a few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a
- * second copy.
+ * Whether a run on any node may hold the missing backup. `mayHaveSaved` rules runs out by the guest's uptime, which is wrong
+ * for a moment after a move. So it is only trusted if a logged failure proves where the guest was.
  */
+function mayBeInRun({ guest, isFailing }: MissingBackup, task: Task, now: number): boolean {
+  return !isFailing || mayHaveSaved(task, guest, now);
+}
+
+/** Searches for a few backups by hand or by a script, which can be newer than the jobs'. */
 export function searchManualBackups({ query, guests, runs }: GuestGroup): Search {
   const singleGuestRuns = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
+  const sampleManualRuns = (since: number) => latestPerTimeOfDay(endedSince(since, singleGuestRuns)).slice(0, SPOT_CHECK_RUNS);
   return (history) => {
-    const allSavedAt = Math.min(...guests.map((guest) => lastKeptBackupTime(ownRunsOf(history, guest))));
+    const oldestLastBackup = Math.min(...guests.map((guest) => lastKeptBackupTime(ownRunsOf(history, guest))));
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
-    const newerSince = Math.max(allSavedAt, weekAgo);
-    const manualRuns = endedSince(query.lacksList ? Math.min(allSavedAt, weekAgo) : newerSince, singleGuestRuns);
-    const newest = endedSince(newerSince, runs.slice(0, SPOT_CHECK_RUNS));
-    // A list shows what a job made while the guest was still in it, so only the unscheduled runs can add anything.
-    const scheduledRuns = findDueJobs(
-      newest.filter(hasSucceeded),
-      query.lacksList ? [] : history.jobs.filter(({ enabled }) => enabled),
-    );
-    return [...newest.filter((task) => !scheduledRuns.has(task)), ...latestPerTimeOfDay(manualRuns).slice(0, SPOT_CHECK_RUNS)];
+    // Only a run since then can have made a recent backup that is newer than the known ones.
+    const since = Math.max(oldestLastBackup, weekAgo);
+    const newestRuns = endedSince(since, runs.slice(0, SPOT_CHECK_RUNS));
+    // Without a list, older manual runs are wanted too, because they can show a second copy.
+    if (query.lacksList) return [...newestRuns, ...sampleManualRuns(Math.min(oldestLastBackup, weekAgo))];
+    // A list already shows what the jobs made.
+    return [...dropSuccessfulJobRuns(newestRuns, history), ...sampleManualRuns(since)];
   };
+}
+
+function dropSuccessfulJobRuns(runs: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
+  const enabledJobs = jobs.filter(({ enabled }) => enabled);
+  const dueJobsByRun = findDueJobs(runs.filter(hasSucceeded), enabledJobs);
+  return runs.filter((task) => !dueJobsByRun.has(task));
 }
 
 /** Searches the deletions that may have removed a guest's known backups. Returns undefined if the guest has had none. */
