@@ -63,6 +63,7 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
 /** Returns the backup that is being written now, which looks like an interrupted one. Expects the newest first. */
 export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
+  // Backups that a prune dry run lists have been matched to their tasks already. For the others, the guest's lock decides.
   if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
   if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return undefined;
   return now - (newest.time ?? 0) < DAY ? newest : undefined;

@@ -26,7 +26,10 @@ function rankOf({ plugin, shared, node }: StorageLocation, guestNode: string): n
   return node === guestNode ? 2 : 3;
 }
 
-/** Finds where a shared directory isn't mounted: the node reports its own root file system, and not what the others see. */
+/**
+ * Finds the nodes on which a shared directory isn't mounted. A row is one node's view of one storage. Without the mount, it
+ * has the size of that node's root file system, unlike the other nodes' rows.
+ */
 function findUnmountedRows(rows: readonly StorageRow[], { nodes }: Inventory): readonly StorageRow[] {
   const directories = rows.filter(({ shared, plugin }) => shared && plugin === 'dir');
   return [...groupBy(directories, ({ storage }) => storage).values()].flatMap((storageRows) => {
@@ -58,6 +61,7 @@ export function backupLocations(
   const unmounted = new Set(findUnmountedRows(backupStorages, inventory));
   const isShared = (row: StorageRow): boolean => row.shared && !unmounted.has(row);
   const candidates = backupStorages.filter((row) => isShared(row) || row.node === guestNode || everywhere);
+  // A shared storage is read once, preferably through the guest's node. A local one is read on each node.
   const groups = groupBy(candidates, (row) => (isShared(row) ? row.storage : `${row.storage}\n${row.node}`));
   const places: StorageLocation[] = [];
   const unreachable: ReadProblem[] = [];

@@ -1,4 +1,7 @@
-/** Which of a guest's backups to restore from. */
+/**
+ * Chooses which of a guest's backups to restore from. One backup can have several copies, with the same time, because backup
+ * servers sync them between datastores.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import { type BackupCopy, isSound } from './copy.ts';
@@ -49,7 +52,7 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   if (best.source === 'log') return `the last logged backup is ${age}, on ${storageText(best)}`;
   const verification = verificationOf(best);
   const place = `the best copy is ${age}, on ${best.storage}`;
-  // Only a backup server verifies.
+  // Only a backup server verifies, so a backup that has no verification state at all isn't called "not verified".
   if (verification === 'no' && best.verification === undefined) return place;
   const hasPassedSomewhere = verification === 'unseen' && best.verification === 'ok';
   const verified = hasPassedSomewhere ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];

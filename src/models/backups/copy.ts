@@ -14,7 +14,7 @@ export interface BackupCopy {
    * - `log`: a backup task's log
    */
   readonly source: 'content' | 'dry-run' | 'snapshot' | 'group' | 'log';
-  /** Set if only its group was read: it is the newest of this many. */
+  /** How many backups its group has. Only set if they weren't read one by one, so that this entry represents them all. */
   readonly standsFor?: number | undefined;
   /** Where it lies: a storage's id, or a place on a backup server. */
   readonly storage: string;
@@ -49,11 +49,11 @@ export interface BackupCopy {
   readonly verifiedAt?: number | undefined;
   /** The id of the task that verified it, if the cluster lists it. */
   readonly verifyTask?: string | undefined;
-  /** Set if only a backup server could show its verification: `silent` if one is configured, but didn't answer. */
+  /** Set if its verification is unknown because its backup server wasn't read: that wasn't asked, or didn't answer. */
   readonly server?: 'not-asked' | 'silent' | undefined;
   /** True if it hasn't failed itself, but may need a chunk that was found bad or missing, and hasn't passed verification since. */
   readonly isDoubtful?: boolean | undefined;
-  /** False if the result was synced from another copy; undefined if that can't be told. */
+  /** Whether the verification read this very copy. False if its result came along with a sync; undefined if unknown. */
   readonly isVerifiedHere?: boolean | undefined;
   /** First line of the notes. */
   readonly notes: string | undefined;
@@ -69,7 +69,7 @@ export function sourceOf({ source }: BackupCopy): BackupSource {
   return source === 'snapshot' || source === 'group' ? 'backup-server' : 'storage-list';
 }
 
-/** Whether a configured backup server knows if this backup failed verification, and that wasn't read. */
+/** Whether the backup's verification wasn't read, although a configured backup server knows it. */
 export function isUnchecked({ source, server }: BackupCopy): boolean {
   return source === 'group' || server === 'silent';
 }
@@ -139,7 +139,7 @@ const MANUAL_LABEL =
 export function otherGuestNameOn(copy: BackupCopy, guest: { readonly name: string | undefined; readonly node: string }) {
   const note = copy.notes?.trim().toLowerCase() ?? '';
   if (guest.name === undefined || !HOST_NAME.test(note) || MANUAL_LABEL.test(note)) return undefined;
-  // A job's template can join the name to the node or the VMID with hyphens.
+  // Remove the node and the VMID, which a job's template can add: `pve1-web1-101` becomes `web1`.
   const bareName = `-${note}-`.replace(`-${guest.node.toLowerCase()}-`, '-').replace(`-${copy.vmid}-`, '-').slice(1, -1);
   if (bareName === '' || hasNameOf(copy, guest) || hasNameOf({ ...copy, notes: bareName }, guest)) return undefined;
   return copy.notes;

@@ -1,6 +1,11 @@
 /**
  * Puts what is wrong with a guest's backups into words. A result of `false` or `undefined` means that an issue doesn't
  * apply.
+ *
+ * The main parts of a guest's coverage are:
+ * - `targets`: the jobs that select it, each with its storage
+ * - `copies`: its backups, newest first; `good`: those without a defect
+ * - `runs`: its results in backup tasks, newest first. A run's `fate` says whether the backup that it made still exists.
  */
 
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
@@ -77,6 +82,7 @@ export function waitingText({ targets = [] }: GuestCoverage): string | false {
   return titles.length > 0 && `it wasn't in the last run of job ${shortList(titles, 2)}, and waits for the next run`;
 }
 
+/** Explains why a guest is stale although it has a newer backup: that one isn't on a job's storage. */
 export function overdueText({ state, judged: lastScheduled, good, age = 0 }: GuestCoverage): string | false {
   return state === 'stale' && lastScheduled !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
 }
@@ -191,7 +197,7 @@ function targetIssue(
   if (state === 'outside') return [`its job writes to the directory ${storage}, where backups can't be checked`];
   if (state === 'logs-unread' && runsToStorage.some(({ fate }) => fate === 'unsure'))
     return [`the logs don't show whether a recent backup is left on ${storage} after a deletion`];
-  // The guest's very last run has an issue of its own.
+  // If this is also the guest's very last run, `failedRunsText` reports the failure, so it isn't repeated here.
   if (state === 'not-logged' && last?.ok === false)
     return last === runs[0] ? [] : [`its last run to ${storage} failed${last.why === undefined ? '' : `: ${last.why}`}`];
   if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read or understood`];

@@ -1,6 +1,12 @@
 /**
  * Works out a guest's backup coverage in four steps: collect its backups, runs and jobs; derive the evidence; have
  * `verdict.ts` judge that; and add the details that answers show.
+ * - A copy is one backup on one storage. It is good if it has no known defect.
+ * - A target is a job that selects the guest, with that job's storage. It is awaited if the guest has joined the job since
+ *   its last run.
+ * - A run is the guest's result in one backup task. Its `fate` says whether the backup that it made still exists.
+ * - `facts.everywhere` is what the search of all storages found. `facts.server` adds the backup servers that had to be asked
+ *   guest by guest.
  */
 
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';

@@ -30,6 +30,7 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   if (kind === 'bind') return 'no backup can include a bind mount';
   if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';
+  // None of the reasons below excuses the disk that the guest boots from.
   if (isSystemDisk(disk, config)) return undefined;
   if (LUN_PLUGINS.has(definitions.find((definition) => definition.storage === storage)?.plugin)) return 'a whole SAN disk';
   const isExcludedByDefault = kind === 'mount' && !hasBackupFlag(disk, config);

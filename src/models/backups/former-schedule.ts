@@ -13,7 +13,10 @@ import type { GuestRun } from './history/history.ts';
 /** However often a guest was saved, a job that is disabled for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
 
-/** The nodes' time zone isn't known here, and it decides which backups were a Friday's. */
+/**
+ * The nodes' time zone isn't known here, so these are all tried, and the most lenient result counts. The zone matters
+ * because a Friday's backup may be followed by a weekend's pause.
+ */
 const UTC_OFFSETS = [-12 * HOUR, 0, 12 * HOUR];
 
 /** Two backups that are closer together than this were made by hand. */
@@ -53,7 +56,10 @@ export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | u
   return now - last.time <= clampMaxAge(maxAgeByHistory(successes.map(({ time }) => time))) ? last : undefined;
 }
 
-/** An unknown age becomes the upper limit, because a script may save the guest only once a week. */
+/**
+ * Keeps a maximum age between 36 hours and `UNKNOWN_SCHEDULE` (eight days). An unknown one becomes the upper limit, because
+ * a script may save the guest only once a week.
+ */
 function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
   return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
 }
@@ -70,7 +76,10 @@ function maxAgeByHistory(times: readonly number[]): number | undefined {
   return Math.max(...rhythms.map((rhythm) => rhythm.allowedAge));
 }
 
-/** Leaves out the old backups that pruning has thinned. Unlike after a weekend, the short pauses never return among them. */
+/**
+ * Cuts the list after its oldest pause of the usual length. Beyond that, pruning has thinned the backups out. A weekend's
+ * long pause stays in, because usual ones lie on both sides of it.
+ */
 function dropThinnedBackups(times: readonly number[]): readonly number[] {
   const pauses = times.slice(1).map((time, at) => (times[at] ?? time) - time);
   const usualPause = Math.max(DAY, ...pauses.slice(0, 2));

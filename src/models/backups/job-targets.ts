@@ -13,7 +13,7 @@ import {
   type ServerBackups,
 } from './read-coverage.ts';
 
-/** The backups that were found, and the places that were searched. */
+/** The backups that were found, and the places that were searched. A place is a shared storage, or one node's local one. */
 export interface BackupSearch {
   /** The backups from the storages that list all guests at once. */
   readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing' | 'history' | 'listedAt'>;
@@ -30,8 +30,13 @@ export interface JobTarget {
   readonly job: BackupJob;
   readonly storage: string;
   /**
-   * State of the storage. `missing`, `disabled`: it can't hold new backups. `unasked`: it could have been read, but was skipped.
-   * `outside`: it is a plain directory, which can't be listed.
+   * How far the storage could be read:
+   * - `read`: its backups were listed
+   * - `missing`, `disabled`: it can't hold new backups
+   * - `hidden`, `unreachable`: the token can't see it, or it doesn't respond
+   * - `unasked`: it could have been read, but was skipped
+   * - `outside`: it is a plain directory, which can't be listed
+   * - a `LogState`: it gave no list, so the logs of backup tasks are judged instead
    */
   readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked' | 'outside' | LogState;
   /** True if it is unreachable or outside, and the logs show that the guest's backups there have stopped. */
@@ -105,8 +110,9 @@ function targetWithoutPlace(job: BackupJob, storage: string, facts: BackupSearch
 }
 
 /**
- * Whether every storage that may hold the guest's backups was read, or else `onlyStorage`. Other nodes' local storages don't
- * count.
+ * Whether every storage that may hold the guest's backups was read. Other nodes' local storages don't count.
+ *
+ * @param onlyStorage limits the question to this storage
  */
 export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, onlyStorage?: string): boolean {
   const isRead = (place: LocationReading): boolean => {

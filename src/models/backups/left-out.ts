@@ -75,9 +75,11 @@ export function leftOutByConfig(
 }
 
 /**
- * Corrects what backups leave out today by the volumes that one run's log lists. Without that list, today's configuration is
- * the best guess.
+ * Returns what one existing backup lacks. The guest's volumes may have changed since, so today's exclusions are corrected by
+ * the volumes that the backup's log lists, if it was read.
  *
+ * @param today what the next backup will leave out
+ * @param run the run that made the backup
  * @param tasks the guest's tasks
  */
 export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks: readonly Task[] = []): LeftOut {
@@ -90,7 +92,7 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
   );
   const savedKeys = findSavedKeys(loggedVolumes, [...included, ...today.volumes], mayBeRenumbered);
   const addedSinceBackup = included.filter(({ key }) => !savedKeys.has(key)).map(({ key }) => ({ key, isNew: true }));
-  // The log lists a volume as included even if the job skips its path.
+  // The log lists a volume even if the job skips its path (`isSkipped`), so such a volume doesn't count as saved.
   const dropped = today.data.filter(({ key, isSkipped }) => savedKeys.has(key) && !isSkipped);
   if (addedSinceBackup.length + dropped.length === 0) return today;
   const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...addedSinceBackup];

@@ -18,6 +18,7 @@ export interface LostCopy {
   readonly age: number;
 }
 
+/** A guest, its usable backups (`good`, newest first), and today's jobs for it with their storages (`targets`). */
 type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Marks the snapshots that aren't complete, or may not be. A prune dry run lists unfinished snapshots like finished ones, so
- * each is traced to the backup run that made it.
+ * Flags the snapshots on a backup server that aren't complete, or may not be. Some tokens can list them only through a prune
+ * dry run, where unfinished ones look like the rest. So each is traced to the backup task (the run) that made it.
  */
 
 import type { Call } from '../../pve/api/call.ts';
@@ -17,6 +17,7 @@ import { readBackupHistory } from './history/read-history.ts';
 /** Matches a backup on a backup server, such as `pbs:backup/vm/101/2026-11-29T02:00:00Z`. */
 const SNAPSHOT_VOLID = /:backup\/(?:vm|ct)\//;
 
+/** `untraced`: no visible run made the snapshot, so it is trusted. `unconfirmed`: a failed run may have made it. */
 const FLAGS_BY_COMPLETION: Readonly<Record<Completion, Partial<Backup>>> = {
   whole: {},
   untraced: {},
@@ -26,7 +27,7 @@ const FLAGS_BY_COMPLETION: Readonly<Record<Completion, Partial<Backup>>> = {
 };
 
 /**
- * Returns the backups in the same order, with their marks. No log is read while all runs succeed, and a log that can't be
+ * Returns the backups in the same order, with their flags. No log is read while all runs succeed, and a log that can't be
  * read leaves its snapshots unconfirmed.
  */
 export async function markUnfinishedSnapshots(

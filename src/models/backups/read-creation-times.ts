@@ -40,12 +40,12 @@ interface UncertainGuest {
 }
 
 /**
- * Reads when guests were created, for those whose uptime doesn't show that they are older than their backups. Guests with the
- * oldest backups come first.
+ * Reads when guests were created, for those whose uptime doesn't show that they are older than their backups. A VM's
+ * configuration and the tasks can each give a time, and the later one counts.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/pending, and the history of backups.
  *
- * @param listing with it, answers say how far back a guest's backups go and where they are copied, so the older ones matter too
+ * @param listing what the backup servers hold, which can include older copies than the cluster's
  * @param configs configurations that have been read already
  */
 export async function readCreationTimes(
@@ -79,7 +79,8 @@ export async function readCreationTimes(
     const timeByTasks = history === undefined ? 0 : loggedCreationOf(history, guest, times);
     return [guest.vmid, Math.max(timeByTasks, timesInConfigs.byItem.get(guest) ?? 0)];
   });
-  // Only a task that is found changes anything, so it is no gap that older ones have been dropped.
+  // Of the history's gaps, only failed requests to these guests' nodes are reported. It is no gap that a node has dropped
+  // its old tasks, because only a task that is found changes anything.
   const taskListProblems = problems.filter(({ where }) => uncertainGuests.some(({ guest }) => guest.node === where.node));
   return withGaps(
     new Map(creationTimes.filter(([, time]) => time > 0)),
@@ -96,6 +97,7 @@ function toUncertainGuest(
   listing: ServerListing | undefined,
   now: number,
 ): UncertainGuest | undefined {
+  // A guest without backups is treated as if it had one that is just due (eight days old).
   const newest = copies[0]?.time ?? now - UNKNOWN_SCHEDULE;
   // A synced copy can be older than all that the cluster has.
   const oldestOnServers = listing === undefined ? [] : oldestTimes(listing, guest);
@@ -110,7 +112,10 @@ function mostAtRiskFirst(a: UncertainGuest, b: UncertainGuest): number {
   return a.newest - b.newest;
 }
 
-/** Chooses the guests whose configurations are read, and counts the decisive ones that the limit leaves out. */
+/**
+ * Chooses the guests whose configurations are read. Of those beyond the limit, it counts only the ones that may have no
+ * backup of their own. A call that `readsAll`, such as a report, raises the limit to include them.
+ */
 function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestCount: number) {
   const usualLimit = guestCount <= SMALL_CLUSTER_GUESTS ? SMALL_CLUSTER_GUESTS : MAX_LOOKUPS;
   const limit = call.readsAll ? Math.max(usualLimit, candidates.filter(({ isDecisive }) => isDecisive).length) : usualLimit;

@@ -1,3 +1,8 @@
+/**
+ * Reads one guest's backups, and sums them up by storage. A copy is one backup on one storage, and is good if it has no
+ * known defect. A place is a storage that was searched, and the listing is what the configured backup servers hold.
+ */
+
 import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import {
@@ -97,6 +102,7 @@ export async function readGuestBackups(
   query: GuestBackupQuery,
 ): Promise<Reading<GuestBackups>> {
   const { config, limit, thorough } = query;
+  // Collect the backups from the storages' lists, then from the backup servers, and then from the logs of backup tasks.
   const [clusterBackups, checkedVisibility, leftOut] = await Promise.all([
     readClusterBackups(call, inventory, { guest, limit, isOwnNodeOnly: !thorough }),
     thorough ? storageCoverage(call) : undefined,

@@ -92,8 +92,8 @@ async function readJobVolumes(call: Call, jobs: readonly BackupJob[]) {
 }
 
 /**
- * Reads, by its configuration, what backups leave out of each VM with a disk that has changed its bus since the last backup.
- * Often more than the bus has changed.
+ * Finds the VMs with a disk that has changed its key since the last backup, say from `sata0` to `scsi0`. Often more than
+ * that has changed, so their configurations are read to see what backups leave out now.
  */
 export async function readRearrangedGuests(
   call: Call,

@@ -55,12 +55,14 @@ async function readLocation(call: Call, place: StorageLocation, guest?: GuestId)
   const reading = { ...listed, data: await markUnfinishedSnapshots(call, listed.data) };
   if (reading.data.some(({ verification }) => verification === 'failed')) return markSyncedFailures(call, place, reading);
   if (place.isUnmounted !== true) return reading;
+  // The shared storage isn't mounted on this node, so these backups are stranded on the node's root file system.
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
 }
 
 /**
- * Marks the failed verifications that a sync brought along from another datastore, which the cluster lists like a copy's
- * own. If the storage's datastore is unknown, they count as the copy's own.
+ * Changes `failed` to `failed-elsewhere` where the verification ran on another datastore. A sync copies that result along
+ * with the backup, and the cluster's list doesn't tell the two apart. If the storage's datastore is unknown, nothing
+ * changes.
  */
 async function markSyncedFailures(call: Call, { storage }: StorageLocation, reading: ListedCopies): Promise<ListedCopies> {
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));

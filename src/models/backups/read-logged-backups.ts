@@ -1,4 +1,10 @@
-/** Lets the history of backups stand in for the lists that are refused, blocked, or on a storage that is off as usual. */
+/**
+ * Where a storage (a place) gives no list of its backups, this takes them from the logs of backup tasks (runs) instead. That
+ * happens in three cases:
+ * - `state: 'logs'`: the storage refuses the token
+ * - `standIn: 'blocked'`: a hanging request blocks its node
+ * - `standIn: 'asleep'`: it is off now, as it often is, but is on when its jobs run
+ */
 
 import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -23,7 +29,10 @@ import { type ClusterBackups, findUnlistedPlace, type LocationReading, type Serv
 export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'extraSearches' | 'isAboutCluster'> {
   /** Guests that no longer exist. They may have been on any node. */
   readonly removed?: readonly GuestId[];
-  /** Keeps the gaps of storages that none of the guests' jobs uses out of the headline. */
+  /**
+   * True for a short answer about one guest. A storage that none of its jobs uses then stays out of the headline, even if it
+   * failed.
+   */
   readonly isBrief?: boolean | undefined;
 }
 
@@ -126,7 +135,7 @@ async function markRefusedOrBlocked(
     return { ...place, state: 'logs', listed: place.listed ?? (await listedGuests(call, storage, guests)) };
   const problems = place.problems ?? server.gaps.problems.filter(({ where }) => where.storage === storage);
   const isBlocked = problems.length > 0 && problems.every(({ isNodeBlocked }) => isNodeBlocked);
-  // A storage that a request still waits for may be what blocks the node.
+  // If a request still waits for this very storage, it may be what blocks the node, so the logs don't stand in for it.
   if (!isBlocked || nodesWaitingFor(call, storage).length > 0) return place;
   const isListedPerGuest = state === 'guests';
   const listedVmids = isListedPerGuest ? [...server.asked].filter((vmid) => !server.failed.get(vmid)?.includes(storage)) : [];

@@ -90,6 +90,7 @@ function summariseRemovedGuest(
   places: readonly LocationReading[],
 ): RemovedGuest | undefined {
   const removal = history.tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
+  // Only a run that made a backup has a `fate`. That is `kept` if nothing shows the backup to be gone.
   const runsThatSavedIt = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
   const copies = backups.filter((copy) => copy.vmid === vmid).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
   const createdAt = removedGuestExistedSince(history, vmid, removal);

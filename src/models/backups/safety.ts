@@ -1,6 +1,10 @@
 /**
  * Judges how safe a guest's backups are: whether they were verified, how far back they go, and whether they have a second
- * copy. A mirror is a place to which a backup server's sync job copies them.
+ * copy.
+ * - A good backup has no known defect.
+ * - A site is a datastore or storage. All backups on one site are lost together.
+ * - A second copy is a good backup on another site than the cluster's newest.
+ * - A mirror is a place that a backup server's sync job fills.
  */
 
 import { whyUnusable } from './backup-flaws.ts';
@@ -16,9 +20,9 @@ export interface Safety {
   readonly verified: Verification | undefined;
   /** The newest backup that passed verification. */
   readonly lastVerified: BackupCopy | undefined;
-  /** Whether a good backup exists on another storage or datastore than the newest. `behind`: only where a sync job lags. */
+  /** Whether there is a second copy. `behind`: yes, but the newest is on an outdated mirror. `unseen`: that isn't known. */
   readonly hasSecond: 'yes' | 'behind' | 'no' | 'unseen';
-  /** The newest such second copy. */
+  /** The newest second copy. */
   readonly second: BackupCopy | undefined;
   /** Whether there may be copies that weren't seen. */
   readonly mayHaveMore: boolean;
@@ -29,7 +33,7 @@ export interface Safety {
   /** The time of the oldest good backup; undefined if that wasn't read. */
   readonly oldest: number | undefined;
   readonly mirrors: readonly GuestMirror[];
-  /** All good backups, with those that sync jobs made, newest first. */
+  /** The good backups on the cluster's storages and on the mirrors, newest first. All have the same owner. */
   readonly everywhere: readonly BackupCopy[];
 }
 

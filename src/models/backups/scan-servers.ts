@@ -17,14 +17,15 @@ export const SCAN_KEY_PREFIX = 'scan';
 
 /** One page of results from backup servers that can only be queried per guest. */
 export interface ServerScan {
+  /** The backups that this page has read, and the guests that it asked about. */
   readonly server: ServerBackups;
-  /** True if the rows are sorted by vmid, which happens when the scan spans several pages. */
+  /** True if the rows must be sorted by VMID instead of worst first, because the scan spans several pages. */
   readonly byNumber: boolean;
   /** True if an earlier page began the scan. */
   readonly continued: boolean;
   /** Where the next page resumes, if the scan stopped early. */
   readonly unfinished: ReturnType<typeof resumePoint>;
-  /** Whether this page covers the guest. */
+  /** Whether the guest belongs on this page: no earlier page had it, and the scan got as far as it. */
   looksAt(vmid: number): boolean;
 }
 
@@ -46,6 +47,12 @@ export function guestsPerCall({ byGuest }: ClusterBackups): number {
   return Math.max(1, Math.floor(MAX_SERVER_READS / byGuest.length));
 }
 
+/**
+ * Reads the backups of one page's guests.
+ *
+ * @param cursor `['scan', vmid]` if an earlier page began the scan
+ * @param limit the number of rows that was asked for
+ */
 export async function scanBackupServers(
   call: Call,
   inventory: Inventory,

@@ -8,15 +8,15 @@ import { doubtfulAmong } from '../backup-server/damage.ts';
 import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';
 
-/**
- * After these problems a verification counts as hidden, as it would without the server. After any other, the server is
- * `silent`.
- */
+/** After these problems, a server is treated as if it weren't configured. Any other problem is temporary. */
 const PERMANENT_PROBLEMS: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
 
 /**
- * Marks those of one guest's copies that may share data with a damaged one, and those whose verification only a backup
- * server could show.
+ * Adds two fields to one guest's backups:
+ * - `isDoubtful`, if a backup may share data with one that failed verification
+ * - `server`, if only its backup server could show its verification. It says why that server didn't.
+ *
+ * @param listing what the configured backup servers have listed themselves
  */
 export function withServerFacts(
   copies: readonly BackupCopy[],
@@ -47,10 +47,7 @@ function whyServerUnread(
   return isOnServer ? 'not-asked' : undefined;
 }
 
-/**
- * Whether a server's temporary problem may concern this site (a datastore). A server that doesn't answer can't show its
- * certificate, so any storage that no server has listed may be on it.
- */
+/** Whether a server's temporary problem may be why this site wasn't listed. */
 function leavesSiteUnread({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
   if (server === undefined || PERMANENT_PROBLEMS.has(kind)) return false;
   // Storages are matched to a server by its certificate. If the whole server fails, that is unknown, so any site may be on it.

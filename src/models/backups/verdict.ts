@@ -1,4 +1,10 @@
-/** The verdict on whether a guest can be restored, as one ordered list of cases. */
+/**
+ * The verdict on whether a guest can be restored, as one ordered list of cases.
+ *
+ * A target is a job that selects the guest, with the `state` of that job's storage. If the storage gives no list, the state
+ * says what the task logs show: they settle the question (`logged`), some weren't read (`logs-unread`), or the job or the
+ * guest may be too new for a backup (`not-logged`).
+ */
 
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -96,7 +102,7 @@ export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageO
   const { now, maxAge } = options;
   const maxAgeOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
   const overdueJobs = (targets ?? []).filter((target) => age === undefined || age > maxAgeOf(target));
-  // The backups on an unreachable storage can't be checked, so only the logs can show that its job has failed.
+  // A job whose storage can't be checked only seems overdue, unless the logs show that its backups have stopped.
   const provenOverdueJobs = overdueJobs.filter((target) => !isOutOfReach(target) || target.hasStopped);
   const strictestMaxAge = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(maxAgeOf)));
   const ageLimit = strictestMaxAge(targets);
@@ -142,6 +148,7 @@ function unknownVerdict(state: CoverageState, ageLimit: number | undefined): Bac
   return { state, allowed: ageLimit, isRecent: false, restorable: 'unseen' };
 }
 
+/** The verdict for a guest that has no recent backup by a job. It may still be restorable from another. */
 function notRecentVerdict(
   state: CoverageState,
   evidence: BackupEvidence,
@@ -164,6 +171,7 @@ export function mayHaveUnseen({ hasUnreadStorage, isByLogs, source }: BackupEvid
 
 function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
   const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
+  // `UNKNOWN_SCHEDULE` (eight days) is only the fallback, so it isn't reported as the guest's limit.
   const ageLimit = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
   if (judged === undefined || age === undefined || age > formerMaxAge) {
     // The API can't show whether the file that a run wrote outside the storages is still there.
@@ -193,7 +201,8 @@ function mayHaveNewer(
 ): boolean {
   const states = overdue.map(({ state }) => state);
   if (states.includes('hidden')) return true;
-  // Once all the logs of one job's period are read, those that a rarer job lacks are too old to help.
+  // Unread logs may hide a backup, unless all the logs of another overdue job's period were read. The unread ones are then
+  // too old to matter.
   if (states.includes('logs-unread') && !states.includes('logged')) return true;
   if (targets.some(({ state }) => state === 'unasked')) return true;
   // A group whose newest backup can't be dated may hold a recent one.
@@ -209,7 +218,8 @@ function mayBeAnotherGuests({ guest, good, mayPredate }: BackupEvidence, judged:
   // The cluster can't add to a group of another owner.
   if (judged.otherOwner !== undefined) return true;
   if (otherGuestNameOn(judged, guest) === undefined) return false;
-  // A renaming doesn't explain the other name if only older backups have today's.
+  // The backup's note names another guest. After a renaming, the newer backups would have today's name. So it is suspect if
+  // only backups that are too old have it.
   const lastWithOwnName = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
   return lastWithOwnName?.time !== undefined && lastWithOwnName.time < freshSince;
 }

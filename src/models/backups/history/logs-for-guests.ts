@@ -1,6 +1,11 @@
 /**
- * The searches for the logs that show a guest's last backups. They dig deeper where the token gets no list of a storage's
- * backups, because the logs are then the only evidence.
+ * The searches for the logs that show a guest's last backups.
+ *
+ * A run is one backup task. A `Search` takes the history (the tasks, and the logs read so far), and returns the runs whose
+ * logs it wants next. It is called again until it wants no more.
+ *
+ * A few logs are enough if a storage lists its backups. If the token gets no list (`query.lacksList`), the logs are the only
+ * evidence, so the searches go further back.
  */
 
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
@@ -161,6 +166,7 @@ function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupI
   }
   // The list has its backups, so the logs need only show why the job fails, and whether that lasts.
   if (missing.isFailing) return [...recent, ...older.slice(0, SPOT_CHECK_RUNS)];
+  // No failure is known, so one of the job's logs from each node is enough.
   const nodes = unique(recent.map(({ node }) => node));
   const nodesWithReadRun = nodes.filter((node) =>
     runsOn(history, node).some((run) => run.log?.command && isReadRunOf(group.job, run)),
@@ -169,8 +175,8 @@ function chooseRuns(missing: MissingBackup, runs: readonly Task[], group: GroupI
 }
 
 /**
- * Searches a job's runs on all nodes for the backups that are still missing, because HA moves the guests of a dead node
- * without a task there. A few more runs show which guests the job selected last, and that it isn't new.
+ * Searches a job's runs on all nodes for the backups that are still missing. The guests may have been on any node, because
+ * HA moves those of a dead node without leaving a task there.
  */
 export function searchOtherNodes(group: GroupInJob): Search {
   const { job } = group;
