@@ -134,7 +134,7 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   const copy = { route, place, isFiltered, obstacle, group, newest };
 
   if (newest !== undefined) {
-    const isBehind = newest < (dueTime ?? 0) || isLeftBehind(facts, job, original, newest);
+    const isBehind = newest < (dueTime ?? 0) || isOutdatedWithNothingDue(facts, job, original, newest);
     if (!isBehind) return { ...copy, state: 'current' };
     const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
     return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
@@ -186,9 +186,9 @@ function fitsOwner(job: SyncJob, group: ServerGroup): boolean {
  *
  * @param copiedTime the time of the copy's newest snapshot
  */
-function isLeftBehind(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
+function isOutdatedWithNothingDue(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
   const snapshots = facts.snapshots.get(original) ?? [];
-  const isPruned = (snapshots.at(-1)?.time ?? 0) > copiedTime;
+  const areAllOriginalsNewer = (snapshots.at(-1)?.time ?? 0) > copiedTime;
   // A single waiting backup isn't enough: if backups are rare, it may just not have been verified yet.
   const isPilingUp =
     job.verifiedOnly && snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime).length > 1;
@@ -197,7 +197,10 @@ function isLeftBehind(facts: CopyFacts, job: SyncJob, original: ServerGroup, cop
     : 0;
   // The delay of a job without a schedule is long already.
   const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-  return (isPruned || isPilingUp) && facts.now - Math.max(copiedTime, verifiedAt) > allowedDelay(facts, job, original) + margin;
+  return (
+    (areAllOriginalsNewer || isPilingUp) &&
+    facts.now - Math.max(copiedTime, verifiedAt) > allowedDelay(facts, job, original) + margin
+  );
 }
 
 /** The time of the newest backup that the job should have copied by now. */

@@ -156,9 +156,11 @@ function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEnt
 
 /** The paths whose privileges aren't those of the nearest path above. */
 function pathsThatDiffer({ granted }: Rights): readonly string[] {
-  const paths = [...granted.keys()].sort((a, b) => b.length - a.length);
-  const namesAt = (path: string | undefined): string => [...(granted.get(path ?? '')?.keys() ?? [])].sort(byText).join();
-  return paths.filter((path) => namesAt(path) !== namesAt(paths.find((top) => top !== path && isWithin(path, top))));
+  const longestFirst = [...granted.keys()].sort((a, b) => b.length - a.length);
+  const privilegesAt = (path: string | undefined): string => [...(granted.get(path ?? '')?.keys() ?? [])].sort(byText).join();
+  return longestFirst.filter(
+    (path) => privilegesAt(path) !== privilegesAt(longestFirst.find((top) => top !== path && isWithin(path, top))),
+  );
 }
 
 function topmost(paths: readonly string[]): readonly string[] {

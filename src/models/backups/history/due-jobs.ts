@@ -82,6 +82,6 @@ export function isOnSchedule({ start = 0 }: Task, { schedule = '', nextRun }: Ba
   if (nextRun === undefined) return false;
   const pause = longestPause(schedule);
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
-  const apart = Math.abs(start - nextRun) % period;
-  return Math.min(apart, period - apart) <= MAX_START_DELAY_S;
+  const offsetInPeriod = Math.abs(start - nextRun) % period;
+  return Math.min(offsetInPeriod, period - offsetInPeriod) <= MAX_START_DELAY_S;
 }

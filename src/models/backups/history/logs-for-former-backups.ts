@@ -31,7 +31,7 @@ const MAX_SCRIPT_RUNS = 2 * PATTERN_RUNS;
 /** How many of the runs just before a guest's removal are tried one by one. */
 const MAX_RUNS_BEFORE_REMOVAL = 3 * PATTERN_RUNS;
 /** How many starts before a recent backup are read to learn its schedule. */
-const STARTS_FOR_SCHEDULE = 5;
+const BATCHES_FOR_SCHEDULE = 5;
 /** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
 const MAX_BISECTIONS = 8;
 
@@ -143,7 +143,7 @@ function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], h
   // The runs before a recent backup show its schedule, which decides when the next is overdue.
   const precedingRuns = endedSince(history.now - UNKNOWN_SCHEDULE, backups).flatMap((task) => {
     const earlierStarts = seriesOf(task, endedBefore(task.start ?? 0, runs));
-    return earlierStarts.slice(0, STARTS_FOR_SCHEDULE).flat();
+    return earlierStarts.slice(0, BATCHES_FOR_SCHEDULE).flat();
   });
   return [...samples, ...midpoints, ...precedingRuns];
 }
@@ -175,8 +175,8 @@ function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHisto
 
 /** Picks about ten starts: ever further apart, down to the oldest. */
 function sampleRuns(runs: readonly Task[]): readonly Task[] {
-  const starts = groupByStart(runs);
-  const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (starts.length - 1)))]);
-  const tasks = indexes.toSorted((a, b) => a - b).flatMap((index) => starts[index] ?? []);
+  const batches = groupByStart(runs);
+  const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (batches.length - 1)))]);
+  const tasks = indexes.toSorted((a, b) => a - b).flatMap((index) => batches[index] ?? []);
   return tasks.slice(0, SPOT_CHECK_RUNS * indexes.length);
 }

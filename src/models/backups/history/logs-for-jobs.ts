@@ -83,14 +83,14 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
 
 /** Searches a failed run, and then the earliest and the latest successes on its node that may have made up for it. */
 export function searchRecovery(streak: Streak): Search {
-  const { last, recovery } = streak;
+  const { last: lastFailure, recovery: presumedRecovery } = streak;
   return (history) => {
-    if (!history.records.has(last.upid)) return [last];
+    if (!history.records.has(lastFailure.upid)) return [lastFailure];
     if (history.records.has(findRecoveringRun(history, streak)?.upid ?? '')) return [];
-    const laterSuccesses = endedSince(last.end ?? 0, tasksOf(runsOn(history, last.node))).filter(hasSucceeded);
+    const laterSuccesses = endedSince(lastFailure.end ?? 0, tasksOf(runsOn(history, lastFailure.node))).filter(hasSucceeded);
     return [
       ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),
-      ...(recovery === undefined ? [] : [recovery]),
+      ...(presumedRecovery === undefined ? [] : [presumedRecovery]),
       ...laterSuccesses.slice(0, SPOT_CHECK_RUNS),
     ];
   };

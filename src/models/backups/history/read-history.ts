@@ -86,30 +86,32 @@ async function readSources(
   const allNodes = inventory.nodes.map(({ node }) => node);
   const mayHaveMoved = query.followsMoves && query.guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
   // Any node can delete a backup.
-  const nodes = query.unlisted?.size || mayHaveMoved ? allNodes : nodesInScope;
+  const nodesToList = query.unlisted?.size || mayHaveMoved ? allNodes : nodesInScope;
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
-  const lacksNodes = allNodes.some((node) => !nodes.includes(node) || !isOnline(inventory.nodes, node));
+  const lacksNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
   // The answers that rest on the jobs or the storages report those gaps themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
     lacksNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
-    Promise.all(nodes.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
+    Promise.all(nodesToList.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
   const answeredLists = lists.filter(({ data }) => data?.answered === 1);
   const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
   for (const { node, data, seesAll } of answeredLists) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
   const otherNodesTasks = clusterTasks.data?.filter((task) => answeredLists.every(({ node }) => node !== task.node)) ?? [];
   const tasks = [...answeredLists.flatMap(({ data }) => data?.tasks ?? []), ...otherNodesTasks].sort(newestTaskFirst);
-  const requiredNodes = query.isAboutCluster ? nodes : nodesInScope;
-  const unreadOptionalNodes = nodes.filter((node) => !requiredNodes.includes(node) && !Number.isFinite(listedSince.get(node)));
-  const unlisted = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
+  const requiredNodes = query.isAboutCluster ? nodesToList : nodesInScope;
+  const unreadOptionalNodes = nodesToList.filter(
+    (node) => !requiredNodes.includes(node) && !Number.isFinite(listedSince.get(node)),
+  );
+  const unreadText = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(
     { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
     ...lists.filter(({ node }) => requiredNodes.includes(node)),
     clusterTasks,
-    truncationGaps(unreadOptionalNodes.length > 0, `${unlisted} were not read`, unlisted),
+    truncationGaps(unreadOptionalNodes.length > 0, `${unreadText} were not read`, unreadText),
   );
 }
 

@@ -67,8 +67,8 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
 
   const places = listRelevantPlaces(matches, routes);
   const listedServers = await Promise.all(reached.map((setup) => readPlaces(setup, places)));
-  const readings = listedServers.map((server) => namespacesOn(server, places));
-  const namespaces = new Map(readings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
+  const namespaceReadings = listedServers.map((server) => namespacesOn(server, places));
+  const namespaces = new Map(namespaceReadings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
 
   const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
   const syncTargetsLast = ({ listed }: JoinedStorage): number => (listSyncSources(listed, routes).length > 0 ? 1 : 0);
@@ -86,7 +86,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, trustedMatches)])),
     seesCopyJobs: showsAllCopyJobs,
     seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
-    gaps: mergeGaps(gaps.servers, gaps.jobs, ...matchReadings, ...readings, ...joinReadings),
+    gaps: mergeGaps(gaps.servers, gaps.jobs, ...matchReadings, ...namespaceReadings, ...joinReadings),
     known: knownGroupsOf({
       now: call.now() / 1000,
       routes,
@@ -191,20 +191,20 @@ function namespacesOn(server: ListedServer, places: readonly ServerPlace[]): Rea
   const { rights, stores } = server;
   const serverPlaces = places.filter((place) => place.server === server.server);
   const groups = groupBy(server.groups, placeText);
-  const known = serverPlaces.filter((place) => isKnownAt(server, place));
-  const isUnlisted = (place: ServerPlace): boolean =>
+  const fullyKnownPlaces = serverPlaces.filter((place) => isKnownAt(server, place));
+  const lacksNamespace = (place: ServerPlace): boolean =>
     visibleGroupsAt(rights, place) === 'all' &&
     stores.some(({ datastore, namespaces }) => datastore === place.datastore && namespaces?.includes(place.namespace) === false);
-  const unlisted = serverPlaces.filter((place) => !known.includes(place) && isUnlisted(place)).map(placeText);
-  const listed = known.map((place) => ({
+  const missingPlaces = serverPlaces.filter((place) => !fullyKnownPlaces.includes(place) && lacksNamespace(place)).map(placeText);
+  const listed = fullyKnownPlaces.map((place) => ({
     ...place,
     groups: new Map(groups.get(placeText(place))?.map((group) => [groupName(group), group])),
   }));
-  const hidden = serverPlaces.map((place) => visibilityGaps(rights, place));
-  const missing = unreadGaps(unlisted.length > 0, `${inSentence(unlisted)} is missing or hidden`);
+  const privilegeGaps = serverPlaces.map((place) => visibilityGaps(rights, place));
+  const missingGaps = unreadGaps(missingPlaces.length > 0, `${inSentence(missingPlaces)} is missing or hidden`);
   return withGaps(
     listed,
-    labelledWithServer(mergeGaps(...hidden, missing), server.server),
+    labelledWithServer(mergeGaps(...privilegeGaps, missingGaps), server.server),
     server.gaps.datastores,
     server.gaps.groups,
   );

@@ -32,7 +32,7 @@ export async function readPageSnapshots(
   call: Call,
   clusterBackups: ClusterBackups,
   guests: readonly Guest[],
-  { after, fields }: PageRequest,
+  { after: cursor, fields }: PageRequest,
   getSortKeys: (() => ReadonlyMap<number, SortKey>) | undefined,
 ): Promise<Reading<{ readonly everywhere: ClusterBackups; readonly part: SnapshotPart | undefined }>> {
   const { listing } = clusterBackups;
@@ -45,15 +45,15 @@ export async function readPageSnapshots(
 
   const keys = new Map([...getSortKeys()].map(([vmid, key]): [number, SortKey] => [vmid, [PART_KEY_PREFIX, ...key]]));
   const keyOf = (guest: Guest | undefined): SortKey => keys.get(guest?.vmid ?? 0) ?? [];
-  const isContinued = after?.[0] === PART_KEY_PREFIX;
+  const isContinued = cursor?.[0] === PART_KEY_PREFIX;
   const remainingGuests = guests
-    .filter((guest) => !isContinued || compareSortKeys(keyOf(guest), after) > 0)
+    .filter((guest) => !isContinued || compareSortKeys(keyOf(guest), cursor) > 0)
     .sort((a, b) => compareSortKeys(keyOf(a), keyOf(b)));
   const plannedGuests = fitsBudget(listing, guests) ? remainingGuests : firstWithinBudget(listing, remainingGuests);
   const { data: everywhere, ...gaps } = await withSnapshots(call, clusterBackups, plannedGuests);
 
   // A further page wouldn't help against an error, and an answer that began in another order can't change it.
-  const canContinue = gaps.problems.length === 0 && (after === undefined || isContinued);
+  const canContinue = gaps.problems.length === 0 && (cursor === undefined || isContinued);
   const isUnread = (guest: Guest): boolean => groupsOf(listing, guest).some((group) => !everywhere.listing?.snapshots.has(group));
   const firstUnreadIndex = canContinue ? plannedGuests.findIndex(isUnread) : -1;
   const readGuests = firstUnreadIndex < 0 ? plannedGuests : plannedGuests.slice(0, Math.max(1, firstUnreadIndex));
