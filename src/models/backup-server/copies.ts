@@ -143,7 +143,8 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   if (!isKnown(place)) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
   const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
   if (isAmbiguous || isUnread) return { ...copy, state: 'unseen' };
-  return { ...copy, state: dueTime === undefined || isSelected === undefined ? 'waiting' : 'missing' };
+  const isCopyExpected = dueTime !== undefined && isSelected === true;
+  return { ...copy, state: isCopyExpected ? 'missing' : 'waiting' };
 }
 
 /**
@@ -197,10 +198,8 @@ function isOutdatedWithNothingDue(facts: CopyFacts, job: SyncJob, original: Serv
     : 0;
   // The delay of a job without a schedule is long already.
   const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-  return (
-    (areAllOriginalsNewer || isPilingUp) &&
-    facts.now - Math.max(copiedTime, verifiedAt) > allowedDelay(facts, job, original) + margin
-  );
+  const stalledFor = facts.now - Math.max(copiedTime, verifiedAt);
+  return (areAllOriginalsNewer || isPilingUp) && stalledFor > allowedDelay(facts, job, original) + margin;
 }
 
 /** The time of the newest backup that the job should have copied by now. */
@@ -260,8 +259,9 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
 function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
   if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
   const { status, start = now } = job.last;
-  if (status !== undefined) return true;
-  // Without a status, the job is still running. A first run can take weeks to reach every group.
+  const hasRunEnded = status !== undefined;
+  if (hasRunEnded) return true;
+  // A running job isn't blamed for a missing copy, because a first run can take weeks to reach every group.
   return state === 'behind' && now - start > allowedAge(job);
 }
 

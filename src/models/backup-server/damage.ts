@@ -58,11 +58,13 @@ export function doubtfulAmong<S extends SnapshotState>(snapshots: readonly S[]):
  */
 function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
   const doubtful: S[] = [];
-  let isHandedOn = false;
+  let isPreviousInDoubt = false;
   for (const snapshot of oldestFirst) {
-    const mayNeedChunk: boolean = snapshot.time < chunk.before || (isHandedOn && snapshot.time >= chunk.foundAt);
-    isHandedOn = mayNeedChunk && isUsable(snapshot) && !isCleared(snapshot, chunk);
-    if (isHandedOn) doubtful.push(snapshot);
+    const mayHaveInheritedChunk: boolean = isPreviousInDoubt && snapshot.time >= chunk.foundAt;
+    const mayNeedChunk: boolean = snapshot.time < chunk.before || mayHaveInheritedChunk;
+    const isInDoubt: boolean = mayNeedChunk && isUsable(snapshot) && !isCleared(snapshot, chunk);
+    if (isInDoubt) doubtful.push(snapshot);
+    isPreviousInDoubt = isInDoubt;
   }
   return doubtful;
 }
@@ -70,9 +72,11 @@ function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst:
 /** Whether a verification has cleared the snapshot of needing this bad chunk. */
 function isCleared({ time, verification, datastore }: SnapshotState, chunk: BadChunk): boolean {
   if (verification?.state !== 'ok') return false;
-  if (verification.datastore === chunk.datastore) return (verification.time ?? time) >= chunk.foundAt;
-  // A failure that came with a sync says nothing against a copy that passed here.
-  if (datastore === undefined || datastore !== chunk.datastore) return true;
-  // Its own result came with a sync, which fetches a chunk again only once it is known to be bad.
+  const passedWhereChunkIsBad = verification.datastore === chunk.datastore;
+  if (passedWhereChunkIsBad) return (verification.time ?? time) >= chunk.foundAt;
+  const liesWhereChunkIsBad = datastore !== undefined && datastore === chunk.datastore;
+  if (!liesWhereChunkIsBad) return true;
+  // The chunk is bad here, and the snapshot passed only at its source. A sync fetches a chunk again once it is known to be bad,
+  // so only later snapshots are safe.
   return time >= chunk.foundAt;
 }

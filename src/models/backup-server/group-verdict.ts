@@ -173,8 +173,11 @@ export const SAME_RUN_SECONDS = 120;
 
 /** The newest failure that belongs to a later run than the last finished backup. */
 function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snapshot | undefined): Task | undefined {
-  const nextRun = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
-  const cutOff = lastFinishedAt + Math.min(SAME_RUN_SECONDS, (nextRun - lastFinishedAt) / 2);
+  // The finished backup's own task can start a little after its snapshot's time, so a margin is left. If an unfinished
+  // snapshot follows closely, the margin ends halfway to that.
+  const unfinishedAt = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
+  const margin = Math.min(SAME_RUN_SECONDS, (unfinishedAt - lastFinishedAt) / 2);
+  const cutOff = lastFinishedAt + margin;
   return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > cutOff);
 }
 
@@ -246,8 +249,11 @@ function indexServer(server: ServerSurvey, now: number) {
     server.problemTasks.filter(({ type }) => type === 'backup'),
     (task) => taskKey(datastoreOf(task), groupOf(task), task.user),
   );
-  /** A task names no namespace, so a failure can't be attributed if the same user has that group in several. */
-  const backupTasks = (group: ServerGroup): readonly Task[] =>
-    (tasks.get(keyOf(group)) ?? []).filter(({ status }) => status === undefined || groupCounts.get(keyOf(group)) === 1);
+  // A task names no namespace. If one user has the group in several, only running tasks are kept: their time shows the group.
+  const backupTasks = (group: ServerGroup): readonly Task[] => {
+    const isInOneNamespace = groupCounts.get(keyOf(group)) === 1;
+    const isRunning = ({ status }: Task): boolean => status === undefined;
+    return (tasks.get(keyOf(group)) ?? []).filter((task) => isInOneNamespace || isRunning(task));
+  };
   return { server, currentOwners, backupTasks };
 }

@@ -2,9 +2,13 @@ import type { Job } from '../../pbs/jobs/job.ts';
 import { detectHang, type Hang } from './hung.ts';
 import type { ServerSurvey } from './read-survey.ts';
 
-/** Whether a job's current run hangs. A token that can't see its task still sees when it began. */
-export function hangOfJob({ kind, last }: Job, { problemTasks, call }: ServerSurvey): Hang | undefined {
-  if (last?.start === undefined || last.status !== undefined) return undefined;
-  const task = problemTasks.find(({ upid }) => upid === last.upid);
-  return task === undefined ? detectHang(call, { type: kind, start: last.start, status: undefined }, undefined) : task.hang;
+/** Returns why a job's current run seems to hang; undefined if it doesn't, or if the job isn't running. */
+export function hangOfJob({ kind, last: lastRun }: Job, { problemTasks, call }: ServerSurvey): Hang | undefined {
+  const hasEnded = lastRun?.status !== undefined;
+  if (lastRun?.start === undefined || hasEnded) return undefined;
+  const task = problemTasks.find(({ upid }) => upid === lastRun.upid);
+  if (task !== undefined) return task.hang;
+  // The token can't see the task or its log, so the run is judged by its duration alone.
+  const runningTask = { type: kind, start: lastRun.start, status: undefined };
+  return detectHang(call, runningTask, undefined);
 }

@@ -141,17 +141,28 @@ function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEnt
   const pathsWithEntries =
     rights.ownAcl?.filter((entry) => !noAccessEntries.includes(entry)).map(({ path }) => path) ?? pathsThatDiffer(rights);
   const lines = NEEDS.flatMap((need) => {
-    const overlapsArea = (path: string): boolean => need.paths.some((top) => isWithin(path, top) || isWithin(top, path));
-    const lacksAt = (path: string): boolean =>
-      rights.granted.get(path)?.get(need.privilege) !== true || revoked.some((entry) => entry.path === path);
-    if (missingPrivileges(need, rights).length === 0 && !revoked.some(({ path }) => overlapsArea(path))) return [];
-    const paths = ['/', ...pathsWithEntries].filter((path) => overlapsArea(path) && lacksAt(path)).sort(byText);
+    const losesAccess = revoked.some(({ path }) => overlapsArea(path, need));
+    if (missingPrivileges(need, rights).length === 0 && !losesAccess) return [];
+    const pathsToGrant = ['/', ...pathsWithEntries].filter(
+      (path) => overlapsArea(path, need) && !keepsPrivilege(path, need.privilege, rights, revoked),
+    );
     return [
-      ...noAccessEntries.filter(({ path }) => overlapsArea(path)).map(removeLine),
-      ...paths.flatMap((path) => grantLines(tokenId, path, need.role)),
+      ...noAccessEntries.filter(({ path }) => overlapsArea(path, need)).map(removeLine),
+      ...pathsToGrant.sort(byText).flatMap((path) => grantLines(tokenId, path, need.role)),
     ];
   });
   return [...new Set(lines)];
+}
+
+/** Whether a path is inside an area, or above it. */
+function overlapsArea(path: string, { paths }: AreaNeed): boolean {
+  return paths.some((top) => isWithin(path, top) || isWithin(top, path));
+}
+
+/** Whether the token has a privilege on a path and below it, and still will once these entries are revoked. */
+function keepsPrivilege(path: string, privilege: Privilege, { granted }: Rights, revoked: readonly AclEntry[]): boolean {
+  const propagates = granted.get(path)?.get(privilege) === true;
+  return propagates && !revoked.some((entry) => entry.path === path);
 }
 
 /** The paths whose privileges aren't those of the nearest path above. */

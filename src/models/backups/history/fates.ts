@@ -62,17 +62,28 @@ function decideFate(
   const deletions = removals.filter((task) => isTaskType(task, 'delete-volume'));
   const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
   if (deletion !== undefined) return { fate: 'deleted', deletion };
-  const prunedByLaterRuns = laterBackups.map(({ part }) => part?.pruned ?? []);
+  // While a later backup exists, pruning is ignored: the older ones decide no verdict, and still show the guest's schedule.
   if (laterBackups.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
-  if (prunedByLaterRuns.includes('all') || prunedByLaterRuns.flat().some((volume) => isVolumeOf(run, volume)))
-    return { fate: 'pruned' };
-  const isPrunedByHand = laterBackups.some(({ time }) =>
-    removals.some((task) => isTaskType(task, 'prune') && wasActiveAfter(task, time)),
-  );
-  if (prunedByLaterRuns.includes('unnamed') || isPrunedByHand) return { fate: 'unsure' };
+  const fateByPruning = judgePruning(run, laterBackups, removals);
+  if (fateByPruning !== undefined) return { fate: fateByPruning };
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
-  const unexplained = deletedVolumes.filter((volume) => !laterBackups.some((laterRun) => isVolumeOf(laterRun, volume)));
-  return { fate: unexplained.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
+  const volumesOfNoKnownRun = deletedVolumes.filter((volume) => !laterBackups.some((laterRun) => isVolumeOf(laterRun, volume)));
+  return { fate: volumesOfNoKnownRun.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
+}
+
+/** Returns undefined if nothing suggests that the backup was pruned. */
+function judgePruning(
+  run: GuestRun,
+  laterBackups: readonly GuestRun[],
+  removals: readonly Task[],
+): 'pruned' | 'unsure' | undefined {
+  // Each later run has pruned a list of volumes, `all` the older ones, or some that its log leaves `unnamed`.
+  const prunedPerRun = laterBackups.map(({ part }) => part?.pruned ?? []);
+  if (prunedPerRun.includes('all') || prunedPerRun.flat().some((volume) => isVolumeOf(run, volume))) return 'pruned';
+  // A prune keeps the newest backup, so it can only have removed this one after a later one was made.
+  const prunes = removals.filter((task) => isTaskType(task, 'prune'));
+  const mayBePrunedByHand = laterBackups.some(({ time }) => prunes.some((task) => wasActiveAfter(task, time)));
+  return prunedPerRun.includes('unnamed') || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
 function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {

@@ -47,17 +47,19 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     if (!query.lacksList) return scriptRuns;
     const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
-    const byExcludingJobs = groupBy(unsavedGuests, (guest) =>
-      listExcludingJobs(guest, history)
-        .map(({ id }) => id)
-        .join(),
-    );
-    const formerJobRuns = [...byExcludingJobs.values()].flatMap((similarGuests) => {
-      const vmids = similarGuests.map(({ vmid }) => vmid);
-      return bisectForLastBackups(vmids, likelyRunsOf(similarGuests[0], multiGuestRuns, history), history);
-    });
+    const formerJobRuns = chooseRunsOfFormerJobs(unsavedGuests, multiGuestRuns, history);
     return [...singleGuestRuns.slice(0, PATTERN_RUNS), ...scriptRuns, ...formerJobRuns];
   };
+}
+
+/** Guests that the same jobs exclude were probably in the same runs, so they share one bisection. */
+function chooseRunsOfFormerJobs(guests: readonly Guest[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
+  const excludingJobIds = (guest: Guest) => listExcludingJobs(guest, history).map(({ id }) => id);
+  const byExcludingJobs = groupBy(guests, (guest) => excludingJobIds(guest).join());
+  return [...byExcludingJobs.values()].flatMap((similarGuests) => {
+    const vmids = similarGuests.map(({ vmid }) => vmid);
+    return bisectForLastBackups(vmids, likelyRunsOf(similarGuests[0], runs, history), history);
+  });
 }
 
 /**
@@ -131,21 +133,35 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
  * saved a guest, or didn't exclude it yet, it then bisects towards the last such run. Each bisection costs a few more logs.
  */
 function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
-  const findBackup = (vmid: number): Task | undefined =>
-    history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
-  const vmidsWithoutBackup = vmids.filter((vmid) => findBackup(vmid) === undefined);
-  const backups = unique(vmids.flatMap((vmid) => findBackup(vmid) ?? []));
-  const readRuns = runs.filter(({ upid }) => history.records.has(upid));
-  const beforeExclusions = vmidsWithoutBackup.flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? []);
-  const startingPoints = unique([...backups.slice(0, MAX_BISECTIONS), ...beforeExclusions.slice(0, MAX_BISECTIONS)]);
-  const samples = vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : [];
-  const midpoints = startingPoints.flatMap((task) => halfwayAfter(task, runs, history));
-  // The runs before a recent backup show its schedule, which decides when the next is overdue.
-  const precedingRuns = endedSince(history.now - UNKNOWN_SCHEDULE, backups).flatMap((task) => {
-    const earlierStarts = seriesOf(task, endedBefore(task.start ?? 0, runs));
-    return earlierStarts.slice(0, BATCHES_FOR_SCHEDULE).flat();
+  const vmidsWithoutBackup = vmids.filter((vmid) => findSavingRun(vmid, history) === undefined);
+  const savingRuns = unique(vmids.flatMap((vmid) => findSavingRun(vmid, history) ?? []));
+  const startingPoints = unique([
+    ...savingRuns.slice(0, MAX_BISECTIONS),
+    ...listRunsBeforeExclusions(vmidsWithoutBackup, runs, history).slice(0, MAX_BISECTIONS),
+  ]);
+  return [
+    ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
+    ...startingPoints.flatMap((task) => halfwayAfter(task, runs, history)),
+    ...listRunsShowingSchedule(savingRuns, runs, history.now),
+  ];
+}
+
+/** The newest run for several guests that is known to have saved this one. Only a result with a backup has a `fate`. */
+function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefined {
+  return byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
+}
+
+/** Returns the runs just before the recent backups. They show the schedule, which decides when the next backup is overdue. */
+function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
+  return endedSince(now - UNKNOWN_SCHEDULE, savingRuns).flatMap((task) => {
+    const earlierBatches = seriesOf(task, endedBefore(task.start ?? 0, runs));
+    return earlierBatches.slice(0, BATCHES_FOR_SCHEDULE).flat();
   });
-  return [...samples, ...midpoints, ...precedingRuns];
+}
+
+function listRunsBeforeExclusions(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
+  const readRuns = runs.filter(({ upid }) => history.records.has(upid));
+  return vmids.flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? []);
 }
 
 /** The newest of the runs for all guests that didn't exclude this one, if a later run did. */

@@ -48,12 +48,15 @@ export function searchLastJobRun(job: BackupJob, node: string): Search {
 export function searchJobFailures(job: BackupJob, node: string, vmid: number | undefined): Search {
   return (history) => {
     const runs = finishedRunsOn(history, node).filter((run) => !isOtherJobsRun(run, job));
-    const jobRuns = runs.filter((run) => isReadRunOf(job, run));
-    const success = jobRuns.find((run, at) => hasSucceeded(run.task) || (at === 0 && hasFailedOnlyOthers(run, vmid)));
+    const readJobRuns = runs.filter((run) => isReadRunOf(job, run));
+    const [newest] = readJobRuns;
+    const countsAsSuccess = (run: BackupRun) => hasSucceeded(run.task) || (run === newest && hasFailedOnlyOthers(run, vmid));
+    const success = readJobRuns.find(countsAsSuccess);
     const sinceSuccess = success === undefined ? runs : runs.slice(0, runs.indexOf(success));
-    if (sinceSuccess.some((run) => isReadRunOf(job, run))) return listRestOfStreak(job, sinceSuccess);
+    const isKnownToFail = sinceSuccess.some((run) => isReadRunOf(job, run));
+    if (isKnownToFail) return listRestOfStreak(job, sinceSuccess);
 
-    // Until a run of the job is seen to fail, only failed runs can show that it does.
+    // Find out whether any of the node's failed runs is this job's. Old ones matter only if the job still has guests here.
     const failed = tasksOf(sinceSuccess).filter(({ state }) => state === 'failed');
     if (failed.length === 0) return [];
     const guestsInScope = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
@@ -86,7 +89,8 @@ export function searchRecovery(streak: Streak): Search {
   const { last: lastFailure, recovery: presumedRecovery } = streak;
   return (history) => {
     if (!history.records.has(lastFailure.upid)) return [lastFailure];
-    if (history.records.has(findRecoveringRun(history, streak)?.upid ?? '')) return [];
+    const isRecoveryConfirmed = history.records.has(findRecoveringRun(history, streak)?.upid ?? '');
+    if (isRecoveryConfirmed) return [];
     const laterSuccesses = endedSince(lastFailure.end ?? 0, tasksOf(runsOn(history, lastFailure.node))).filter(hasSucceeded);
     return [
       ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),

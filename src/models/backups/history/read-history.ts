@@ -69,8 +69,10 @@ const listTasks = oncePerCall(
     });
     const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
     // Without this privilege, the list has only the token's own tasks.
-    const auditPrivilege =
-      list.data?.answered === 1 ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`)) : NOT_ASKED;
+    const hasAnswered = list.data?.answered === 1;
+    const auditPrivilege = hasAnswered
+      ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`))
+      : NOT_ASKED;
     return { ...list, seesAll: auditPrivilege.data };
   },
   (node) => node,
@@ -84,9 +86,7 @@ async function readSources(
   query: HistoryQuery,
 ): Promise<Reading<HistorySources>> {
   const allNodes = inventory.nodes.map(({ node }) => node);
-  const mayHaveMoved = query.followsMoves && query.guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
-  // Any node can delete a backup.
-  const nodesToList = query.unlisted?.size || mayHaveMoved ? allNodes : nodesInScope;
+  const nodesToList = doOtherNodesMatter(query) ? allNodes : nodesInScope;
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const lacksNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
   // The answers that rest on the jobs or the storages report those gaps themselves.
@@ -96,11 +96,9 @@ async function readSources(
     lacksNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
     Promise.all(nodesToList.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
-  const answeredLists = lists.filter(({ data }) => data?.answered === 1);
-  const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
-  for (const { node, data, seesAll } of answeredLists) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
-  const otherNodesTasks = clusterTasks.data?.filter((task) => answeredLists.every(({ node }) => node !== task.node)) ?? [];
-  const tasks = [...answeredLists.flatMap(({ data }) => data?.tasks ?? []), ...otherNodesTasks].sort(newestTaskFirst);
+  const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
+
+  // A required node's failure is reported in full. The other unread nodes are only named.
   const requiredNodes = query.isAboutCluster ? nodesToList : nodesInScope;
   const unreadOptionalNodes = nodesToList.filter(
     (node) => !requiredNodes.includes(node) && !Number.isFinite(listedSince.get(node)),
@@ -113,6 +111,31 @@ async function readSources(
     clusterTasks,
     truncationGaps(unreadOptionalNodes.length > 0, `${unreadText} were not read`, unreadText),
   );
+}
+
+/** A guest that started lately may have come from any node, and any node can delete a backup that no storage's list shows. */
+function doOtherNodesMatter({ followsMoves, guests, unlisted }: HistoryQuery): boolean {
+  const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
+  return mayHaveMoved || (unlisted !== undefined && unlisted.size > 0);
+}
+
+type NodeTaskList = Awaited<ReturnType<typeof listTasks>> & { readonly node: string };
+
+/**
+ * Merges the nodes' lists, and fills in from the cluster's list for the nodes that gave none. `listedSince` says from when each
+ * node's tasks are complete, and is infinite if they never are.
+ */
+function mergeTaskLists(
+  allNodes: readonly string[],
+  lists: readonly NodeTaskList[],
+  clusterTasks: readonly Task[],
+): Pick<HistorySources, 'tasks' | 'listedSince'> {
+  const answeredLists = lists.filter(({ data }) => data?.answered === 1);
+  const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
+  for (const { node, data, seesAll } of answeredLists) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
+  const otherNodesTasks = clusterTasks.filter((task) => answeredLists.every(({ node }) => node !== task.node));
+  const tasks = [...answeredLists.flatMap(({ data }) => data?.tasks ?? []), ...otherNodesTasks].sort(newestTaskFirst);
+  return { tasks, listedSince };
 }
 
 /** Reads logs in rounds until no search wants another. A round reads the likeliest log of each search, mostly the same one. */
@@ -184,13 +207,14 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
   const attemptedUpids = new Set<string>();
   const exhaustedNodes = new Set<string>();
   const gaps: Gaps[] = [];
+  const giveUpOn = (node: string) => budgets.delete(node);
 
   async function read(task: Task): Promise<void> {
     const { node, upid } = task;
     const budget = budgets.get(node);
     if (budget === undefined || Math.min(budget.logs, budget.lines) <= 0) {
       exhaustedNodes.add(node);
-      budgets.delete(node);
+      giveUpOn(node);
       return;
     }
     attemptedUpids.add(upid);
@@ -205,7 +229,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
       { node },
     );
     gaps.push(record === undefined && ms <= 0 ? lateGaps('time ran out while reading the logs of backups') : failure);
-    if (failure.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) budgets.delete(node);
+    if (failure.problems.some(({ kind, broken: outage }) => kind === 'timeout' || kind === 'forbidden' || outage)) giveUpOn(node);
     if (record === undefined) return;
     records.set(upid, record);
     budget.lines -= record.length;

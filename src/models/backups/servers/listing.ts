@@ -162,9 +162,13 @@ function isVerifiedOn(
   origin: Copies['origin'],
   verified: NonNullable<Snapshot['verification']>,
 ): boolean | undefined {
-  if (verified.datastore !== datastore) return verified.datastore === undefined ? undefined : false;
-  if (origin?.place.datastore !== datastore || origin.place.server === server) return true;
-  // The original lies on another server's datastore of the same name. A pull's task gives this server's host name.
-  const host = origin.route.server === server ? parseUpid(origin.route.job.last?.upid)?.node : undefined;
-  return host === undefined || host === verified.node ? undefined : false;
+  if (verified.datastore === undefined) return undefined;
+  if (verified.datastore !== datastore) return false;
+  const hasSourceOfSameName = origin !== undefined && origin.place.datastore === datastore && origin.place.server !== server;
+  if (!hasSourceOfSameName) return true;
+  // Only the host names can tell the two datastores apart. This server's is known if it runs the sync job, from that task's id.
+  const ownHost = origin.route.server === server ? parseUpid(origin.route.job.last?.upid)?.node : undefined;
+  // An equal name proves nothing, since both servers can have it.
+  const ranOnOtherHost = ownHost !== undefined && ownHost !== verified.node;
+  return ranOnOtherHost ? false : undefined;
 }

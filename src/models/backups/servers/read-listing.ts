@@ -70,19 +70,11 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   const namespaceReadings = listedServers.map((server) => namespacesOn(server, places));
   const namespaces = new Map(namespaceReadings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
 
-  const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
-  const syncTargetsLast = ({ listed }: JoinedStorage): number => (listSyncSources(listed, routes).length > 0 ? 1 : 0);
-  const joined = joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => syncTargetsLast(a) - syncTargetsLast(b));
+  const { joined, trustedMatches, joinReadings } = joinStorages(matches, namespaces, routes);
   const unjoinedStorages = storages.filter((candidate) => !joined.some(({ storage }) => storage === candidate.storage));
-  const trustedMatches = matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined);
-  const listedAt = (place: ServerPlace): ListedNamespace | undefined => namespaces.get(placeKey(place));
   const listing = {
     joined,
-    backupTargets: uniquePlaces(trustedMatches.map(({ place }) => place)).map((place) => ({
-      place,
-      listed: listedAt(place),
-      mirrors: listSyncTargets(place, routes).flatMap((target) => listedAt(target) ?? []),
-    })),
+    backupTargets: listBackupTargets(trustedMatches, namespaces, routes),
     unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, trustedMatches)])),
     seesCopyJobs: showsAllCopyJobs,
     seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
@@ -94,6 +86,31 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     }),
   };
   return withGaps(listingWith(listing, new Map()));
+}
+
+/** Joins all the storages that can be joined. A match is trusted if it was certain anyway, or if joining has proved it. */
+function joinStorages(matches: readonly Match[], namespaces: ReadonlyMap<string, ListedNamespace>, routes: readonly CopyRoute[]) {
+  const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
+  const syncTargetsLast = ({ listed }: JoinedStorage): number => (listSyncSources(listed, routes).length > 0 ? 1 : 0);
+  return {
+    joinReadings,
+    joined: joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => syncTargetsLast(a) - syncTargetsLast(b)),
+    trustedMatches: matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined),
+  };
+}
+
+/** Returns each place that the cluster backs up to, with the listed places that it is synced to (its mirrors). */
+function listBackupTargets(
+  matches: readonly Match[],
+  namespaces: ReadonlyMap<string, ListedNamespace>,
+  routes: readonly CopyRoute[],
+): ServerListing['backupTargets'] {
+  const listedAt = (place: ServerPlace): ListedNamespace | undefined => namespaces.get(placeKey(place));
+  return uniquePlaces(matches.map(({ place }) => place)).map((place) => ({
+    place,
+    listed: listedAt(place),
+    mirrors: listSyncTargets(place, routes).flatMap((target) => listedAt(target) ?? []),
+  }));
 }
 
 /** Returns the storages' places, the places that these are synced to, and the other sources of those. */
@@ -138,7 +155,8 @@ function matchStorage(
     return leaveUnjoined(`storage ${storage} matches no backup server that responded`, unreadGaps);
   if (match === undefined)
     return leaveUnjoined(`no configured backup server has the address (${reference.host}) or certificate of storage ${storage}`);
-  const needsProof = serversMatching({ ...reference, fingerprint: undefined }, [match]).length === 0;
+  const matchesByAddressAlone = serversMatching({ ...reference, fingerprint: undefined }, [match]).length > 0;
+  const needsProof = !matchesByAddressAlone;
   return withGaps({ storage, reference, needsProof, place: { server: match.server, datastore, namespace } });
 }
 

@@ -39,7 +39,8 @@ export async function readPageSnapshots(
   // A request for the field `today` is for an overview of all guests, which has no later pages.
   const isUnpaged = fields?.includes('today') === true;
   if (listing === undefined || getSortKeys === undefined || isUnpaged) {
-    const { data, ...gaps } = await withSnapshots(call, clusterBackups, guests, isUnpaged ? () => true : undefined);
+    const selectAllGroups = () => true;
+    const { data, ...gaps } = await withSnapshots(call, clusterBackups, guests, isUnpaged ? selectAllGroups : undefined);
     return withGaps({ everywhere: data, part: undefined }, gaps);
   }
 
@@ -56,9 +57,10 @@ export async function readPageSnapshots(
   const canContinue = gaps.problems.length === 0 && (cursor === undefined || isContinued);
   const isUnread = (guest: Guest): boolean => groupsOf(listing, guest).some((group) => !everywhere.listing?.snapshots.has(group));
   const firstUnreadIndex = canContinue ? plannedGuests.findIndex(isUnread) : -1;
-  const readGuests = firstUnreadIndex < 0 ? plannedGuests : plannedGuests.slice(0, Math.max(1, firstUnreadIndex));
+  const hasTimeRunOut = firstUnreadIndex >= 0;
+  const readGuests = hasTimeRunOut ? plannedGuests.slice(0, Math.max(1, firstUnreadIndex)) : plannedGuests;
   if (readGuests.length === guests.length) return withGaps({ everywhere, part: undefined }, gaps);
-  const why = firstUnreadIndex < 0 ? 'there are too many snapshots for one answer' : 'time ran out while reading snapshots';
+  const why = hasTimeRunOut ? 'time ran out while reading snapshots' : 'there are too many snapshots for one answer';
   const unfinished = readGuests.length < remainingGuests.length ? { after: keyOf(readGuests.at(-1)), why } : undefined;
   return withGaps({ everywhere, part: { guests: readGuests, keys, unfinished } }, gaps);
 }

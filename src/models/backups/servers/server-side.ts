@@ -36,7 +36,9 @@ export function serverSideStep(
 ): Words | undefined {
   const failedGuests = guests.filter(({ result }) => result !== 'ok');
   const hasReachedServer = failedGuests.some(({ snapshotTime }) => snapshotTime !== undefined);
-  if (start === undefined || !(hasReachedServer || leavesCauseOpen({ reason: undefined }, failedGuests))) return undefined;
+  // A timeout or a broken connection, say, or no reason at all. Only the guests' errors are judged, not the run's own.
+  const mayBeServersFault = hasReachedServer || leavesCauseOpen({ reason: undefined }, failedGuests);
+  if (start === undefined || !mayBeServersFault) return undefined;
   if (!seesTasks) return suggestCall('get_backup_server', 'shows the state of the backup server and its datastores.');
   return suggestCall(
     'list_backup_server_tasks',
