@@ -21,8 +21,10 @@ const STOPPED_MAX_AGE = 30 * DAY;
 const VERIFY_LINE = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/;
 
 /**
- * Returns all groups, beginning with those whose snapshots most likely show a problem.
+ * Returns all groups (each holds one guest's snapshots), beginning with those that most likely show a problem. Synced copies
+ * come last.
  *
+ * @param survey the jobs, tasks and groups of all servers
  * @param preferred the keys of the groups with most to lose, in that order
  */
 export async function readUrgentFirst(survey: Survey, preferred: readonly string[] = []): Promise<readonly ServerGroup[]> {
@@ -35,8 +37,10 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   const originals = groups.filter((group) => routes.every((route) => syncSourceOf(route, group) === undefined));
   const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
     lastFinished === undefined || (now - lastFinished > STOPPED_MIN_AGE && now - lastFinished < STOPPED_MAX_AGE);
-  // Weekly backups look stopped on most days, so they get only a part of a sample ahead of the preferred groups.
+  // Weekly backups look stopped on most days, so stopped groups take at most a quarter of a sample ahead of the preferred
+  // ones.
   const stopped = originals.filter(hasStopped);
+  // A group can be in several of these lists. The set keeps it at its first position.
   return [
     ...new Set([
       ...groups.filter(hasFailedTask),

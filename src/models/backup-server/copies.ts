@@ -1,6 +1,8 @@
 /**
  * Finds the copies of a group (one guest's snapshots in one namespace) by following the sync jobs. Equal names and times
  * alone prove nothing: two clusters can back up their VM 100 in the same second.
+ *
+ * A route is a sync job with its two ends. A backup is due once the job's schedule has given it time to be copied.
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -26,10 +28,7 @@ export interface SyncedCopy {
    */
   readonly state: 'current' | 'behind' | 'missing' | 'waiting' | 'filtered' | 'unseen';
   readonly isFiltered: boolean;
-  /**
-   * Whether the copy is behind or missing although the job has had its chance. A job that is new, or has only just begun,
-   * hasn't.
-   */
+  /** Whether the job is to blame for the state `behind` or `missing`. One that is new, or has only just begun, isn't. */
   readonly isOverdue: boolean;
   /** Set if the job takes only verified or encrypted backups, and the newest isn't. */
   readonly obstacle: 'unverified' | 'unencrypted' | undefined;
@@ -128,8 +127,10 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   const targetGroup = facts.groupAt(place, original);
   const isAmbiguous = targetGroup !== undefined && mayBeAnotherGuests(facts, route, original, targetGroup);
   const group = isAmbiguous ? undefined : targetGroup;
-  // Snapshots dated in the future don't count. A job skips whatever is older than its copy, so one of those stops it for good.
+  // Snapshots dated in the future are ignored. They would make the copy look current, while the job skips all real ones as
+  // older.
   const newest = group && newestUsableTime(facts, group, ({ time }) => time <= now + DAY);
+  // Nothing falls due for a job that skips the group, so an earlier copy is compared with the newest original.
   const dueTime = isFiltered ? newestUsableTime(facts, original) : newestDueTime(facts, job, original);
   const copy = { route, place, isFiltered, obstacle, group, newest };
 
@@ -139,6 +140,7 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
     const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
     return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
   }
+  // No usable copy was seen. The rest decides whether there should be one, and whether it could have been overlooked.
   if (isFiltered) return { ...copy, state: 'filtered' };
   if (!isKnown(place)) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
   const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
@@ -196,7 +198,7 @@ function isOutdatedWithNothingDue(facts: CopyFacts, job: SyncJob, original: Serv
   const verifiedAt = job.verifiedOnly
     ? snapshots.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0)
     : 0;
-  // The delay of a job without a schedule is long already.
+  // Allow eight more days, or only four for a job without a schedule, whose allowed delay is long already.
   const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
   const stalledFor = facts.now - Math.max(copiedTime, verifiedAt);
   return (areAllOriginalsNewer || isPilingUp) && stalledFor > allowedDelay(facts, job, original) + margin;
@@ -216,6 +218,7 @@ function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): numb
     return verification?.state !== 'failed-elsewhere' && verifiedAt < cutOff;
   };
   const newest = newestUsableTime(facts, group, isDue);
+  // The time is checked again, because `isDue` isn't applied to a group whose snapshots weren't read.
   return newest !== undefined && newest < cutOff ? newest : undefined;
 }
 

@@ -34,7 +34,8 @@ interface BadChunk {
 function badChunksOf(snapshot: SnapshotState): readonly BadChunk[] {
   const { time, verification, missedChunkAt = time, datastore } = snapshot;
   const damage = damageOf(snapshot);
-  // Garbage collection names at least the newest snapshot that needs the chunk.
+  // Garbage collection names at least the newest snapshot that needs the chunk, so the doubt covers this one and all before
+  // it.
   if (damage === 'chunk') return [{ foundAt: missedChunkAt, datastore, before: time + 1 }];
   if (damage !== 'failed') return [];
   const foundAt = verification?.time ?? time;
@@ -69,7 +70,10 @@ function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst:
   return doubtful;
 }
 
-/** Whether a verification has cleared the snapshot of needing this bad chunk. */
+/**
+ * Whether a passed verification shows that the snapshot doesn't need this bad chunk. A sync copies the results of
+ * verifications, so both the pass and the failure can be from another datastore than the snapshot's.
+ */
 function isCleared({ time, verification, datastore }: SnapshotState, chunk: BadChunk): boolean {
   if (verification?.state !== 'ok') return false;
   const passedWhereChunkIsBad = verification.datastore === chunk.datastore;

@@ -87,6 +87,12 @@ export function hasFinished({ lastFinished, mayHaveNewer }: Group): boolean {
   return lastFinished !== undefined || mayHaveNewer === true;
 }
 
+/**
+ * Returns a function that judges one group.
+ *
+ * @param survey the jobs, tasks and groups of all servers
+ * @param copiesOf finds where a group is synced to, and where it was synced from (its `origin`)
+ */
 export function createGroupJudge(
   survey: Survey,
   copiesOf: (group: ServerGroup) => Copies,
@@ -152,6 +158,7 @@ function judgeSchedule(
   return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };
 }
 
+/** Describes where a group lies, so that its own verifications can be told from those that a sync brought along. */
 function locationOf(
   { servers }: Survey,
   { server, node }: ServerSurvey,

@@ -5,6 +5,7 @@ import { isIdle, isScheduled, type Job } from '../../pbs/jobs/job.ts';
 import { type Outcome, outcomeOf } from '../../pbs/tasks/read-tasks.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
 
+/** `idle`: a prune job without any keep option, which removes nothing. */
 export type JobState = Outcome | 'cannot-start' | 'never-ran' | 'disabled' | 'idle';
 
 /**
@@ -36,8 +37,11 @@ export function jobState(job: Job, { now, datastore, uptime }: JobSurroundings):
 }
 
 /**
- * When the scheduler should start the job. For garbage collection, the server counts `nextRun` from the last run, but the scheduler
- * from the last change of the schedule. So it holds only if the last run began at the schedule's own minute.
+ * Returns when the scheduler should start the job, or undefined if that is unknown.
+ *
+ * For garbage collection, `nextRun` can be wrong: the API counts from the last run, but the scheduler from the last change
+ * of the schedule. So it is trusted only if the last run followed today's schedule, and began at the same minute of the
+ * hour.
  */
 export function dueTimeOf({ kind, nextRun, last }: Job): number | undefined {
   if (kind !== 'gc' || nextRun === undefined) return nextRun;

@@ -30,7 +30,10 @@ import { readVerdicts } from './read-verdicts.ts';
 
 export interface JobVerdict {
   readonly job: Job;
-  /** A verify job reports OK although it skips a failed snapshot (`misleading-ok`), which may be unread (`unconfirmed-ok`). */
+  /**
+   * A verify job reports OK even if it skips snapshots that failed earlier. That OK becomes `misleading-ok` if there are
+   * such snapshots, and `unconfirmed-ok` if not all were read.
+   */
   readonly state: JobState | 'misleading-ok' | 'unconfirmed-ok';
   /** What the log of its last run says went wrong. */
   readonly reasons: readonly string[];
@@ -105,10 +108,11 @@ export async function readReportsOn(
   const { now } = survey;
   const isSelectedServer = ({ server }: Identity): boolean => selection.server === undefined || server === selection.server;
   const servers = [...survey.servers.values()].filter(isSelectedServer);
-  // Snapshots come last, so that a slow disk costs only them.
+  // These parts are read before the snapshots, so that a slow disk can only cut the snapshots short.
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
   const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, groupsToRead);
   const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
+  // Give sleeping disks time to spin up. `withSilence` below then flags the datastores that still haven't responded.
   await Promise.all(servers.map(({ call }) => call.silence.awaitSpinUp(call.remaining())));
   const stoppedServers = await readStoppedServers(servers);
   return {

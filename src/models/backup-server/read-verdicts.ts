@@ -12,7 +12,12 @@ export interface Verdicts {
   readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
 }
 
-/** Judges groups, after reading the snapshots of those in `groupsToRead`. */
+/**
+ * Judges groups (each holds one guest's snapshots on a backup server).
+ *
+ * @param survey the jobs and groups of all servers
+ * @param groupsToRead those whose snapshots are read first; the others are judged without theirs
+ */
 export async function readVerdicts(
   survey: Survey,
   groups: readonly ServerGroup[],

@@ -165,7 +165,7 @@ function keepsPrivilege(path: string, privilege: Privilege, { granted }: Rights,
   return propagates && !revoked.some((entry) => entry.path === path);
 }
 
-/** The paths whose privileges aren't those of the nearest path above. */
+/** If the ACL can't be read, finds the paths that must have entries: their privileges aren't those of the nearest path above. */
 function pathsThatDiffer({ granted }: Rights): readonly string[] {
   const longestFirst = [...granted.keys()].sort((a, b) => b.length - a.length);
   const privilegesAt = (path: string | undefined): string => [...(granted.get(path ?? '')?.keys() ?? [])].sort(byText).join();

@@ -1,4 +1,4 @@
-/** What a snapshot's verification mark is worth. */
+/** Judges how far a snapshot's stored verification result can be trusted. A sync copies that result along with the snapshot. */
 
 import { isScheduled, type VerifyJob } from '../../pbs/jobs/job.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
@@ -7,9 +7,9 @@ import { longestPause, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 
 /**
  * - `doubtful`: it passed, but may need a chunk that has been found bad since
- * - `elsewhere`: the mark came with a sync, and nobody has verified this copy
+ * - `elsewhere`: another copy passed, and nobody has verified this one
  * - `failed-elsewhere`: likewise, but the other copy failed
- * - `unclear`: it passed, but the mark doesn't tell this copy from the original
+ * - `unclear`: it passed, but the result doesn't show whether this copy or the original was read
  * - `outdated`: older than its verify job allows
  * - `not-yet`: a scheduled job covers it, and hasn't run since it was made
  */
@@ -52,13 +52,14 @@ export function judgeVerification(
 /** Whether the job has yet to reach a backup from this time, and can be expected to. */
 function isStillToRun({ last, nextRun = Number.POSITIVE_INFINITY }: VerifyJob, time: number, now: number): boolean {
   const lastRunAt = last?.start ?? now - UNKNOWN_SCHEDULE;
-  // A backup that started shortly before the job's last run may not have been finished by then.
+  // Half a day is allowed, because a backup that started shortly before the job's last run may not have been finished by
+  // then.
   const isNewerThanLastRun = time > lastRunAt - DAY / 2;
   const isOnSchedule = nextRun > now - DAY;
   return isNewerThanLastRun && isOnSchedule;
 }
 
-/** How old a verification can be, in seconds. The job counts whole days, and renews a mark only at its next run. */
+/** How old a verification can be, in seconds. The job counts whole days, and verifies again only at its next run. */
 function allowedAge({ outdatedAfter = Number.POSITIVE_INFINITY, schedule = '' }: VerifyJob): number {
   return (outdatedAfter + 1) * DAY + (longestPause(schedule) ?? 0);
 }

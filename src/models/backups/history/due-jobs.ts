@@ -11,6 +11,7 @@ import { DAY, HOUR } from '../../../util/time/durations.ts';
 import { createDueTest, longestPause, runsPerDay } from '../../../util/time/schedule.ts';
 import type { BackupRun } from './history.ts';
 
+/** Builds a test of whether a job was due at a given time. `derive` keeps one for each job. */
 const createJobTest = ({ schedule = '', nextRun }: BackupJob) =>
   nextRun === undefined ? undefined : createDueTest(schedule, nextRun);
 
@@ -72,7 +73,8 @@ export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob
 /** Whether other jobs account for a run, and this one wasn't due then, even if the clocks have changed by an hour since. */
 export function isOtherJobsRun({ task, dueJobs }: Pick<BackupRun, 'task' | 'dueJobs'>, job: BackupJob): boolean {
   if (dueJobs === undefined) return false;
-  // A nightly job may have taken over this one's time of day, and its runs are few enough to be read.
+  // If the other jobs run at most daily, a run at this job's time of day stays a candidate. One of them may have taken over
+  // that time, and such runs are few enough to be read.
   if (!dueJobs.some(isFrequent) && isOnSchedule(task, job)) return false;
   return [0, -HOUR, HOUR].every((shift) => wasDue(job, { start: (task.start ?? 0) + shift }) === false);
 }
@@ -81,6 +83,7 @@ export function isOtherJobsRun({ task, dueJobs }: Pick<BackupRun, 'task' | 'dueJ
 export function isOnSchedule({ start = 0 }: Task, { schedule = '', nextRun }: BackupJob): boolean {
   if (nextRun === undefined) return false;
   const pause = longestPause(schedule);
+  // The period is the job's interval if that divides a day evenly, and otherwise a day.
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
   const offsetInPeriod = Math.abs(start - nextRun) % period;
   return Math.min(offsetInPeriod, period - offsetInPeriod) <= MAX_START_DELAY_S;

@@ -1,4 +1,7 @@
-/** Decides the fate of each logged backup: whether it still exists, or has been deleted or pruned since. */
+/**
+ * Decides the fate of each backup that a run (a backup task) has logged. It starts as `kept`, and can become `deleted`,
+ * `pruned` or `unsure`. A run that made no backup has no fate.
+ */
 
 import { vmidOf } from '../../../api/lenient.ts';
 import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -13,12 +16,10 @@ export function parseDeletionTarget(task: Task): { readonly vmid: number | undef
 }
 
 /**
- * Marks the runs whose backups were, or may have been, removed from a storage that can't be listed. Pruning spares the
- * newest backup, so it only matters once that has been deleted. Otherwise the older ones stay `kept`: they decide no
- * verdict, and show the guest's schedule.
+ * Updates the fates of the backups on storages that can't be listed. Elsewhere, the list shows what exists.
  *
- * @param runs one guest's, newest first
- * @param removals deletions and prunes
+ * @param runs one guest's, newest first, so that a backup's fate can depend on those of the later ones
+ * @param removals the tasks that deleted or pruned backups
  */
 export function withFates(runs: readonly GuestRun[], removals: readonly Task[], sources: HistorySources): readonly GuestRun[] {
   if (removals.length === 0) return runs;
@@ -40,7 +41,7 @@ export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySource
   const { storage, vmid } = target;
   const isForOtherGuest = vmid !== undefined && vmid !== run.vmid;
   if (isForOtherGuest || !wasActiveAfter(task, run.time)) return false;
-  // The storage may have had another name then.
+  // If the task's storage no longer exists, it may be the backup's storage under a former name, and is taken for that.
   const isGone = sources.definitions.every((definition) => definition.storage !== storage);
   return isStoredOn(run, isGone ? run.storage : storage, task.node, sources);
 }

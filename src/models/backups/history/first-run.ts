@@ -17,11 +17,11 @@ export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Gu
   const runs = listRecentRuns(history, job);
   const lastOnNode = runs.find(({ task }) => task.node === guest.node);
   if (job.selection.kind === 'pool') return lastOnNode !== undefined && wasOutsidePool(guest, lastOnNode, runs, history);
-  // Every node logs the same selection, and one without any of a job's guests starts no task.
+  // Any node's run will do, since all log the same selection. The guest's node has none if the job had no guest there.
   const run = lastOnNode ?? runs.find(({ log }) => log !== undefined);
   if (run?.log?.command === undefined) return false;
   const { command, guests } = run.log;
-  // A job that fails before its first guest won't save this one by waiting.
+  // If the run failed before its first guest, the job is broken, and the guest isn't merely waiting.
   if (guests.length === 0 && !hasSucceeded(run.task)) return false;
   if (job.selection.kind === 'guests') return !command.vmids.includes(guest.vmid);
   return isExcludedBy(command, guest.vmid);
@@ -47,7 +47,7 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
   if (hasMigratedSince) return false;
   const guestStartedAt = history.now - (guest.uptime ?? 0);
   if (guestStartedAt <= start) return true;
-  // HA moves a guest without a task, so one that has started since may have been on any node.
+  // The guest has started since, so HA may have moved it from any node without a task. Every node's last run must lack it.
   const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
   return areAllNodesListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
 }

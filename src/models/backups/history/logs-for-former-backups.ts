@@ -1,6 +1,9 @@
 /**
- * The searches for the logs of a guest that no job backs up now. Most such guests never had a backup, so the runs are only
- * sampled. A start is a group of runs that began together, and a series is the starts at one time of day.
+ * The searches for the logs of a guest that no job backs up now. Most such guests never had a backup, so the runs (backup
+ * tasks) are only sampled.
+ *
+ * A `Search` returns the runs whose logs it wants next, and is called again once some have been read (`history.records`). A
+ * batch is the runs that began together, and a series is the batches at one time of day.
  */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
@@ -22,7 +25,7 @@ import { guestExistsSince } from './lineage.ts';
 import { endedBefore, endedSince, PATTERN_RUNS, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
 import { type GuestGroup, lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
 
-/** The indexes in the list of runs, newest first, that are always sampled. */
+/** The indexes in the list of batches, newest first, that are always sampled. */
 const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
 /** Further positions to sample, as fractions of the list's length. */
 const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
@@ -30,7 +33,7 @@ const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
 const MAX_SCRIPT_RUNS = 2 * PATTERN_RUNS;
 /** How many of the runs just before a guest's removal are tried one by one. */
 const MAX_RUNS_BEFORE_REMOVAL = 3 * PATTERN_RUNS;
-/** How many starts before a recent backup are read to learn its schedule. */
+/** How many batches before a recent backup are read to learn its schedule. */
 const BATCHES_FOR_SCHEDULE = 5;
 /** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
 const MAX_BISECTIONS = 8;
@@ -181,7 +184,7 @@ function seriesOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupBySt
   return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
 }
 
-/** The start halfway between a run and the next of its series that has been read. */
+/** Returns the batch halfway between a run and the next batch of its series that has been read. */
 function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
   const newer = seriesOf(run, runs).filter(([task]) => newestTaskFirst(task, run) < 0 && !startedTogether(task, run));
   const lastRead = newer.findLastIndex((together) => together.every(({ upid }) => records.has(upid)));
@@ -189,7 +192,7 @@ function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHisto
   return between[Math.floor(between.length / 2)] ?? [];
 }
 
-/** Picks about ten starts: ever further apart, down to the oldest. */
+/** Picks about ten batches, ever further apart, down to the oldest. On average, it takes at most `SPOT_CHECK_RUNS` of each. */
 function sampleRuns(runs: readonly Task[]): readonly Task[] {
   const batches = groupByStart(runs);
   const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (batches.length - 1)))]);

@@ -1,4 +1,7 @@
-/** The searches for the logs that show whether a job works. */
+/**
+ * The searches for the logs that show whether a backup job works. A `Search` takes the history (the tasks, and the logs read
+ * so far), and returns the runs (backup tasks) whose logs it wants next. It is called again until it wants no more.
+ */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
@@ -70,7 +73,7 @@ function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly 
   const failures = tasksOf(runs.filter((run) => isReadRunOf(job, run))).slice(0, PATTERN_RUNS);
   const oldest = failures.at(-1)?.start ?? 0;
   if (failures.length < PATTERN_RUNS) return endedSince(oldest - allowedAge(job), tasksOf(runs));
-  // Further back, the task list gives the length of the streak, unless several jobs can be meant.
+  // Enough failures have been read. Older ones are counted from the task list, so only those that several jobs fit are read.
   const ambiguousRuns = runs.slice(0, DEEP_SEARCH_RUNS).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
   return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
 }

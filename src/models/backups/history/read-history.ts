@@ -1,4 +1,7 @@
-/** Reads the history of backups. Requests grow with the runs, not with the guests. */
+/**
+ * Reads the history of backups: the nodes' task lists, and then some of the logs. Searches choose those logs. Each is a
+ * function that looks at the history so far, and returns the tasks whose logs it wants next.
+ */
 
 import { shortList } from '../../../answer/units.ts';
 import { withTimeoutUnlessReport } from '../../../api/call.ts';
@@ -68,7 +71,7 @@ const listTasks = oncePerCall(
       completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
     });
     const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
-    // Without this privilege, the list has only the token's own tasks.
+    // Without Sys.Audit, the list has only the token's own tasks.
     const hasAnswered = list.data?.answered === 1;
     const auditPrivilege = hasAnswered
       ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`))
@@ -89,7 +92,7 @@ async function readSources(
   const nodesToList = doOtherNodesMatter(query) ? allNodes : nodesInScope;
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const lacksNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
-  // The answers that rest on the jobs or the storages report those gaps themselves.
+  // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
@@ -152,7 +155,8 @@ async function runSearches(
   let activeSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
     const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_STEP);
-    // A log can reopen a search that had ended, so all are asked again once the active ones have ended too.
+    // The last round's searches go on first. Once they have ended, every stage is asked again, because a log can reopen a
+    // search.
     const steps = planRound([activeSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
     if (steps.length === 0) return withGaps(history, reader.gaps());
     activeSearches = steps.map(({ search }) => search);
@@ -219,7 +223,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     }
     attemptedUpids.add(upid);
     budget.logs -= 1;
-    // Without any time, only the records that the session has kept are found.
+    // The read is tried even if no time is left, because the session may have the log in its cache.
     const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
     const timedCall = withTimeoutUnlessReport(call, ms);
     const { data: record, ...failure } = await attemptPart(

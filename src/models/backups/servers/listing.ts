@@ -40,7 +40,10 @@ export interface ServerListing {
   /** A storage that sync jobs fill comes after the others, so that of two equal backups the original is found first. */
   readonly joined: readonly JoinedStorage[];
   readonly backupTargets: readonly BackupTarget[];
-  /** The storages on backup servers that only the cluster can list, each with its site. */
+  /**
+   * The storages that aren't joined, so that only the cluster can list them. Maps each to its datastore, as `siteAt` names
+   * it.
+   */
   readonly unjoined: ReadonlyMap<string, string>;
   /** Whether all sync and tape jobs of all configured servers are known. */
   readonly seesCopyJobs: boolean;
@@ -90,7 +93,10 @@ export function listedCopies(listing: ServerListing): readonly BackupCopy[] {
   );
 }
 
-/** A group's owner, unless the cluster writes to that group through one of its storages, or it is a synced copy of such a group. */
+/**
+ * Returns a group's owner if the group isn't this cluster's. It is the cluster's if the cluster writes to it, or to the
+ * group that it was synced from, however many syncs back.
+ */
 export function otherOwnerOf(listing: ServerListing, group: ServerGroup): string | undefined {
   const visited = new Set<ServerGroup>();
   let current: ServerGroup | undefined = group;
@@ -111,7 +117,10 @@ export function canWrite(username: string | undefined, { owner }: Group): boolea
   return username === undefined || owner === undefined || owner === username || owner.startsWith(`${username}!`);
 }
 
-/** Converts a group to copies, newest first. Proxmox VE's guests are the VMs and containers with a numeric id. */
+/**
+ * Returns one `BackupCopy` for each of a group's snapshots, newest first, or a single one for the whole group if they
+ * weren't read. Returns none unless the group is of a VM or container with a numeric id, as those of Proxmox VE are.
+ */
 export function groupToCopies(
   listing: ServerListing,
   group: ServerGroup,
@@ -126,7 +135,8 @@ export function groupToCopies(
   if (snapshots === undefined) {
     const { lastFinished: time, count: standsFor, comment: notes } = group;
     const unknown = { size: undefined, protected: undefined, encrypted: undefined, verification: undefined };
-    // Before 4.0.17, a group hides its finished snapshots behind a newer unfinished one. It is then of unknown age.
+    // Without a time, only a lone snapshot is surely unfinished. Before 4.0.17, an unfinished one hides the time of the
+    // others.
     const unfinished = time === undefined && standsFor === 1;
     return [{ source: 'group', storage, site, vmid, type, otherOwner, time, standsFor, notes, unfinished, ...unknown }];
   }

@@ -62,9 +62,11 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     showsAllCopyJobs,
     gaps,
   } = await readServers(calls.map((serverCall) => withTimeout(serverCall, serverCall.remaining() * TIME_SHARE)));
+  // Match each storage to a place, by its server's address and certificate.
   const matchReadings = storages.map((storage) => matchStorage(storage, servers));
   const matches = matchReadings.flatMap(({ data }) => data ?? []);
 
+  // List those places, and the ones that sync jobs (`routes`) link them to.
   const places = listRelevantPlaces(matches, routes);
   const listedServers = await Promise.all(reached.map((setup) => readPlaces(setup, places)));
   const namespaceReadings = listedServers.map((server) => namespacesOn(server, places));
@@ -182,7 +184,7 @@ function joinStorage(
 ): Reading<JoinedStorage | undefined> {
   const listed = namespaces.get(placeKey(place));
   if (listed === undefined) return withGaps(undefined);
-  // A synced copy on a server with the same certificate has the same groups, but under the owner that its job gives them.
+  // Groups that a sync job owns prove nothing: they may be copies, on another server with the same certificate.
   const syncOwners = routes.filter((route) => syncSourceOf(route, place) !== undefined).map(({ job }) => job.owner);
   if (needsProof && ![...listed.groups.values()].some((group) => canWrite(username, group) && !syncOwners.includes(group.owner)))
     return leaveUnjoined(`storage ${storage} may be on backup server ${place.server}, but its user has made no backups there`);

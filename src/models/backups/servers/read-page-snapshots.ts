@@ -1,4 +1,7 @@
-/** Reads the snapshots for one page of the coverage. If they are too many, or time runs out, later pages go on from there. */
+/**
+ * Reads the backup servers' snapshots for one page of the answer on backup coverage. If they are too many, or time runs out,
+ * the answer is split into parts, each for some of the guests, and a later page goes on with the next part.
+ */
 
 import { compareSortKeys } from '../../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../../answer/spec.ts';
@@ -23,10 +26,10 @@ export interface SnapshotPart {
 }
 
 /**
- * Returns the backups with their snapshots, and `part` if these cover only some of the guests.
+ * Returns the cluster's backups with their snapshots (`everywhere`), and `part` if these cover only some of the guests.
  *
- * @param getSortKeys orders the guests by their groups alone, which every page knows; undefined if something else decides
- * the pages
+ * @param getSortKeys orders the guests without using their snapshots, so that every page finds the same order; undefined if
+ * the answer is paged in another way
  */
 export async function readPageSnapshots(
   call: Call,
@@ -53,7 +56,8 @@ export async function readPageSnapshots(
   const plannedGuests = fitsBudget(listing, guests) ? remainingGuests : firstWithinBudget(listing, remainingGuests);
   const { data: everywhere, ...gaps } = await withSnapshots(call, clusterBackups, plannedGuests);
 
-  // A further page wouldn't help against an error, and an answer that began in another order can't change it.
+  // If time ran out, end this part before the first unread guest. That doesn't help after an error, and is impossible if
+  // earlier pages weren't parts, because they had another order.
   const canContinue = gaps.problems.length === 0 && (cursor === undefined || isContinued);
   const isUnread = (guest: Guest): boolean => groupsOf(listing, guest).some((group) => !everywhere.listing?.snapshots.has(group));
   const firstUnreadIndex = canContinue ? plannedGuests.findIndex(isUnread) : -1;

@@ -55,7 +55,7 @@ export async function readServerSideSteps(call: Call, shownTasks: readonly Task[
     .filter((candidate) => isTaskType(candidate, 'backup') && FAILURES.includes(candidate.state))
     .toSorted(newestTaskFirst);
   if (task === undefined || backupServersOf(call).length === 0) return [];
-  // A log that can't be read is the answer's to report. Here it only means that any of the node's storages may have been the target.
+  // If the log can't be read, any of the node's storages may have been the target. The answer reports that gap elsewhere.
   const [{ data: log }, { storages }] = await Promise.all([attempt({}, () => readBackupLog(call, task)), readInventory(call)]);
   const loggedStorage = log?.command?.options.get('storage');
   const targets = storages.filter(
