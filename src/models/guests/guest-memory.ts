@@ -14,10 +14,10 @@ import { DAY } from '../../util/time/durations.ts';
  * Whether a VM's memory usage is what it takes on the host, with its cache and QEMU's overhead. Proxmox VE falls back on that figure
  * if no balloon driver reports from inside. Before release 9, the inventory only shows that if it exceeds the VM's size.
  */
-export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed, vitals }: Guest): boolean {
+export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed: isQemuSilent, vitals }: Guest): boolean {
   if (type !== 'qemu' || mem === undefined || mem === 0) return false;
   if (vitals !== undefined) return memSeen === undefined;
-  if (isGuessed) return true;
+  if (isQemuSilent) return true;
   return mem === memHost || (maxMem !== undefined && mem > maxMem);
 }
 

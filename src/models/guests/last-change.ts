@@ -100,22 +100,24 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   // A reset keeps the VM's process, and with it the uptime.
   const reset = effectiveTasks.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
-  const start = effectiveTasks.find((task) => isTaskType(task, 'start') && spans(task, time, CLOCK_TOLERANCE_SECONDS));
+  const startTask = effectiveTasks.find((task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS));
   const spansStart = (task: Task): boolean =>
-    start === undefined ? spans(task, time, CLOCK_TOLERANCE_SECONDS) : spans(task, start.start, HANDOVER_SECONDS);
+    startTask === undefined
+      ? wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS)
+      : wasRunningAt(task, startTask.start, HANDOVER_SECONDS);
   for (const [action, event] of RESTARTING_ACTIONS) {
     const task = effectiveTasks.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
-  return start === undefined ? startWithoutTask(time, effectiveTasks, facts) : startByTask(time, start, facts);
+  return startTask === undefined ? startWithoutTask(time, effectiveTasks, facts) : startByTask(time, startTask, facts);
 }
 
-function startByTask(time: number, start: Task, facts: PowerFacts): LastChange {
-  const actor = actorOf(start, facts);
-  const previous = facts.now - time < RECENT_TASK_S ? changeBeforeStart(start, facts.tasks) : undefined;
+function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChange {
+  const actor = actorOf(startTask, facts);
+  const previous = facts.now - time < RECENT_TASK_S ? changeBeforeStart(startTask, facts.tasks) : undefined;
   const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
   const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
-  return { event: 'started', time, by: actor, task: start, earlierStart, earlierStop };
+  return { event: 'started', time, by: actor, task: startTask, earlierStart, earlierStop };
 }
 
 /** @param effectiveTasks the guest's tasks that are running or have succeeded */
@@ -123,7 +125,7 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
-    const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && spans(backup, task.start);
+    const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && wasRunningAt(backup, task.start);
     const isBackupOfGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
@@ -138,8 +140,8 @@ function isTaskListCutOff(time: number, { guest, tasks }: PowerFacts): boolean {
 }
 
 /** Returns the task that last stopped the guest before this start or, if none did, its previous start. */
-function changeBeforeStart(start: Task, tasks: readonly Task[]): Task | undefined {
-  const earlier = tasks.slice(tasks.indexOf(start) + 1);
+function changeBeforeStart(startTask: Task, tasks: readonly Task[]): Task | undefined {
+  const earlier = tasks.slice(tasks.indexOf(startTask) + 1);
   return earlier.find(
     (task) => (stopsGuest(task) && !isTaskType(task, 'ha-stop')) || (isTaskType(task, 'start') && hasSucceeded(task)),
   );
@@ -152,28 +154,30 @@ function isStopByAnother(task: Task | undefined, user: string | undefined): bool
 function lastStop(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks } = facts;
   // Only a VM's reboot counts as a stop, because a container's reboot starts it again without a task.
-  const last = tasks
+  const lastPowerTask = tasks
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
-  if (last === undefined) return undefined;
-  const laterTasks = tasks.slice(0, tasks.indexOf(last));
-  if (mayHaveRunUnseen(last, laterTasks, facts)) return undefined;
+  if (lastPowerTask === undefined) return undefined;
+  const laterTasks = tasks.slice(0, tasks.indexOf(lastPowerTask));
+  if (mayHaveRunUnseen(lastPowerTask, laterTasks, facts)) return undefined;
   // The earlier tasks are those of another guest with this VMID.
   if (laterTasks.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
-  if (isTaskType(last, 'start')) return stopWithoutTask(last, laterTasks, facts);
-  const stop = { time: last.end ?? last.start, task: last };
-  if (isTaskType(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
-  if (isTaskType(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
-  if (isTaskType(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
-  if (isTaskType(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
+  if (isTaskType(lastPowerTask, 'start')) return stopWithoutTask(lastPowerTask, laterTasks, facts);
+  const stop = { time: lastPowerTask.end ?? lastPowerTask.start, task: lastPowerTask };
+  if (isTaskType(lastPowerTask, 'reboot'))
+    return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts), beside: 'reboot' };
+  if (isTaskType(lastPowerTask, 'restore')) return { ...stop, event: 'restored', by: actorOf(lastPowerTask, facts) };
+  if (isTaskType(lastPowerTask, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(lastPowerTask, facts) };
+  if (isTaskType(lastPowerTask, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(lastPowerTask, facts) };
   // A VM's shutdown by root can be the work of a backup in stop mode.
-  const backup = last.type === 'qmshutdown' && last.user === SYSTEM_USER ? backupAt(last.start, facts) : undefined;
-  if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
+  const backup =
+    lastPowerTask.type === 'qmshutdown' && lastPowerTask.user === SYSTEM_USER ? backupAt(lastPowerTask.start, facts) : undefined;
+  if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts) };
   const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
   // Otherwise the backup will have started it again, and it went down later.
   return isLeftOff
     ? { ...stop, event: 'stopped', by: { kind: 'backup' } }
-    : { ...UNEXPLAINED_STOP, task: last, beside: 'backup' };
+    : { ...UNEXPLAINED_STOP, task: lastPowerTask, beside: 'backup' };
 }
 
 const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
@@ -198,9 +202,11 @@ function stopWithoutTask(
   { guest, boot = 0 }: PowerFacts,
 ): LastChange {
   const change = { ...UNEXPLAINED_STOP, earlierStart };
-  const stopsFirst = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
-  const attempt = laterTasks.find((task) => isTaskType(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
-  if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
+  const beginsWithShutdown = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
+  const stopAttempt = laterTasks.find(
+    (task) => isTaskType(task, 'stop', 'shutdown') || (beginsWithShutdown(task) && !hasSucceeded(task)),
+  );
+  if (stopAttempt !== undefined) return { ...change, task: stopAttempt, beside: 'failed shutdown' };
   const isInBackup = guest.lock === 'backup' && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
   const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + CLOCK_TOLERANCE_SECONDS;
@@ -220,7 +226,7 @@ export function withStopTime(change: LastChange | undefined, time: number | unde
 
 function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
   return [...tasks, ...nodeTasks].find(
-    (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
+    (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && wasRunningAt(task, time),
   );
 }
 
@@ -231,7 +237,7 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
     (candidate) =>
       isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&
       candidate.user === user &&
-      spans(candidate, start),
+      wasRunningAt(candidate, start),
   );
   if (bulkAction !== undefined && user === SYSTEM_USER) {
     const followsBoot = start >= boot && (bulkAction.start ?? 0) - boot < HOUR;
@@ -248,7 +254,7 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
 }
 
 /** Whether a task was running at this time, give or take `tolerance` seconds. */
-function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
+function wasRunningAt({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
   return start !== undefined && time !== undefined && start - tolerance <= time && time <= end + tolerance;
 }
 
@@ -258,8 +264,8 @@ function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | u
  */
 export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
-  const { event, by, earlierStart, beside } = change;
-  if (event === 'stopped') return by === undefined && beside !== 'failed shutdown' && beside !== 'running backup';
+  const { event, by, earlierStart, beside: circumstance } = change;
+  if (event === 'stopped') return by === undefined && circumstance !== 'failed shutdown' && circumstance !== 'running backup';
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
 }
@@ -274,18 +280,19 @@ export function endedUnexpectedly({ time, began, beganAgain }: GuestEnd, facts: 
   const { guest, tasks, nodeTasks, now } = facts;
   const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
   const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));
-  if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER_SECONDS))) return false;
-  if (nodeTasks.some((task) => isTaskType(task, 'stop-all') && spans(task, time, HANDOVER_SECONDS))) return false;
+  if (tasks.some((task) => canEndRun(task) && wasRunningAt(task, time, HANDOVER_SECONDS))) return false;
+  if (nodeTasks.some((task) => isTaskType(task, 'stop-all') && wasRunningAt(task, time, HANDOVER_SECONDS))) return false;
   // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
   const backup = backupAt(time, facts);
-  if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER_SECONDS))) return false;
+  if (backup !== undefined && (wasRunningAt(backup, began) || wasRunningAt(backup, beganAgain, HANDOVER_SECONDS))) return false;
   if (backup?.state === 'running' && guest.lock === 'backup') return false;
   // A backup stops a container without a task, and may have started it again after the last line that was read.
   const outlastsJournal = backup !== undefined && (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
   if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
   // A container that reboots from inside is started again at once, without a task.
   const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
-  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && spans(task, beganAgain, HANDOVER_SECONDS))) return false;
+  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, HANDOVER_SECONDS)))
+    return false;
 
   const tasksBeforeEnd = tasks.filter(({ start = 0 }) => start < Math.floor(time));
   const start = tasksBeforeEnd.find(isStart);
@@ -331,8 +338,9 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
 type AgeFormatter = (time: number | undefined) => string;
 
 function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
-  const { event, time, earlierStart, earlierStop, beside } = change;
-  if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
+  const { event, time, earlierStart, earlierStop, beside: circumstance } = change;
+  if (circumstance === 'reboot')
+    return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
   const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
   const isHaAlone = actor.kind === 'HA' && actor.user === undefined;
   if (isHaAlone && event === 'migrated')
@@ -343,22 +351,23 @@ function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatt
   return `${fact}, after it had gone down without a task${haNote}`;
 }
 
-function describeStartWithoutTask({ time, beside }: LastChange, guest: Guest, ago: AgeFormatter): string {
-  if (beside === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
+function describeStartWithoutTask({ time, beside: circumstance }: LastChange, guest: Guest, ago: AgeFormatter): string {
+  if (circumstance === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
   const containerNote = guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : '';
   return `it was started ${ago(time)}, and no task shows by whom${containerNote}`;
 }
 
 function describeStopWithoutTask(change: LastChange, guest: Guest, ago: AgeFormatter, isExplained: boolean): string {
-  const { time, task, earlierStart, beside } = change;
-  if (beside === 'failed shutdown') return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
-  if (beside === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
-  if (beside === 'backup')
+  const { time, task, earlierStart, beside: circumstance } = change;
+  if (circumstance === 'failed shutdown')
+    return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
+  if (circumstance === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
+  if (circumstance === 'backup')
     return `it was shut down ${ago(task?.start)} by ${SYSTEM_USER}, or by a backup in stop mode, which would have started it again`;
   const fact = `no task has stopped it${earlierStart === undefined ? '' : ` since its start ${ago(earlierStart.start)}`}`;
   if (isExplained) return fact;
   const when = time === undefined ? '' : ` ${ago(time)}`;
-  return beside === 'boot'
+  return circumstance === 'boot'
     ? `${fact}, but ${guest.node} has booted since`
     : `${fact}: it was shut down from inside, crashed or was killed${when}`;
 }

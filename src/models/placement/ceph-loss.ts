@@ -25,7 +25,7 @@ export function predictCephStall(
   stoppages: Stoppages = new Map(),
 ): CephStall | undefined {
   if (ceph === 'absent') return undefined;
-  const definitions = allStorages.map(withPlace);
+  const definitions = allStorages.map(withAssumedPool);
   const cephStorages = storagesOnOwnCeph(
     ceph === undefined ? definitions : definitions.map((definition) => withOwnMonitors(definition, ceph.status)),
   );
@@ -79,7 +79,7 @@ export function findCephDamage({ status }: CephMap): string | undefined {
 }
 
 /** If a storage's definition is hidden, only its type is known, so its pool is assumed to have the storage's name. */
-function withPlace(storage: CephStorage): CephStorage {
+function withAssumedPool(storage: CephStorage): CephStorage {
   const isHidden = storage.enabled === undefined;
   return isHidden ? { ...storage, ceph: cephPlaceOf({ type: storage.plugin, pool: storage.storage }) } : storage;
 }
@@ -145,6 +145,6 @@ function isDown(osd: CephOsd): boolean {
 /** Whether some PG is in this state, and Ceph's details don't rule out that it is this pool's. */
 function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
   if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
-  const { parts, isCut } = degradedParts(ceph) ?? { parts: [], isCut: true };
-  return isCut || parts.length === 0 || parts.some(({ name }) => name === pool.name);
+  const { parts: degradedPools, isCut: isListIncomplete } = degradedParts(ceph) ?? { parts: [], isCut: true };
+  return isListIncomplete || degradedPools.length === 0 || degradedPools.some(({ name }) => name === pool.name);
 }

@@ -202,11 +202,11 @@ export interface Destination {
 const NO_NODE: Obstacle = { what: 'node', live: 'no', offline: 'no', recovery: 'no', detail: 'no other node is online' };
 
 /** The node that an administrator would choose: the first of `hosts` with the best verdict. */
-export function bestDestination(options: MoveOptions, hosts: readonly Host[], way: Way): Destination {
-  if (options.model.hosts.size === 1) return { host: undefined, obstacles: [] };
+export function bestDestination(assessment: MoveOptions, hosts: readonly Host[], way: Way): Destination {
+  if (assessment.model.hosts.size === 1) return { host: undefined, obstacles: [] };
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
-    const obstacles = options.at(host);
+    const obstacles = assessment.at(host);
     if (
       best.host === undefined ||
       MOVE_VERDICT_RANK[verdictOf(obstacles, way)] < MOVE_VERDICT_RANK[verdictOf(best.obstacles, way)]
@@ -224,14 +224,14 @@ const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped device
  * What HA's choice leads to. HA doesn't look at disks, devices or networks, and the load decides among the nodes that its rules
  * leave, so the guest must work on all of them.
  */
-export function haDestination(options: MoveOptions, way: Way): Destination {
-  const { model, move, resource, constraints } = options;
+export function haDestination(assessment: MoveOptions, way: Way): Destination {
+  const { model, move, resource, constraints } = assessment;
   if (constraints?.unknownRule !== undefined) {
     // The rule may exclude any of these nodes, so only what hinders the guest on the best one is certain.
     const hosts = model.online.filter(({ node }) => move?.options?.includes(node));
-    return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(options, hosts, way).obstacles };
+    return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(assessment, hosts, way).obstacles };
   }
-  const { failing, worstViable } = judgeHaChoices(options, way);
+  const { failing, worstViable } = judgeHaChoices(assessment, way);
   const [firstFailing] = failing;
   if (worstViable === undefined) return firstFailing ?? { host: undefined, obstacles: [] };
   const canRelocate =

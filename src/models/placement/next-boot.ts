@@ -32,11 +32,13 @@ export interface BootFacts extends BootChecks {
 }
 
 /** Why a guest wouldn't start with its node; undefined if it would, or if its configuration wasn't read. */
-export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, facts: BootFacts): string | undefined {
+export function whyStaysOff({ model, guest, parsed, resource: haResource }: MoveOptions, facts: BootFacts): string | undefined {
   if (parsed === undefined) return undefined;
   const { config } = parsed;
   const { inventory, storages } = model.facts;
-  const areStoragesKnown = parsed.needed.every(({ storage, on }) => storage === undefined || on !== undefined);
+  const areStoragesKnown = parsed.needed.every(
+    ({ storage, on: storageFacts }) => storage === undefined || storageFacts !== undefined,
+  );
   const reasons = startObstacles({
     // At boot, a node removes the locks that backups have left behind.
     guest: guest.lock === 'backup' ? { ...guest, lock: undefined } : guest,
@@ -51,7 +53,7 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
   );
   for (const { what, evidence } of byCheckAndObject(blocking)) reasons.push(`${what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
-  if (resource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
+  if (haResource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
   return reasons.join(', ') || undefined;
 }
 

@@ -44,17 +44,17 @@ export function predictNodeLoss(model: Model, node: string): NodeLoss {
   };
 }
 
-export function predictRecovery(options: MoveOptions): Recovery {
-  const { model, guest, move, parsed, general } = options;
+export function predictRecovery(assessment: MoveOptions): Recovery {
+  const { model, guest, move, parsed, general: generalObstacles } = assessment;
   // A guest that HA keeps running goes where HA sends it. Any other goes to the node that suits it best.
   const { host, obstacles: targetObstacles } =
     move?.options === undefined
-      ? bestDestination(options, otherHosts(model, guest.node), 'recovery')
-      : haDestination(options, 'recovery');
-  const obstacles = [...general, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
+      ? bestDestination(assessment, otherHosts(model, guest.node), 'recovery')
+      : haDestination(assessment, 'recovery');
+  const obstacles = [...generalObstacles, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
   return {
     guest,
-    isHa: model.ha === undefined ? isManaged(guest.haState) : options.resource !== undefined,
+    isHa: model.ha === undefined ? isManaged(guest.haState) : assessment.resource !== undefined,
     verdict: verdictOf(obstacles, 'recovery'),
     obstacles,
     options: move?.options ?? [],

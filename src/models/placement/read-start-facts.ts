@@ -43,25 +43,25 @@ export async function readStartFacts(
   const node = inventory.nodes.find((entry) => entry.node === guest.node);
   const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
   const failedStart = lastStart?.state === 'failed' ? lastStart : undefined;
-  const definitions = attemptReading(() => readStorageDefinitions(call));
+  const definitionsRead = attemptReading(() => readStorageDefinitions(call));
   const { data, ...gaps } = await gather({
-    defined: definitions,
+    defined: definitionsRead,
     disks: readMissingDisks(call, guest, inventory, config),
     images: readMissingImages(call, inventory, [{ guest, config }]),
     taken: readOwnDevicesInUse(call, guest, inventory, config),
     caches: readZfsCaches(call, freeMemoryIfShort({ guest, node }) === undefined ? [] : [guest.node]),
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
-  const { defined, disks, images, taken, caches, causes } = data;
+  const { defined: definitions, disks: missingDisks, images: missingImages, taken, caches, causes } = data;
   return withGaps(
     {
       guest,
       config,
       node,
       zfsCaches: caches,
-      lost: [...disks, ...(images.get(guest.vmid) ?? [])],
-      definitions: (await definitions).coverage === 'complete' ? defined : undefined,
-      storages: mergeStorages(inventory, defined ?? []),
+      lost: [...missingDisks, ...(missingImages.get(guest.vmid) ?? [])],
+      definitions: (await definitionsRead).coverage === 'complete' ? definitions : undefined,
+      storages: mergeStorages(inventory, definitions ?? []),
       taken,
       failure:
         failedStart === undefined

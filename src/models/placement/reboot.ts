@@ -131,15 +131,15 @@ export function planReboot(facts: RebootFacts): Reboot {
 
 /** The first case that applies. With `yes`, only this node's guests stop, and all of them come back. */
 function judgeReboot(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
-  const { model, quorum, ceph, steps, stalled, unread, findings } = reboot;
+  const { model, quorum, ceph: cephStall, steps, stalled, unread, findings } = reboot;
   const surelyLost = reboot.lostStorages.filter(({ isCertain }) => isCertain);
   if (quorum === 'lost') return 'no';
-  if (ceph?.isCertain === true || reboot.cephDamage !== undefined) return 'no';
+  if (cephStall?.isCertain === true || reboot.cephDamage !== undefined) return 'no';
   if (guestsWithDisksOn(model, stalled, surelyLost).length > 0) return 'no';
   if (steps.some(({ action }) => action === 'stop it first')) return 'no';
   if (steps.some(({ staysOff }) => staysOff !== undefined)) return 'no';
   if (findings.some(({ isHarmful }) => isHarmful)) return 'no';
-  if (quorum === 'unknown' || ceph !== undefined || stalled.length > 0) return 'unknown';
+  if (quorum === 'unknown' || cephStall !== undefined || stalled.length > 0) return 'unknown';
   if (reboot.writeStops.length > 0 || reboot.poolFaults.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';
@@ -186,7 +186,7 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
   const guests = (model.hosts.get(node)?.guests ?? []).filter(({ template }) => !template);
   const freeByHost = new Map(otherHosts(model, node).map((host) => [host, host.freeMemory ?? 0]));
   const steps: Step[] = [];
-  const addStep = (guest: Guest, plan: Plan, staysOff?: string): void => {
+  const addStepAndReserveMemory = (guest: Guest, plan: Plan, staysOff?: string): void => {
     const host = model.hosts.get(plan.to ?? '');
     if (host !== undefined) freeByHost.set(host, (freeByHost.get(host) ?? 0) - assignedMemory(guest));
     const changes = isMovedLiveByHa({ guest, ...plan }) ? [] : (facts.pending.get(guest.vmid) ?? []);
@@ -196,29 +196,29 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
   for (const guest of guests) {
     const plan = planOfHa(cluster, guest, policy);
     if (plan === undefined) guestsWithoutHaPlan.push(guest);
-    else addStep(guest, plan);
+    else addStepAndReserveMemory(guest, plan);
   }
   for (const guest of guestsWithoutHaPlan.sort((a, b) => assignedMemory(b) - assignedMemory(a))) {
-    const options = moveOptions(cluster, guest, 'evacuation');
-    const staysOff = whyStaysOff(options, facts);
-    const startsAtBoot = options.parsed !== undefined && options.resource === undefined && staysOff === undefined;
-    if (guest.status !== 'stopped') addStep(guest, planByHand(options, freeByHost), staysOff);
-    else if (startsAtBoot) addStep(guest, STARTS_AT_BOOT);
+    const assessment = moveOptions(cluster, guest, 'evacuation');
+    const staysOff = whyStaysOff(assessment, facts);
+    const startsAtBoot = assessment.parsed !== undefined && assessment.resource === undefined && staysOff === undefined;
+    if (guest.status !== 'stopped') addStepAndReserveMemory(guest, planByHand(assessment, freeByHost), staysOff);
+    else if (startsAtBoot) addStepAndReserveMemory(guest, STARTS_AT_BOOT);
   }
   return steps.sort((a, b) => ACTIONS.indexOf(a.action) - ACTIONS.indexOf(b.action) || a.guest.vmid - b.guest.vmid);
 }
 
 /** Returns undefined if HA only stops the guest, or doesn't act on it at all. */
 function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPolicy | undefined): Plan | undefined {
-  const options = moveOptions(cluster, guest, 'HA evacuation');
-  const { model, move, resource, general, quorum } = options;
+  const assessment = moveOptions(cluster, guest, 'HA evacuation');
+  const { model, move, resource, general, quorum } = assessment;
   const isHaUnread = model.ha === undefined && isManaged(guest.haState) && isActive(guest);
   const isPolicyUnread = model.ha !== undefined && move?.options !== undefined && !policy;
   if (isHaUnread || isPolicyUnread)
     return { action: "can't tell", to: undefined, obstacles: general.filter(({ what }) => what === 'HA'), isHaActing: true };
   const isLeftAloneByHa = resource?.state === 'freeze' || resource?.state === 'ignore';
   if (move?.options === undefined || isLeftAloneByHa) return undefined;
-  if (policy === 'migrate') return migrationByHa(options);
+  if (policy === 'migrate') return migrationByHa(assessment);
   // Without quorum or without a node to go to, the guest waits for its own node.
   if (policy !== 'failover' || quorum === 'lost' || move.options.length === 0) return undefined;
   const { verdict, obstacles } = predictRecovery(moveOptions(cluster, guest, 'recovery'));
@@ -229,10 +229,10 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
   };
 }
 
-function migrationByHa(options: MoveOptions): Plan {
-  const { guest, move, general } = options;
+function migrationByHa(assessment: MoveOptions): Plan {
+  const { guest, move, general } = assessment;
   const way = guest.type === 'qemu' ? 'live' : 'offline';
-  const obstacles = decisiveObstaclesFor([...general, ...haDestination(options, way).obstacles], way);
+  const obstacles = decisiveObstaclesFor([...general, ...haDestination(assessment, way).obstacles], way);
   return { ...actionOfHa(verdictOf(obstacles, way), 'HA moves it', move?.node), obstacles, isHaActing: true };
 }
 
@@ -247,13 +247,13 @@ function actionOfHa(verdict: MoveVerdict, action: Action, to: string | undefined
  *
  * @param freeByHost the memory that is left on each node after the moves so far
  */
-function planByHand(options: MoveOptions, freeByHost: ReadonlyMap<Host, number>): Plan {
+function planByHand(assessment: MoveOptions, freeByHost: ReadonlyMap<Host, number>): Plan {
   const hosts = [...freeByHost]
     .sort(([, a], [, b]) => b - a)
     .map(([host, free]): Host => ({ ...host, freeMemory: host.freeMemory === undefined ? undefined : Math.max(0, free) }));
   const attempt = (way: Way) => {
-    const { host, obstacles } = bestDestination(options, hosts, way);
-    const decisiveObstacles = decisiveObstaclesFor([...options.general, ...obstacles], way);
+    const { host, obstacles } = bestDestination(assessment, hosts, way);
+    const decisiveObstacles = decisiveObstaclesFor([...assessment.general, ...obstacles], way);
     const storageChoice = obstacles.filter(({ what }) => what === 'target storage');
     return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictOf(decisiveObstacles, way) };
   };

@@ -59,10 +59,10 @@ export function freeSpaceInPool(
  * The share of a pool's PGs that chance can give an OSD: two standard deviations above its even share. The API doesn't show
  * where the PGs are, and with few of them, an OSD can get half as many again.
  */
-function worstLikelyShare(evenShare: number, { groups }: CephPool): number {
-  if (!groups || evenShare >= 1) return evenShare;
-  const deviation = Math.sqrt(groups * evenShare * (1 - evenShare));
-  return Math.min(1, evenShare + Math.min(2 * deviation, MAX_EXTRA_PGS) / groups);
+function worstLikelyShare(evenShare: number, { groups: pgCount }: CephPool): number {
+  if (!pgCount || evenShare >= 1) return evenShare;
+  const deviation = Math.sqrt(pgCount * evenShare * (1 - evenShare));
+  return Math.min(1, evenShare + Math.min(2 * deviation, MAX_EXTRA_PGS) / pgCount);
 }
 
 function weightOf(osds: readonly CephOsd[]): number {

@@ -47,24 +47,24 @@ export interface Transfer {
 export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
-  const { stoppages, writeStops } = parsed.model.facts;
+  const { stoppages: cephStoppages, writeStops } = parsed.model.facts;
   const writable = [...host.storages.values()]
-    .filter(({ storage }) => !stoppages?.has(storage))
+    .filter(({ storage }) => !cephStoppages?.has(storage))
     .filter(({ storage }) => worstWriteStop({ storage, nodes: [host.node] }, writeStops) === undefined);
   const possibleStorages = new Set<string>();
   let unknownTransfer: Transfer | undefined;
   for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
-    const candidates = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed)));
-    if (candidates.length === 0)
+    const offeredStorages = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed)));
+    if (offeredStorages.length === 0)
       return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
     // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.
     const streamedVolumes = storageVolumes.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
-    const fitting = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
-    for (const { storage } of fitting) possibleStorages.add(storage);
-    if (fitting.length > 0) continue;
-    const types = inSentence([...new Set(candidates.map(({ plugin = 'unknown' }) => plugin))], 'or');
+    const receivingStorages = offeredStorages.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
+    for (const { storage } of receivingStorages) possibleStorages.add(storage);
+    if (receivingStorages.length > 0) continue;
+    const types = inSentence([...new Set(offeredStorages.map(({ plugin = 'unknown' }) => plugin))], 'or');
     const route = `from ${storageVolumes[0].on?.plugin} to ${types} on ${host.node}`;
-    if (candidates.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
+    if (offeredStorages.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
       return { verdict: 'no', detail: `${volumeNames(streamedVolumes)} can't be copied ${route}; backup and restore works` };
     unknownTransfer = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamedVolumes)} can be copied ${route}` };
   }
