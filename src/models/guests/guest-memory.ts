@@ -16,7 +16,8 @@ import { DAY } from '../../util/time/durations.ts';
  */
 export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed: isQemuSilent, vitals }: Guest): boolean {
   if (type !== 'qemu' || mem === undefined || mem === 0) return false;
-  if (vitals !== undefined) return memSeen === undefined;
+  const hasLiveStatus = vitals !== undefined;
+  if (hasLiveStatus) return memSeen === undefined;
   if (isQemuSilent) return true;
   return mem === memHost || (maxMem !== undefined && mem > maxMem);
 }

@@ -126,7 +126,7 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
     const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && wasRunningAt(backup, task.start);
-    const isBackupOfGuest = backup.id !== undefined || effectiveTasks.some(isStopDuringBackup);
+    const isBackupOfGuest = isForOneGuest(backup) || effectiveTasks.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
   if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
@@ -173,11 +173,14 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   const backup =
     lastPowerTask.type === 'qmshutdown' && lastPowerTask.user === SYSTEM_USER ? backupAt(lastPowerTask.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts) };
-  const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
-  // Otherwise the backup will have started it again, and it went down later.
-  return isLeftOff
-    ? { ...stop, event: 'stopped', by: { kind: 'backup' } }
-    : { ...UNEXPLAINED_STOP, task: lastPowerTask, beside: 'backup' };
+  const isLeftOffByBackup = backup.state === 'running' ? guest.lock === 'backup' : isForOneGuest(backup) && !hasSucceeded(backup);
+  if (isLeftOffByBackup) return { ...stop, event: 'stopped', by: { kind: 'backup' } };
+  // The backup will have started it again, so it went down later, without a task.
+  return { ...UNEXPLAINED_STOP, task: lastPowerTask, beside: 'backup' };
+}
+
+function isForOneGuest({ id }: Task): boolean {
+  return id !== undefined;
 }
 
 const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
@@ -271,33 +274,47 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
 }
 
 /**
- * Like {@link stoppedUnexpectedly}, for any end that the journal shows, whatever became of the guest later.
+ * Like {@link stoppedUnexpectedly}, for any stop that a node's journal shows, whatever became of the guest later.
  *
- * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
+ * @param stop when the guest went down (`time`), and its starts before (`began`) and after (`beganAgain`)
+ * @param facts with the tasks of the node that logged it, which needn't reach back to the guest's start
  * @param readTo up to when the journal was read
  */
-export function endedUnexpectedly({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
-  const { guest, tasks, nodeTasks, now } = facts;
-  const isStart = (task: Task): boolean => isTaskType(task, 'start') && hasSucceeded(task);
-  const canEndRun = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !isStart(task));
-  if (tasks.some((task) => canEndRun(task) && wasRunningAt(task, time, HANDOVER_SECONDS))) return false;
-  if (nodeTasks.some((task) => isTaskType(task, 'stop-all') && wasRunningAt(task, time, HANDOVER_SECONDS))) return false;
-  // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
-  const backup = backupAt(time, facts);
-  if (backup !== undefined && (wasRunningAt(backup, began) || wasRunningAt(backup, beganAgain, HANDOVER_SECONDS))) return false;
-  if (backup?.state === 'running' && guest.lock === 'backup') return false;
-  // A backup stops a container without a task, and may have started it again after the last line that was read.
-  const outlastsJournal = backup !== undefined && (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
-  if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
-  // A container that reboots from inside is started again at once, without a task.
-  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
-  if (isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, HANDOVER_SECONDS)))
-    return false;
+export function endedUnexpectedly(stop: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
+  if (isStopByTask(stop, facts) || isStopByBackup(stop, facts, readTo) || isRebootFromInside(stop, facts)) return false;
+  const tasksBeforeStop = facts.tasks.filter(({ start = 0 }) => start < Math.floor(stop.time));
+  const startTask = tasksBeforeStop.find((task) => isTaskType(task, 'start') && hasSucceeded(task));
+  const tasksSinceStart =
+    startTask === undefined ? tasksBeforeStop : tasksBeforeStop.slice(0, tasksBeforeStop.indexOf(startTask));
+  const change = stopWithoutTask(startTask, tasksSinceStart, facts);
+  return stoppedUnexpectedly(withStopTime(change, stop.time));
+}
 
-  const tasksBeforeEnd = tasks.filter(({ start = 0 }) => start < Math.floor(time));
-  const start = tasksBeforeEnd.find(isStart);
-  const laterTasks = start === undefined ? tasksBeforeEnd : tasksBeforeEnd.slice(0, tasksBeforeEnd.indexOf(start));
-  return stoppedUnexpectedly(withStopTime(stopWithoutTask(start, laterTasks, facts), time));
+/** Whether a task was stopping the guest, or failing to start it, at that time. */
+function isStopByTask({ time }: GuestEnd, { tasks, nodeTasks }: PowerFacts): boolean {
+  const canStopGuest = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !hasSucceeded(task));
+  const stoppingTasks = [...tasks.filter(canStopGuest), ...nodeTasks.filter((task) => isTaskType(task, 'stop-all'))];
+  return stoppingTasks.some((task) => wasRunningAt(task, time, HANDOVER_SECONDS));
+}
+
+function isStopByBackup({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo: number): boolean {
+  const { guest, now } = facts;
+  const backup = backupAt(time, facts);
+  if (backup === undefined) return false;
+  // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
+  const wasStartedForBackup = wasRunningAt(backup, began);
+  const wasRestartedByBackup = wasRunningAt(backup, beganAgain, HANDOVER_SECONDS);
+  const isStillInBackup = backup.state === 'running' && guest.lock === 'backup';
+  if (wasStartedForBackup || wasRestartedByBackup || isStillInBackup) return true;
+  // A backup stops a container without a task, and may have started it again after the last line that was read.
+  const outlastsJournal = (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
+  return outlastsJournal && guest.type === 'lxc' && beganAgain === undefined;
+}
+
+/** A container that reboots from inside is started again at once, without a task. */
+function isRebootFromInside({ time, beganAgain }: GuestEnd, { tasks }: PowerFacts): boolean {
+  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
+  return isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, HANDOVER_SECONDS));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {

@@ -47,9 +47,10 @@ export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<numbe
   const guests = inventory.guests.map((guest) => {
     const live = statuses.get(guest.vmid);
     if (live === undefined) return guest;
-    const age = ageOfCache(inventory, guest, live);
-    if (age === undefined) return withLiveStatus(guest, live);
-    cacheAgeByNode.set(guest.node, age);
+    const ageIfStale = ageOfCache(inventory, guest, live);
+    if (ageIfStale === undefined) return withLiveStatus(guest, live);
+    cacheAgeByNode.set(guest.node, ageIfStale);
+    // The CPU usage comes only from the cache, so it is dropped if that is stale.
     return { ...withLiveStatus(guest, live), cpu: undefined };
   });
   const nodes = inventory.nodes.map((node) => {
@@ -61,14 +62,16 @@ export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<numbe
 
 /** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the cache may know better. */
 function stateOf(guest: Guest, live: GuestStatus): string {
-  if (live.isGuessed && HALTED.has(guest.status)) return guest.status;
+  const isQemuSilent = live.isGuessed;
+  if (isQemuSilent && HALTED.has(guest.status)) return guest.status;
   return live.qmpStatus ?? live.status;
 }
 
 /** Returns the cache's age in seconds, from how far the cached uptime lags behind the live one; undefined unless it is stale. */
 export function ageOfCache({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
   if (guest.uptime === undefined || live.uptime === undefined) return undefined;
-  const betweenReads = live.readAt - (readAt - clockAhead);
+  const inventoryReadAtOnOurClock = readAt - clockAhead;
+  const betweenReads = live.readAt - inventoryReadAtOnOurClock;
   const age = live.uptime - guest.uptime - betweenReads;
   return isOverdue(age) ? age : undefined;
 }

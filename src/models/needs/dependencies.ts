@@ -140,15 +140,17 @@ function storagesOfOtherNodes({ node, storages }: Needs, { definitions }: NodePa
     .map(({ storage }) => ({ kind: 'storage', name: storage, figures: 'restricted to other nodes', isMissing: true }));
 }
 
-/** The figures of a pool that isn't in its node's list. If that list wasn't read, the pool gets no figures. */
-const NOT_LISTED = { figures: 'not listed by the node', isMissing: true } as const;
+/** Describes a pool that wasn't found in its node's list. If that list wasn't read, nothing can be said. */
+function describeUnlisted(list: readonly unknown[] | undefined): Pick<Dependency, 'figures' | 'isMissing'> {
+  return list === undefined ? {} : { figures: 'not listed by the node', isMissing: true };
+}
 
 function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly NodeDependency[] {
   const poolsOfStorages = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
   const listedPools = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
   return [...new Set([...poolsOfStorages, ...listedPools])].map((name) => {
     const pool = thin?.find((entry) => entry.name === name);
-    if (pool === undefined) return { kind: 'thin pool', name, ...(thin && NOT_LISTED) };
+    if (pool === undefined) return { kind: 'thin pool', name, ...describeUnlisted(thin) };
     // An active pool always has some metadata.
     if (!pool.used && !pool.metadataUsed)
       return { kind: 'thin pool', name, figures: 'reports no usage, as an inactive pool does' };
@@ -186,14 +188,14 @@ function poolsUnder(
 
 function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
   const pool = pools?.find((entry) => entry.name === name);
-  if (pool === undefined) return { ...(pools && NOT_LISTED) };
+  if (pool === undefined) return describeUnlisted(pools);
   const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
   return { figures: joinParts(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
 }
 
 function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
   const group = groups?.find((entry) => entry.name === name);
-  if (group === undefined) return { ...(groups && NOT_LISTED) };
+  if (group === undefined) return describeUnlisted(groups);
   return {
     figures: joinParts(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
   };

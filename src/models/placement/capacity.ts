@@ -9,7 +9,7 @@ import type { QuorumOutcome } from './fencing.ts';
 import { constraintsOf, isPredictable } from './ha-rules.ts';
 import { type Model, otherHosts } from './model.ts';
 import { clusterWithout } from './move-options.ts';
-import { assignedMemory, distributeGuests, type Move } from './spread.ts';
+import { assignedMemory, distributeGuests, isHaMove, lacksMemory, type Move } from './spread.ts';
 
 /** A node's total, allocated and used resources. A field is undefined if the node doesn't report it. */
 export interface NodeCapacity {
@@ -88,26 +88,31 @@ export function judgeFailover(
   moves: readonly Move[] = [...distributeGuests(model, node).values()],
 ): Failover {
   const unknownRules = moves.flatMap(({ guest }) => constraintsOf(model.ha, guest.vmid)?.unknownRule ?? []);
-  const haMoves = moves.filter(({ options }) => options !== undefined);
-  const isComplete = model.facts.allGuests && haMoves.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
-  const otherNodes = otherHosts(model, node);
-  const leftOut = moves.flatMap(({ guest, freeMemoryIfShort }) => (freeMemoryIfShort === undefined ? [] : [guest]));
-  const pinned = otherNodes.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));
-  const result = (verdict: FailoverVerdict, guestsLeftOut: readonly Guest[] = []): Failover => ({
-    node,
-    verdict,
-    leftOut: guestsLeftOut,
-    pinned,
-    unknownRules,
-  });
-  if (otherNodes.length === 0) return result('no-other-node');
-  const hasUnknownGuest = model.hosts.get(node)?.guests.some(({ status }) => status === 'unknown') === true;
-  if (hasUnknownGuest || otherNodes.some(({ freeMemory }) => freeMemory === undefined)) return result('unknown');
-  if (moves.some(({ guest }) => guest.maxMem === undefined)) return result('unknown');
+  if (otherHosts(model, node).length === 0) return { node, verdict: 'no-other-node', leftOut: [], pinned: [], unknownRules };
+  const verdict = judgeMemory(model, node, moves);
+  const leftOut = verdict === 'unknown' ? [] : moves.filter(lacksMemory).map(({ guest }) => guest);
+  const movesWithoutAllowedNode = moves.filter(isHaMove).filter(({ options }) => options.length === 0);
+  return { node, verdict, leftOut, pinned: movesWithoutAllowedNode.map(({ guest }) => guest), unknownRules };
+}
+
+function judgeMemory(model: Model, node: string, moves: readonly Move[]): FailoverVerdict {
+  if (lacksFigures(model, node, moves)) return 'unknown';
+  const fitsAsAssigned = !moves.some(lacksMemory);
+  if (!fitsAsAssigned && !fitsByUsage(model, node)) return 'does-not-fit';
   // Guests that are hidden or can't be placed would need memory too, so only "does not fit" is certain without them.
-  if (leftOut.length === 0 && !isComplete) return result('unknown');
-  if (leftOut.length === 0) return result(moves.length === 0 ? 'nothing-runs' : 'fits');
-  const movesByUsage = [...distributeGuests(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
-  if (movesByUsage.some(({ freeMemoryIfShort }) => freeMemoryIfShort !== undefined)) return result('does-not-fit', leftOut);
-  return isComplete ? result('fits-by-use', leftOut) : result('unknown');
+  const areAllPlaced = moves.filter(isHaMove).every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
+  if (!model.facts.allGuests || !areAllPlaced) return 'unknown';
+  if (moves.length === 0) return 'nothing-runs';
+  return fitsAsAssigned ? 'fits' : 'fits-by-use';
+}
+
+function lacksFigures(model: Model, node: string, moves: readonly Move[]): boolean {
+  if (model.hosts.get(node)?.guests.some(({ status }) => status === 'unknown')) return true;
+  if (otherHosts(model, node).some(({ freeMemory }) => freeMemory === undefined)) return true;
+  return moves.some(({ guest }) => guest.maxMem === undefined);
+}
+
+function fitsByUsage(model: Model, node: string): boolean {
+  const moves = distributeGuests(model, node, (guest) => guest.mem ?? assignedMemory(guest));
+  return ![...moves.values()].some(lacksMemory);
 }

@@ -49,6 +49,11 @@ export function predictCephStall(
   const onCephfs = cephStorages.filter(({ ceph: { kind } }) => kind === 'cephfs');
   if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
     stalls.push(stall(true, 'CephFS has no standby metadata server', onCephfs));
+  return mergeStalls(stalls);
+}
+
+/** Merges the certain stalls or, if there are none, the possible ones. The first gives the reason. */
+function mergeStalls(stalls: readonly CephStall[]): CephStall | undefined {
   const certain = stalls.filter(({ isCertain }) => isCertain);
   const worst = certain.length > 0 ? certain : stalls;
   return worst[0] && { ...worst[0], storages: unique(worst.flatMap(({ storages }) => storages)) };
@@ -114,7 +119,9 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   const domainCount = byDomain(ceph, pool, members).length;
   // If there are more copies than domains and none is missing, a custom rule puts several in each.
   const perDomain = isUndersized ? 1 : Math.ceil(size / domainCount);
-  return Math.max(0, Math.min(size, domainCount * perDomain) - byDomain(ceph, pool, lostOsds).length * perDomain);
+  const placedCopies = Math.min(size, domainCount * perDomain);
+  const lostCopies = byDomain(ceph, pool, lostOsds).length * perDomain;
+  return Math.max(0, placedCopies - lostCopies);
 }
 
 /**

@@ -12,7 +12,7 @@ import type { Model } from './model.ts';
 import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
 import { ignoringObstacles, predictRecovery, type Recovery } from './node-loss.ts';
 import { readPlacement } from './read-placement.ts';
-import { assignedMemory } from './spread.ts';
+import { assignedMemory, isHaMove, lacksMemory } from './spread.ts';
 import type { Topic } from './verdict.ts';
 
 /** The default number of HA guests whose configuration is read in one call. */
@@ -58,8 +58,7 @@ export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {
   const losses = model.online.flatMap(({ node }) => (byNode.has(node) ? [clusterWithout(model, node)] : []));
   const recoveries = losses.flatMap((cluster) =>
     (byNode.get(cluster.node) ?? [])
-      // Only a guest that HA keeps running has `options`.
-      .filter(({ vmid }) => cluster.moves.get(vmid)?.options !== undefined)
+      .filter(({ vmid }) => isHaMove(cluster.moves.get(vmid)))
       .map((guest) => predictRecovery(moveOptions(cluster, guest, 'recovery'))),
   );
   return { model, losses, recoveries };
@@ -96,8 +95,8 @@ export interface Shortage {
 
 export function findMemoryShortages({ model, losses }: HaReview): readonly Shortage[] {
   return losses.flatMap(({ node, moves }) => {
-    const haMoves = [...moves.values()].filter(({ options }) => options !== undefined);
-    const unfittingMoves = haMoves.filter(({ freeMemoryIfShort }) => freeMemoryIfShort !== undefined);
+    const haMoves = [...moves.values()].filter(isHaMove);
+    const unfittingMoves = haMoves.filter(lacksMemory);
     const targets = [...new Set(unfittingMoves.flatMap((move) => move.node ?? []))];
     const guests = haMoves.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
     const assigned = guests.reduce((sum, guest) => sum + assignedMemory(guest), 0);

@@ -14,8 +14,8 @@ import { decisiveObstaclesFor, detailsOf } from './verdict.ts';
 const MAX_NAMES = 3;
 
 /** Whether the loss takes a running guest away, or one that HA keeps running. */
-function goesDown({ guest, options }: Recovery): boolean {
-  return isActive(guest) || options.length > 0;
+function goesDown({ guest, options: nodesThatHaMayChoose }: Recovery): boolean {
+  return isActive(guest) || nodesThatHaMayChoose.length > 0;
 }
 
 /** For example `would be down; HA can start it on pve2 from its replica, which is 4 min old`. */

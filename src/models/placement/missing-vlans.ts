@@ -2,6 +2,7 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Model, otherHosts } from './model.ts';
+import type { MoveOptions } from './move-options.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import type { Obstacle } from './verdict.ts';
 
@@ -16,15 +17,25 @@ export function findMissingVlans(
   return [...groupBy(guests, ({ guest }) => guest.node)].flatMap(([node, nodeGuests]) => {
     const cluster = clusterWithout(model, node);
     return nodeGuests.flatMap(({ guest, config }) => {
-      const { general, at: obstaclesOn } = moveOptions(cluster, guest, 'recovery', config);
-      const isBlocker = ({ what, recovery }: Obstacle) => recovery === 'no' && what !== 'quorum' && what !== 'Ceph';
-      if (general.some(isBlocker)) return [];
-      const obstacles = otherHosts(model, node).flatMap((host) => {
-        const blockers = obstaclesOn(host).filter(isBlocker);
-        // A missing VLAN matters only on a node where nothing else keeps the guest from starting.
-        return blockers.every(({ what }) => what === 'VLAN') ? blockers : [];
-      });
+      const obstacles = findVlanObstacles(moveOptions(cluster, guest, 'recovery', config));
       return obstacles.length === 0 ? [] : [{ guest, obstacles }];
     });
   });
+}
+
+/** Returns the missing VLANs on those nodes where nothing else keeps the guest from starting. */
+function findVlanObstacles({ model, guest, general: obstaclesOnEveryNode, at: obstaclesOn }: MoveOptions): readonly Obstacle[] {
+  if (obstaclesOnEveryNode.some(isBlocker)) return [];
+  return otherHosts(model, guest.node).flatMap((host) => {
+    const blockers = obstaclesOn(host).filter(isBlocker);
+    return blockers.every(({ what }) => what === 'VLAN') ? blockers : [];
+  });
+}
+
+/**
+ * The guest is judged as for a recovery after its node has failed, which rules out local disks. In a migration the node stays
+ * up, so what its failure would do to quorum and Ceph is ignored.
+ */
+function isBlocker({ what, recovery }: Obstacle): boolean {
+  return recovery === 'no' && what !== 'quorum' && what !== 'Ceph';
 }

@@ -16,7 +16,7 @@ import { STORAGE_SERVER_RULES } from './obstacles/storage-servers.ts';
 import { LOCAL_STORAGE_RULES, MAPPING_RULES, REPLICA_RULES, SHARED_STORAGE_RULES } from './obstacles/target.ts';
 import { needsUidSupport, VERSION_RULES } from './obstacles/versions.ts';
 import { VOLUME_RULES } from './obstacles/volumes.ts';
-import { distributeGuests, type Move } from './spread.ts';
+import { distributeGuests, isHaMove, type Move } from './spread.ts';
 import {
   applyRows,
   decisiveObstaclesFor,
@@ -84,9 +84,16 @@ const TARGET_TABLES: readonly (readonly [Table<GuestOnTarget>, (parsed: ParsedGu
   [tableOf(BRIDGE_RULES), ({ links }) => links.length > 0],
   [tableOf(ZONE_RULES), ({ links }) => links.some(({ zone }) => zone !== undefined)],
   [tableOf(CPU_RULES), ({ config }) => config.type === 'qemu'],
-  [tableOf(CPU_TYPE_RULES), ({ config }) => dependsOnCpu(config, false)],
+  [tableOf(CPU_TYPE_RULES), needsSpecificCpu],
   [tableOf(VERSION_RULES), needsUidSupport],
 ];
+
+/** Whether a VM's CPU type can keep it from even starting on some nodes. */
+function needsSpecificCpu({ config }: ParsedGuest): boolean {
+  const isMoving = false;
+  return dependsOnCpu(config, isMoving);
+}
+
 const UNREAD_CONFIG: Obstacle = {
   what: 'configuration',
   live: 'unknown',
@@ -116,7 +123,7 @@ export function moveOptions(
   const parsed = config && parseGuest(model, guest, config);
   const general = generalObstacles(cluster, situation, parsed, purpose);
   // The shared cache pays only for HA's guests, which are judged on many nodes.
-  const sharedCache = move?.options === undefined ? undefined : obstacleCache;
+  const sharedCache = isHaMove(move) ? obstacleCache : undefined;
   const judgeTarget = parsed === undefined ? () => [] : createTargetJudge(parsed, purpose, sharedCache);
   const at = (host: Host): readonly Obstacle[] => {
     const obstacles = applyRows(NODE_STATE_TABLE[purpose], { model, guest, resource, constraints, quorum, move, host }, []);
@@ -228,7 +235,8 @@ export function haDestination(assessment: MoveOptions, way: Way): Destination {
   const { model, move, resource, constraints } = assessment;
   if (constraints?.unknownRule !== undefined) {
     // The rule may exclude any of these nodes, so only what hinders the guest on the best one is certain.
-    const hosts = model.online.filter(({ node }) => move?.options?.includes(node));
+    const allowedNodes = move?.options ?? [];
+    const hosts = model.online.filter(({ node }) => allowedNodes.includes(node));
     return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(assessment, hosts, way).obstacles };
   }
   const { failing, worstViable } = judgeHaChoices(assessment, way);

@@ -67,8 +67,8 @@ export function rankStoragesForDisk(
       const limits = [free.get(storage), ...(ceph === undefined ? [] : [ceph.bytes])];
       const bytes = Math.min(...limits.filter((limit) => limit !== undefined));
       const isTight = bytes >= disk && bytes < withZfsMargin(disk, model.storages.get(storage.storage));
-      if (isTight || (bytes >= disk && limits.includes(undefined)))
-        return { storage, fits: undefined, isTight, freeAfter: undefined, ceph };
+      const mayExceedUnknownLimit = bytes >= disk && limits.includes(undefined);
+      if (isTight || mayExceedUnknownLimit) return { storage, fits: undefined, isTight, freeAfter: undefined, ceph };
       return { storage, fits: bytes >= disk, isTight, freeAfter: bytes - disk, ceph };
     })
     .sort((a, b) => safetyRank(model, b) - safetyRank(model, a) || roomRank(b) - roomRank(a));

@@ -88,9 +88,11 @@ export function bootFindings(model: Model, node: string, starting: readonly Gues
     const isAlarm = checkFinding.severity !== 'info';
     switch (checkFinding.check.atBoot) {
       case 'clashes': {
-        // A clash matters only if the boot starts one of its guests that is off now.
+        // Guests clash if they can't run at the same time. That matters only if the boot starts one that is off now.
         const startsAnew = affectedAmong(starting).some((guest) => !isActive(guest));
-        const hasConflict = vmids.length === 1 || affectedAmong(starting).length + affectedAmong(runningElsewhere).length > 1;
+        const runningAfterBoot = affectedAmong(starting).length + affectedAmong(runningElsewhere).length;
+        const needsNoSecondGuest = vmids.length === 1;
+        const hasConflict = needsNoSecondGuest || runningAfterBoot > 1;
         return startsAnew && hasConflict ? [{ ...checkFinding, isHarmful: isAlarm }] : [];
       }
       case 'endangers the node':

@@ -13,6 +13,7 @@ import {
   moveOptions,
 } from './move-options.ts';
 import { replicaUsed } from './obstacles/target.ts';
+import { isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf } from './verdict.ts';
 
 /** What becomes of a guest without its node. */
@@ -47,10 +48,9 @@ export function predictNodeLoss(model: Model, node: string): NodeLoss {
 export function predictRecovery(assessment: MoveOptions): Recovery {
   const { model, guest, move, parsed, general: generalObstacles } = assessment;
   // A guest that HA keeps running goes where HA sends it. Any other goes to the node that suits it best.
-  const { host, obstacles: targetObstacles } =
-    move?.options === undefined
-      ? bestDestination(assessment, otherHosts(model, guest.node), 'recovery')
-      : haDestination(assessment, 'recovery');
+  const { host, obstacles: targetObstacles } = isHaMove(move)
+    ? haDestination(assessment, 'recovery')
+    : bestDestination(assessment, otherHosts(model, guest.node), 'recovery');
   const obstacles = [...generalObstacles, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
   return {
     guest,

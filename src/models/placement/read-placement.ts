@@ -126,7 +126,8 @@ async function readCeph(call: Call, inventory: Inventory): Promise<PartialFacts>
   // `readCluster` reports it if the definitions can't be read. Nothing is then known of Ceph.
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
   if (definitions === undefined) return withGaps({});
-  const { data, ...gaps } = await readCephStorages(call, inventory, definitions, true);
+  const withOsds = true;
+  const { data, ...gaps } = await readCephStorages(call, inventory, definitions, withOsds);
   return withGaps({ ceph: data.isAbsent ? 'absent' : data.map, stoppages: data.stoppages }, gaps);
 }
 

@@ -44,15 +44,17 @@ export async function readStartFacts(
   const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
   const failedStart = lastStart?.state === 'failed' ? lastStart : undefined;
   const definitionsRead = attemptReading(() => readStorageDefinitions(call));
+  // The node's ZFS cache counts as free memory, so it is read only if memory seems short without it.
+  const seemsShortOfMemory = freeMemoryIfShort({ guest, node }) !== undefined;
   const { data, ...gaps } = await gather({
-    defined: definitionsRead,
-    disks: readMissingDisks(call, guest, inventory, config),
-    images: readMissingImages(call, inventory, [{ guest, config }]),
+    definitions: definitionsRead,
+    missingDisks: readMissingDisks(call, guest, inventory, config),
+    missingImages: readMissingImages(call, inventory, [{ guest, config }]),
     taken: readOwnDevicesInUse(call, guest, inventory, config),
-    caches: readZfsCaches(call, freeMemoryIfShort({ guest, node }) === undefined ? [] : [guest.node]),
+    caches: readZfsCaches(call, seemsShortOfMemory ? [guest.node] : []),
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
-  const { defined: definitions, disks: missingDisks, images: missingImages, taken, caches, causes } = data;
+  const { definitions, missingDisks, missingImages, taken, caches, causes } = data;
   return withGaps(
     {
       guest,

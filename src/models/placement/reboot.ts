@@ -21,7 +21,7 @@ import {
 } from './move-options.ts';
 import { type BootFacts, type BootFinding, bootFindings, whyStaysOff } from './next-boot.ts';
 import { predictRecovery } from './node-loss.ts';
-import { assignedMemory } from './spread.ts';
+import { assignedMemory, isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
 
 /**
@@ -106,27 +106,33 @@ export function planReboot(facts: RebootFacts): Reboot {
   const steps = planSteps(cluster, policy, facts);
   const lostStorages = storagesStillLost(cluster, steps.filter(isMovedLiveByHa));
   const possibleUsersElsewhere = possibleUsers(model, node, lostStorages).filter(isActive);
-  const startingGuests = steps.filter((step) => !step.isHaActing && step.staysOff === undefined).map(({ guest }) => guest);
-  const runningGuests = [...steps.map(({ guest }) => guest).filter(isActive), ...possibleUsersElsewhere];
-  const receivingNodes = steps.filter(({ guest }) => model.ha?.resources.has(guest.vmid)).flatMap(({ to }) => to ?? []);
   const { ceph = 'absent' } = model.facts;
   const hasOsds = ceph !== 'absent' && mayServeData(ceph, node);
+  const isConfigUnread = ({ vmid }: Guest): boolean => model.facts.configs?.has(vmid) !== true;
   const reboot = {
     ...cluster,
     lostStorages,
     policy,
     steps,
-    fenced: nodesFencedWithout(model, node, receivingNodes),
+    fenced: nodesFencedWithout(model, node, listNodesReceivingHaGuests(model, steps)),
     hasOsds,
     cephDamage: hasOsds ? findCephDamage(ceph) : undefined,
     poolFaults: facts.poolFaults ?? [],
     stalled: guestsWithDisksOn(model, possibleUsersElsewhere, lostStorages),
-    unread: runningGuests.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
-    findings: bootFindings(model, node, startingGuests, facts),
+    unread: [...steps.map(({ guest }) => guest).filter(isActive), ...possibleUsersElsewhere].filter(isConfigUnread),
+    findings: bootFindings(model, node, listGuestsStartingAtBoot(steps), facts),
     writeStops: facts.writeStops ?? [],
     isCutShort: facts.isCutShort === true,
   };
   return { ...reboot, verdict: judgeReboot(reboot) };
+}
+
+function listNodesReceivingHaGuests({ ha }: Model, steps: readonly Step[]): readonly string[] {
+  return steps.filter(({ guest }) => ha?.resources.has(guest.vmid)).flatMap(({ to }) => to ?? []);
+}
+
+function listGuestsStartingAtBoot(steps: readonly Step[]): readonly Guest[] {
+  return steps.filter((step) => !step.isHaActing && step.staysOff === undefined).map(({ guest }) => guest);
 }
 
 /** The first case that applies. With `yes`, only this node's guests stop, and all of them come back. */
@@ -201,7 +207,9 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
   for (const guest of guestsWithoutHaPlan.sort((a, b) => assignedMemory(b) - assignedMemory(a))) {
     const assessment = moveOptions(cluster, guest, 'evacuation');
     const staysOff = whyStaysOff(assessment, facts);
-    const startsAtBoot = assessment.parsed !== undefined && assessment.resource === undefined && staysOff === undefined;
+    const isConfigRead = assessment.parsed !== undefined;
+    const isUnderHa = assessment.resource !== undefined;
+    const startsAtBoot = isConfigRead && !isUnderHa && staysOff === undefined;
     if (guest.status !== 'stopped') addStepAndReserveMemory(guest, planByHand(assessment, freeByHost), staysOff);
     else if (startsAtBoot) addStepAndReserveMemory(guest, STARTS_AT_BOOT);
   }
@@ -213,11 +221,11 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
   const assessment = moveOptions(cluster, guest, 'HA evacuation');
   const { model, move, resource, general, quorum } = assessment;
   const isHaUnread = model.ha === undefined && isManaged(guest.haState) && isActive(guest);
-  const isPolicyUnread = model.ha !== undefined && move?.options !== undefined && !policy;
+  const isPolicyUnread = model.ha !== undefined && isHaMove(move) && !policy;
   if (isHaUnread || isPolicyUnread)
     return { action: "can't tell", to: undefined, obstacles: general.filter(({ what }) => what === 'HA'), isHaActing: true };
   const isLeftAloneByHa = resource?.state === 'freeze' || resource?.state === 'ignore';
-  if (move?.options === undefined || isLeftAloneByHa) return undefined;
+  if (!isHaMove(move) || isLeftAloneByHa) return undefined;
   if (policy === 'migrate') return migrationByHa(assessment);
   // Without quorum or without a node to go to, the guest waits for its own node.
   if (policy !== 'failover' || quorum === 'lost' || move.options.length === 0) return undefined;

@@ -16,6 +16,19 @@ export interface Move {
   readonly freeMemoryIfShort: number | undefined;
 }
 
+/** The move of a guest that HA keeps running. HA chooses its node, whereas an administrator chooses for any other guest. */
+interface HaMove extends Move {
+  readonly options: readonly string[];
+}
+
+export function isHaMove(move: Move | undefined): move is HaMove {
+  return move?.options !== undefined;
+}
+
+export function lacksMemory({ freeMemoryIfShort }: Move): boolean {
+  return freeMemoryIfShort !== undefined;
+}
+
 /** A node that takes guests. Unknown memory counts as enough here; the tables of obstacles report it. */
 interface ReceivingNode {
   readonly host: Host;
@@ -39,34 +52,50 @@ export function distributeGuests(model: Model, lostNode: string, memoryOf = assi
       { host, free: host.freeMemory ?? Number.POSITIVE_INFINITY, guests: host.load },
     ]),
   );
-  const moves = new Map<number, Move>();
-  const send = (guest: Guest, receiver: ReceivingNode | undefined, options?: readonly string[]): void => {
-    const fits = receiver === undefined || memoryOf(guest) <= receiver.free;
-    moves.set(guest.vmid, { guest, options, node: receiver?.host.node, freeMemoryIfShort: fits ? undefined : receiver.free });
-    if (receiver === undefined) return;
-    receiver.guests += 1;
-    if (fits) receiver.free -= memoryOf(guest);
-  };
-  if (ha !== undefined) {
-    const usable = ha.usable.filter((node) => node !== lostNode);
-    const recovered = new Map<string, string>();
-    const nodeOf = (sid: string) => recovered.get(sid) ?? ha.active.get(sid);
-    const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
-    for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
-      const constraints = ha.constraints?.get(resource.sid);
-      const options = narrowToBundleNode(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
-      // A guest also follows those that it is kept together with, and that have just been recovered.
-      const choices = narrowToBundleNode(constraints, options, nodeOf).map((node) => receivers.get(node));
-      // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
-      const receiver = isPredictable(constraints) ? pickBest(choices, order) : undefined;
-      if (receiver !== undefined) recovered.set(resource.sid, receiver.host.node);
-      send(guest, receiver, options);
-    }
-  }
+  const haMoves = ha === undefined ? [] : placeHaGuests(ha, lostNode, guests, receivers, memoryOf);
+  const moves = new Map(haMoves.map((move) => [move.guest.vmid, move]));
   const allReceivers = [...receivers.values()];
   const otherGuests = guests.filter((guest) => isActive(guest) && !moves.has(guest.vmid));
-  for (const guest of otherGuests.sort((a, b) => memoryOf(b) - memoryOf(a))) send(guest, pickBest(allReceivers, byFreeMemory));
+  for (const guest of otherGuests.sort((a, b) => memoryOf(b) - memoryOf(a)))
+    moves.set(guest.vmid, placeGuest(guest, memoryOf(guest), pickBest(allReceivers, byFreeMemory)));
   return moves;
+}
+
+/** Places HA's guests one by one, as HA would. Rules name a guest by its `sid`, such as `vm:100`. */
+function placeHaGuests(
+  ha: HaModel,
+  lostNode: string,
+  guests: readonly Guest[],
+  receivers: ReadonlyMap<string, ReceivingNode>,
+  memoryOf: (guest: Guest) => number,
+): readonly Move[] {
+  const usableNodes = ha.usable.filter((node) => node !== lostNode);
+  const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
+  const newNodes = new Map<string, string>();
+  const nodeBeforeLoss = (sid: string) => ha.active.get(sid);
+  const nodeNow = (sid: string) => newNodes.get(sid) ?? nodeBeforeLoss(sid);
+  const moves: Move[] = [];
+  for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
+    const constraints = ha.constraints?.get(resource.sid);
+    // A guest joins its bundle: the guests that a rule keeps it together with. Those that already ran elsewhere limit its options.
+    const options = narrowToBundleNode(constraints, allowedNodes(constraints, usableNodes, nodeNow), nodeBeforeLoss);
+    // Those that have just been placed decide only which of the options it takes today.
+    const candidates = narrowToBundleNode(constraints, options, nodeNow).map((node) => receivers.get(node));
+    // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
+    const receiver = isPredictable(constraints) ? pickBest(candidates, order) : undefined;
+    if (receiver !== undefined) newNodes.set(resource.sid, receiver.host.node);
+    moves.push(placeGuest(guest, memoryOf(guest), receiver, options));
+  }
+  return moves;
+}
+
+/** Returns the guest's move, and updates the receiver: it has one more guest, and less memory if that guest fits. */
+function placeGuest(guest: Guest, memory: number, receiver: ReceivingNode | undefined, options?: readonly string[]): Move {
+  if (receiver === undefined) return { guest, options, node: undefined, freeMemoryIfShort: undefined };
+  const fits = memory <= receiver.free;
+  receiver.guests += 1;
+  if (fits) receiver.free -= memory;
+  return { guest, options, node: receiver.host.node, freeMemoryIfShort: fits ? undefined : receiver.free };
 }
 
 export function assignedMemory(guest: Guest): number {

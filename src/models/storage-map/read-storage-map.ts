@@ -41,6 +41,7 @@ export async function readStorageMap(
 /** Adds the pools that haven't been asked for yet. */
 async function readPools(call: Call, nodeDisks: NodeDisks): Promise<Reading<NodeDisks>> {
   const missingSections = POOL_SECTIONS.filter((section) => !nodeDisks.asked.has(section));
-  const { data, ...gaps } = await readNodeDisks(call, nodeDisks.node, new Set(missingSections), false);
+  const withSmartHealth = false;
+  const { data, ...gaps } = await readNodeDisks(call, nodeDisks.node, new Set(missingSections), withSmartHealth);
   return withGaps({ ...nodeDisks, zfs: nodeDisks.zfs ?? data.zfs, groups: nodeDisks.groups ?? data.groups }, gaps);
 }

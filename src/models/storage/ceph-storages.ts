@@ -68,24 +68,42 @@ export async function readCephStorages(
   definitions: readonly CephDefinition[],
   withOsds = false,
 ): Promise<Reading<CephStorages>> {
-  const ownStorages = storagesOnOwnCeph(definitions);
-  const noResult = { map: undefined, isAbsent: false, stoppages: new Map() };
-  const { data = noResult, ...gaps } = await attemptReading<CephStorages>(async () => {
-    const isNeeded = ownStorages.length > 0 || (withOsds && hasExternalMonitors(definitions));
-    const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence) : undefined;
-    if (status instanceof CephSilent)
-      return withGaps({ ...noResult, stoppages: new Map(ownStorages.map(({ storage }) => [storage, NO_QUORUM])) });
-    if (status?.state !== 'present') return withGaps({ ...noResult, isAbsent: true });
-    const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || hasCephProblem(status.data));
-    const placedStorages = storagesOnOwnCeph(definitions.map((definition) => withOwnMonitors(definition, status.data)));
-    const worstStoppages = placedStorages.flatMap(({ storage, ceph }) =>
-      stoppagesOf(map, ceph)
-        .slice(0, 1)
-        .map((stoppage) => [storage, stoppage] as const),
-    );
-    return withGaps({ map, isAbsent: false, stoppages: new Map(worstStoppages) }, mapGaps);
-  });
+  const { data = noCephState(), ...gaps } = await attemptReading(() => readCephState(call, inventory, definitions, withOsds));
   return withGaps(data, deniedAsHidden(gaps, 'Ceph'));
+}
+
+function noCephState(): CephStorages {
+  return { map: undefined, isAbsent: false, stoppages: new Map() };
+}
+
+async function readCephState(
+  call: Call,
+  inventory: Inventory,
+  definitions: readonly CephDefinition[],
+  withOsds: boolean,
+): Promise<Reading<CephStorages>> {
+  const ownStorages = storagesOnOwnCeph(definitions);
+  const isNeeded = ownStorages.length > 0 || (withOsds && hasExternalMonitors(definitions));
+  const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence) : undefined;
+  // If Ceph doesn't answer, its monitors are taken to have lost quorum, which stops all its storages.
+  if (status instanceof CephSilent)
+    return withGaps({ ...noCephState(), stoppages: new Map(ownStorages.map(({ storage }) => [storage, NO_QUORUM])) });
+  if (status?.state !== 'present') return withGaps({ ...noCephState(), isAbsent: true });
+  const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || hasCephProblem(status.data));
+  const stoppages = findWorstStoppages(
+    map,
+    definitions.map((definition) => withOwnMonitors(definition, status.data)),
+  );
+  return withGaps({ map, isAbsent: false, stoppages }, mapGaps);
+}
+
+function findWorstStoppages(map: CephMap, definitions: readonly CephDefinition[]): Stoppages {
+  const stoppages = new Map<string, Stoppage>();
+  for (const { storage, ceph } of storagesOnOwnCeph(definitions)) {
+    const [worst] = stoppagesOf(map, ceph);
+    if (worst !== undefined) stoppages.set(storage, worst);
+  }
+  return stoppages;
 }
 
 /** For `catch`: returns the error as a result if Ceph didn't answer, and rethrows any other. */

@@ -9,6 +9,7 @@ import { type HaConstraints, isRequestedToRun, preferredNodes } from '../ha-rule
 import type { Host, Model } from '../model.ts';
 import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
+import { isHaMove } from '../spread.ts';
 import { describeIfAny, EVACUATIONS, type Evidence, type Rule } from '../verdict.ts';
 
 export interface Situation {
@@ -65,9 +66,9 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
 
 /** The rows that depend on the target node. */
 export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
-  ['maintenance', 'no', 'no', 'no', (onTarget) => onTarget.resource && inMaintenance(onTarget)],
-  ['maintenance', 'yes', 'yes', 'yes', (onTarget) => (onTarget.resource === undefined ? inMaintenance(onTarget) : undefined)],
-  ['HA', 'no', 'no', 'no', (onTarget) => onTarget.resource && deadManager(onTarget)],
+  ['maintenance', 'no', 'no', 'no', (onTarget) => (isUnderHa(onTarget) ? inMaintenance(onTarget) : undefined)],
+  ['maintenance', 'yes', 'yes', 'yes', (onTarget) => (isUnderHa(onTarget) ? undefined : inMaintenance(onTarget))],
+  ['HA', 'no', 'no', 'no', (onTarget) => (isUnderHa(onTarget) ? deadManager(onTarget) : undefined)],
   ['HA rule', 'no', 'no', 'no', (onTarget) => (isOutsideRule(onTarget) ? allowedNodesText(onTarget) : undefined)],
   // A stopped guest doesn't keep HA from recovering next to it, but does keep it from migrating there.
   ['HA rule', 'no', 'no', 'yes', keptApart],
@@ -84,6 +85,11 @@ export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
   ['HA rule', 'yes', 'yes', 'no', notChosen, ['migration']],
 ];
 
+function isUnderHa({ resource }: Situation): boolean {
+  return resource !== undefined;
+}
+
+/** A row's test returns the obstacle's detail if it applies, and otherwise undefined. */
 function when(applies: boolean, detail: string): string | undefined {
   return applies ? detail : undefined;
 }
@@ -173,15 +179,13 @@ function hasNoOtherNode({ model, guest }: Situation): boolean {
 }
 
 function noOtherNode(situation: Situation): string | undefined {
-  return when(
-    situation.move?.options !== undefined && hasNoOtherNode(situation),
-    'no other node is online and out of maintenance',
-  );
+  return when(isHaMove(situation.move) && hasNoOtherNode(situation), 'no other node is online and out of maintenance');
 }
 
 function rulesLeaveNoNode(situation: Situation): string | undefined {
   const { model, guest, constraints, move } = situation;
-  if (move?.options?.length !== 0 || hasNoOtherNode(situation)) return undefined;
+  const hasNowhereToGo = isHaMove(move) && move.options.length === 0;
+  if (!hasNowhereToGo || hasNoOtherNode(situation)) return undefined;
   const preferred = otherPreferredNodes(situation);
   if (preferred.length === 0) return allowedNodesText(situation);
   const blockingPartners = [...(constraints?.apart ?? [])].filter(([sid]) =>
@@ -198,8 +202,9 @@ function keptApart({ model, constraints, host }: SituationOnTarget): string | un
 
 function notChosen(situation: SituationOnTarget): string | undefined {
   const { move, host } = situation;
-  if (move?.options === undefined || move.options.includes(host.node) || move.options.length === 0) return undefined;
-  return `HA would recover it on ${inSentence(move.options, 'or', 3)}`;
+  const allowedNodes = isHaMove(move) ? move.options : [];
+  if (allowedNodes.length === 0 || allowedNodes.includes(host.node)) return undefined;
+  return `HA would recover it on ${inSentence(allowedNodes, 'or', 3)}`;
 }
 
 function movesBack(situation: SituationOnTarget): string | undefined {
@@ -220,8 +225,7 @@ function movesPartners({ constraints, resource }: SituationOnTarget): string | u
 }
 
 function noMemoryForRecovery(situation: SituationOnTarget): string | undefined {
-  const isRecoveredByHa = situation.move?.options !== undefined;
-  return isRecoveredByHa ? crowdedOut(situation) : tooLittleMemory(situation);
+  return isHaMove(situation.move) ? crowdedOut(situation) : tooLittleMemory(situation);
 }
 
 function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } }: SituationOnTarget): string | undefined {
