@@ -1,6 +1,11 @@
 /**
  * Interprets a guest's memory figures. A VM's balloon driver reports its usage from inside, and can hand memory back to the
- * host.
+ * host. All figures are in bytes:
+ * - `maxMem`: the configured size
+ * - `balloon`: how much of that the balloon leaves the VM
+ * - `memSeen`: the total that the VM's own system sees; only set if its driver reports
+ * - `memHost`: what the VM takes on the host
+ * - `mem`: the usage, as the driver reports it or else as the host sees it
  */
 
 import { formatBytes, formatPercent, shareOf, shortList } from '../../answer/units.ts';

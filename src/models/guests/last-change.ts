@@ -1,4 +1,7 @@
-/** Who or what last started or stopped a guest, as far as its uptime and the tasks show it. */
+/**
+ * Who or what last started or stopped a guest, as far as its uptime and the tasks show it. A crash, or a shutdown from
+ * inside, leaves no task. Nor do some of the stops and starts by a backup in stop mode.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestEnd } from '../../logs/digest.ts';
@@ -43,15 +46,22 @@ export interface LastChange {
     | 'stopped';
   /** For a stop without a task, only the journal knows it. */
   readonly time: number | undefined;
-  /** Undefined if no task made the change. */
+  /** Who made the change. Undefined if no task shows that. */
   readonly by: Actor | undefined;
-  /** The task that made the change or, without `by`, the one that `beside` is about. */
+  /** The task that made the change. If none did, the shutdown that `beside` refers to, if any. */
   readonly task: Task | undefined;
-  /** For a start: the guest had gone down without a task. For a stop without a task: the start that it followed. */
+  /** Only set if the guest went down without a task, whether or not it runs again: the last start before that. */
   readonly earlierStart?: Task | undefined;
   /** For a user's start: the stop before it, if that was another user's. */
   readonly earlierStop?: Task | undefined;
-  /** What else went on at that time or, for a stop without a task, since its start. */
+  /**
+   * A circumstance that may explain the change:
+   * - `backup`: a backup was running at that time
+   * - `running backup`: a backup has locked the guest now
+   * - `boot`: its node has booted since the guest's start
+   * - `failed shutdown`: a task tried to stop it, and it may have gone down after that task gave up
+   * - `reboot`: it was shut down for a reboot, and didn't start again
+   */
   readonly beside?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
 }
 
@@ -101,6 +111,7 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const reset = effectiveTasks.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
   const startTask = effectiveTasks.find((task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS));
+  // The start may be a step of a larger task. A start task dates it more exactly than the uptime does.
   const spansStart = (task: Task): boolean =>
     startTask === undefined
       ? wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS)
@@ -129,6 +140,7 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
     const isBackupOfGuest = isForOneGuest(backup) || effectiveTasks.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
+  // Say that no task started it only if such a task would still be listed.
   if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
 }
@@ -193,7 +205,8 @@ function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now 
   const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
-  // A migration is listed on the node that the guest left.
+  // A migration is listed on the node that the guest left. If the newest left the node that it is on now, the way back is
+  // missing.
   const isReturnUnseen = newest.node === guest.node;
   return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
 }

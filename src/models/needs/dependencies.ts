@@ -75,6 +75,7 @@ export function neededStorages({ node, storages }: Needs, { inventory, definitio
   const rows = inventory.storages.filter((row) => row.node === node);
   const nodeStorages = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
   if (storages === 'all') return nodeStorages.filter(({ state }) => state !== 'disabled');
+  // A storage can be built on another, as LVM is on iSCSI. That base is needed too.
   const bases = definitions.filter(({ storage }) => storages.includes(storage)).map(({ base }) => base);
   return nodeStorages.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
 }
@@ -116,6 +117,7 @@ function describeStorage(storage: Storage, { withRouteTo = [] }: Needs, { invent
   const { storage: name, state, plugin, place, used, total } = storage;
   const { options = [], server } = definitions.find((entry) => entry.storage === name) ?? {};
   const location = place && `${plugin} at ${place}`;
+  // An inactive storage shows all its settings. An active one shows only the notable ones, and only on request.
   const settingsIfActive = withRouteTo.includes(name)
     ? joinParts(server && location, notableOptions(options).join(' '))
     : undefined;

@@ -82,6 +82,7 @@ export interface Failover {
   readonly unknownRules: readonly HaRule[];
 }
 
+/** @param moves where each of the node's guests would go, going by its assigned memory */
 export function judgeFailover(
   model: Model,
   node: string,

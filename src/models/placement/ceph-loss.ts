@@ -1,4 +1,7 @@
-/** Whether Ceph goes on serving without a node. Where a pool's rule wasn't read, it is taken to spread the copies over hosts. */
+/**
+ * Whether Ceph goes on serving without a node. A pool keeps `size` copies of each placement group (PG) on OSDs (disks) in
+ * different failure domains, and stalls below `minSize`. Where a pool's rule wasn't read, its domains are taken to be hosts.
+ */
 
 import { counted } from '../../answer/units.ts';
 import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
@@ -17,7 +20,12 @@ export interface CephStall {
   readonly storages: readonly string[];
 }
 
-/** Returns what would stall if the node were lost; undefined if Ceph isn't used, or keeps working. */
+/**
+ * Returns what would stall if the node were lost; undefined if Ceph isn't used, or keeps working.
+ *
+ * @param ceph undefined if it couldn't be read
+ * @param stoppages why storages have stopped already, which can explain that
+ */
 export function predictCephStall(
   ceph: CephMap | 'absent' | undefined,
   allStorages: readonly CephStorage[],
@@ -100,7 +108,8 @@ function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<Cep
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  // With no copy to spare, a degraded pool is at risk, unless an OSD is down in this node's own failure domain.
+  // With no copy to spare, a degraded pool is at risk. The exception is an OSD that is down in this node's own failure
+  // domain: the missing copy is then the one that would be lost anyway.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
   const areOwnOsdsUp = !nodeDomains.flat().some(isDown);
   const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');

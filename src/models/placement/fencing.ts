@@ -36,8 +36,9 @@ export function nodesFencedWithout(model: Model, node: string, receiving: readon
 }
 
 /**
- * The LRM's state decides, not the guests: it keeps its watchdog for about ten minutes after its last HA guest has stopped. The
- * master lets go of its own when it loses quorum.
+ * Whether a node's watchdog is armed. Its LRM's state decides, because the LRM keeps the watchdog for about ten minutes
+ * after its last HA guest has stopped. Only if that state is unknown do the guests decide. HA's master doesn't count: it
+ * releases its watchdog when it loses quorum.
  */
 function hasArmedWatchdog({ ha }: Model, { node, guests }: Host): boolean {
   const lrm = ha?.status.managers.find((manager) => manager.role === 'lrm' && manager.node === node);

@@ -40,6 +40,7 @@ export async function readHaReview(
   maxGuests = MAX_HA_GUESTS,
 ): Promise<Reading<HaReview>> {
   const managed = guests.filter(({ haState }) => isManaged(haState));
+  // A single node has nowhere to recover to, so no guest's configuration is read there.
   const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, maxGuests) } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
   const judgedModel = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);

@@ -59,6 +59,7 @@ export function clusterWithout(model: Model, node: string): ClusterWithoutNode {
   };
 }
 
+/** The assessment of one guest: what hinders it from moving to each other node. */
 export interface MoveOptions extends Situation {
   /** Undefined if the guest's configuration wasn't read. */
   readonly parsed: ParsedGuest | undefined;
@@ -139,6 +140,7 @@ function generalObstacles(
   purpose: Purpose,
 ): readonly Obstacle[] {
   if (model.hosts.size === 1) return [ONLY_NODE];
+  // `applyRows` appends to the list that it is given, and returns that list.
   const obstacles = applyRows(STATE_TABLE[purpose], situation, []);
   if (parsed === undefined) return [...obstacles, UNREAD_CONFIG];
   applyRows(GUEST_TABLE[purpose], parsed, obstacles);
@@ -251,6 +253,7 @@ export function haDestination(assessment: MoveOptions, way: Way): Destination {
   // Some of HA's choices work and some don't, which is a risk of its own.
   const detail = `HA may choose ${firstFailing.host.node}, but ${detailsOf(decisiveObstaclesFor(firstFailing.obstacles, way))}`;
   const reasons = failing.flatMap(({ obstacles }) => decisiveObstaclesFor(obstacles, way));
+  // If the only reason is that HA's local service has died on those nodes, the obstacle names the first of them.
   const deadManager = reasons.every((reason) => reason.deadManager) ? firstFailing.host.node : undefined;
   const risk: Obstacle = { what: 'HA choice', live: 'yes', offline: 'yes', recovery: 'yes', [way]: 'risky', detail, deadManager };
   return { host: worstViable.host, obstacles: [risk, ...worstViable.obstacles] };

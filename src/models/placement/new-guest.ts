@@ -64,6 +64,7 @@ export function rankStoragesForDisk(
     .filter(({ state, content }) => state === 'available' && (content.includes('images') || content.includes('rootdir')))
     .map((storage): Space => {
       const ceph = cephRoom(model, storage);
+      // The room is the smaller of the node's figure and, on Ceph, what the OSDs can take. Either can be unknown.
       const limits = [free.get(storage), ...(ceph === undefined ? [] : [ceph.bytes])];
       const bytes = Math.min(...limits.filter((limit) => limit !== undefined));
       const isTight = bytes >= disk && bytes < withZfsMargin(disk, model.storages.get(storage.storage));

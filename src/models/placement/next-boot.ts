@@ -36,6 +36,8 @@ export function whyStaysOff({ model, guest, parsed, resource: haResource }: Move
   if (parsed === undefined) return undefined;
   const { config } = parsed;
   const { inventory, storages } = model.facts;
+  // A storage without a definition would be reported as not defined. It may only be hidden, so the definitions are then
+  // withheld.
   const areStoragesKnown = parsed.needed.every(
     ({ storage, on: storageFacts }) => storage === undefined || storageFacts !== undefined,
   );

@@ -51,6 +51,7 @@ export function predictRecovery(assessment: MoveOptions): Recovery {
   const { host, obstacles: targetObstacles } = isHaMove(move)
     ? haDestination(assessment, 'recovery')
     : bestDestination(assessment, otherHosts(model, guest.node), 'recovery');
+  // Each obstacle says whether a recovery still works. Those that hinder only a migration are dropped.
   const obstacles = [...generalObstacles, ...targetObstacles].filter(({ recovery }) => recovery !== 'yes');
   return {
     guest,

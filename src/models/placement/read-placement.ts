@@ -91,7 +91,8 @@ export async function readNodePlacement(
   const guests = inventory.guests.filter((guest) => guest.node === node);
   const placement = await readPlacement(call, inventory, { guests, moving });
   const map = storageMapOf(placement.data.facts);
-  // `unseenServersNote` names the guests whose addresses stay unknown, so they are no gap in the answer.
+  // A guest's address shows whether it serves a storage. This read's gaps are dropped, since `unseenServersNote` reports
+  // them.
   const { data: guestAddresses } = await readGuestAddresses(call, map, map.configs);
   const withAddresses = withGaps(buildPlacementModel({ ...placement.data.facts, guestAddresses }), placement);
   const users = possibleUsers(withAddresses.data, node, storagesServedFrom(withAddresses.data, node));
@@ -180,7 +181,10 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   return withGaps({ configs: byGuest, ...data }, scan, gaps);
 }
 
-/** Reads the nodes' releases if a moving guest has a uid, or would get one: see `obstacles/versions.ts`. */
+/**
+ * Reads the nodes' releases if a moving guest has a `uid` in its configuration, because it then can't migrate to an older
+ * node. A running container with pending changes would get a uid on the way, so those changes are read first.
+ */
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
   const configured = configuredGuests({ facts }, moving);
   const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);

@@ -99,7 +99,7 @@ export async function readMissingImages(
   inventory: Inventory,
   guests: readonly ConfiguredGuest[],
 ): Promise<Reading<ReadonlyMap<number, readonly GuestDisk[]>>> {
-  // A storage doesn't list images in subdirectories, although a VM can use them.
+  // Images in subdirectories are skipped: a storage doesn't list them, although a VM can use them.
   const inserted = guests.flatMap(({ guest, config }) =>
     volumesToStart(config).flatMap((disk) =>
       disk.kind === 'cdrom' && /:iso\/[^/]+$/.test(disk.volume) ? [{ guest, disk }] : [],

@@ -262,6 +262,7 @@ function planByHand(assessment: MoveOptions, freeByHost: ReadonlyMap<Host, numbe
   const attempt = (way: Way) => {
     const { host, obstacles } = bestDestination(assessment, hosts, way);
     const decisiveObstacles = decisiveObstaclesFor([...assessment.general, ...obstacles], way);
+    // These obstacles block nothing. They only say which storage to choose on the target.
     const storageChoice = obstacles.filter(({ what }) => what === 'target storage');
     return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictOf(decisiveObstacles, way) };
   };

@@ -29,7 +29,10 @@ export function lacksMemory({ freeMemoryIfShort }: Move): boolean {
   return freeMemoryIfShort !== undefined;
 }
 
-/** A node that takes guests. Unknown memory counts as enough here; the tables of obstacles report it. */
+/**
+ * A node that takes guests. Its figures change as they arrive. Unknown memory counts as enough here, and is reported
+ * elsewhere.
+ */
 interface ReceivingNode {
   readonly host: Host;
   free: number;

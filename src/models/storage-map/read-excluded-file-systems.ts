@@ -24,6 +24,7 @@ export async function readExcludedFileSystems(
     .filter(({ config }) => config.disks.some(({ backup }) => backup === false))
     .filter(({ guest, config }) => canQueryAgent(guest, agentEnabled(config.values.get('agent'))))
     .map(({ guest }) => guest);
+  // No VM is asked if the settings say to leave the agents alone, or if the token is known to lack the privilege.
   const mayAsk = vms.length > 0 && !sparesAgents(call) && (await agentPrivilege(call)).held !== false;
   const vmsToAsk = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
   const { results, gaps } = await eachGuest(call, vmsToAsk, readFileSystems);

@@ -42,11 +42,13 @@ export function freeSpaceInPool(
   const domains = byDomain(map, pool, osds);
   const maxPiecesPerDomain = Math.ceil(pieces / domains.length);
   const rooms = domains.flatMap((domain) => {
-    // With no domain to spare, each gets its pieces whatever its size.
+    // How many of an object's pieces this domain gets, on average. With no domain to spare, its size doesn't matter.
+    // Otherwise it gets them by its weight, but never more than one.
     const piecesInDomain =
       domains.length <= pieces ? maxPiecesPerDomain : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
     return domain.flatMap((osd) => {
       const evenShare = (piecesInDomain * weightOf([osd])) / weightOf(domain);
+      // What one byte of guest data adds to this OSD.
       const osdBytesPerByte = pieceSize * (spread === 'even' ? evenShare : worstLikelyShare(evenShare, pool));
       if (osd.size === undefined || osd.used === undefined) return [];
       return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / osdBytesPerByte) }];

@@ -57,10 +57,10 @@ export function storagesOnPools(definitions: readonly CephDefinition[], pools: r
 }
 
 /**
- * Reads Ceph's state, and which storages it stops. Asks Ceph only if one of these storages is on it.
+ * Reads Ceph's state, and which storages it stops. By default, it asks Ceph only if one of these storages is known to be on
+ * it.
  *
- * @param withOsds whether to read the OSDs and rules even while Ceph reports no problem, and for a storage that only may be
- * on it
+ * @param withOsds reads the OSDs and rules even while Ceph is healthy, and also asks for a storage that only seems external
  */
 export async function readCephStorages(
   call: Call,

@@ -32,7 +32,7 @@ const RESERVE_FROM_SHARE = 0.95;
 
 /** Whether all that is left of a storage may be its file system's reserve. Only its free space then shows if it takes writes. */
 function mayHaveOnlyReserve({ state, plugin, used, total, unreachableFrom }: Storage): boolean {
-  // If some nodes can't reach the storage, its state has to show that the others can.
+  // A storage that only some nodes can't reach must stay `available`, to show that the others can. So it never counts here.
   if (unreachableFrom.length > 0) return false;
   return state === 'available' && FILE_SYSTEM_PLUGINS.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM_SHARE;
 }

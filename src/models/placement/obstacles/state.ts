@@ -81,7 +81,7 @@ export const NODE_STATE_RULES: readonly Rule<SituationOnTarget>[] = [
   ['memory', 'yes', 'yes', 'risky', noMemoryForRecovery],
   ['memory', 'unknown', 'yes', 'unknown', unknownMemory],
   ['memory', 'yes', 'unknown', 'yes', unknownMemory, EVACUATIONS],
-  // For a node that someone asks about. HA itself looks only at the nodes that its rules leave.
+  // Only a question about migration judges every node. A recovery is judged only on the nodes that HA's rules allow.
   ['HA rule', 'yes', 'yes', 'no', notChosen, ['migration']],
 ];
 
@@ -188,6 +188,7 @@ function rulesLeaveNoNode(situation: Situation): string | undefined {
   if (!hasNowhereToGo || hasNoOtherNode(situation)) return undefined;
   const preferred = otherPreferredNodes(situation);
   if (preferred.length === 0) return allowedNodesText(situation);
+  // Its node rule allows other nodes, so guests that it is kept apart from must be there, or be recovered there first.
   const blockingPartners = [...(constraints?.apart ?? [])].filter(([sid]) =>
     [guest.node, ...preferred].includes(model.ha?.active.get(sid) ?? ''),
   );
@@ -230,6 +231,7 @@ function noMemoryForRecovery(situation: SituationOnTarget): string | undefined {
 
 function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } }: SituationOnTarget): string | undefined {
   if (maxMem === undefined || freeMemory === undefined || maxMem <= freeMemory) return undefined;
+  // A reboot's plan passes in a host whose free memory it has reduced by the earlier moves. The model still has today's.
   const isAfterMoves = freeMemory < (model.hosts.get(node)?.freeMemory ?? 0);
   const free = `only ${formatBytes(freeMemory)} free`;
   return `it has ${formatBytes(maxMem)} of memory, but ${node} ${isAfterMoves ? `would have ${free} after the other moves` : `has ${free}`}`;

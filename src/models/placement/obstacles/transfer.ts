@@ -47,6 +47,7 @@ export interface Transfer {
 export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
+  // Leave out the storages that Ceph has stopped, and those whose writes the health checks found failing.
   const { stoppages: cephStoppages, writeStops } = parsed.model.facts;
   const writable = [...host.storages.values()]
     .filter(({ storage }) => !cephStoppages?.has(storage))
@@ -62,6 +63,8 @@ export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly
     const receivingStorages = offeredStorages.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
     for (const { storage } of receivingStorages) possibleStorages.add(storage);
     if (receivingStorages.length > 0) continue;
+    // No storage is known to receive these volumes. A "no" ends the search; an "unknown" is kept unless a later group gives
+    // a "no".
     const types = inSentence([...new Set(offeredStorages.map(({ plugin = 'unknown' }) => plugin))], 'or');
     const route = `from ${storageVolumes[0].on?.plugin} to ${types} on ${host.node}`;
     if (offeredStorages.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
