@@ -1,9 +1,11 @@
 /**
  * Who or what last started or stopped a guest, as far as its uptime and the tasks show it. A crash, or a shutdown from
  * inside, leaves no task. Nor do some of the stops and starts by a backup in stop mode.
+ *
+ * In a result, `by` is who made the change, and `beside` a circumstance that may explain it. `earlierStart` is set only if the
+ * guest went down without a task, and is its last start before that.
  */
 
-import { formatDuration } from '../../answer/units.ts';
 import type { GuestEnd } from '../../logs/digest.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -12,6 +14,10 @@ import { haRequestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Action, isHaRequest, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
+import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
+
+export { actorText, describeLastChange } from './last-change-text.ts';
+export type { LastChange };
 
 export interface PowerFacts {
   readonly guest: Guest;
@@ -24,47 +30,6 @@ export interface PowerFacts {
   readonly boot: number | undefined;
 }
 
-export type Actor =
-  | { readonly kind: 'user' | 'bulk action'; readonly user: string | undefined }
-  /** `user` asked for it; without one, HA acted by itself. */
-  | { readonly kind: 'HA'; readonly user: string | undefined }
-  /** HA works as root, and nothing shows that it managed the guest then. */
-  | { readonly kind: 'HA or root' }
-  | { readonly kind: 'boot' | 'shutdown'; readonly node: string }
-  | { readonly kind: 'backup' };
-
-export interface LastChange {
-  readonly event:
-    | 'started'
-    | 'rebooted'
-    | 'reset'
-    | 'rolled back'
-    | 'restored'
-    | 'migrated'
-    | 'paused'
-    | 'hibernated'
-    | 'stopped';
-  /** For a stop without a task, only the journal knows it. */
-  readonly time: number | undefined;
-  /** Who made the change. Undefined if no task shows that. */
-  readonly by: Actor | undefined;
-  /** The task that made the change. If none did, the shutdown that `beside` refers to, if any. */
-  readonly task: Task | undefined;
-  /** Only set if the guest went down without a task, whether or not it runs again: the last start before that. */
-  readonly earlierStart?: Task | undefined;
-  /** For a user's start: the stop before it, if that was another user's. */
-  readonly earlierStop?: Task | undefined;
-  /**
-   * A circumstance that may explain the change:
-   * - `backup`: a backup was running at that time
-   * - `running backup`: a backup has locked the guest now
-   * - `boot`: its node has booted since the guest's start
-   * - `failed shutdown`: a task tried to stop it, and it may have gone down after that task gave up
-   * - `reboot`: it was shut down for a reboot, and didn't start again
-   */
-  readonly beside?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
-}
-
 /**
  * How far a task's time may be from the start that the uptime gives. The uptime is as old as its node's last report, and a
  * task's times are those of another clock.
@@ -74,8 +39,6 @@ const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
 const HANDOVER_SECONDS = 10;
 /** How long a guest may go on shutting down after the task gave up waiting. */
 const SLOW_SHUTDOWN_SECONDS = HOUR;
-/** The user as whom the node itself runs tasks. */
-const SYSTEM_USER = 'root@pam';
 
 /**
  * The actions that start a guest as one of their steps, each with its event. That start can be a task of its own within
@@ -332,72 +295,4 @@ function isRebootFromInside({ time, beganAgain }: GuestEnd, { tasks }: PowerFact
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {
   return change?.by?.kind === 'shutdown' || change?.beside === 'boot';
-}
-
-export function actorText(actor: Actor): string {
-  switch (actor.kind) {
-    case 'user':
-      return actor.user ?? 'an unknown user';
-    case 'bulk action':
-      return `a bulk action of ${actor.user ?? 'an unknown user'}`;
-    case 'HA':
-      return actor.user === undefined ? 'HA' : `HA at the request of ${actor.user}`;
-    case 'HA or root':
-      return `HA or ${SYSTEM_USER}`;
-    case 'backup':
-      return 'a backup in stop mode';
-    default:
-      return `the ${actor.kind} of ${actor.node}`;
-  }
-}
-
-/** The node's own tasks of that time weren't read, so a stop by root can be anyone's. */
-function stopperText({ user = 'an unknown user' }: Task): string {
-  return user === SYSTEM_USER ? `${SYSTEM_USER} (or a backup, HA or the node's shutdown)` : user;
-}
-
-/** @param isExplained whether the answer says elsewhere why the guest went down */
-export function describeLastChange(change: LastChange, guest: Guest, now: number, isExplained: boolean): string {
-  const ago: AgeFormatter = (at = now) => `${formatDuration(Math.max(0, now - at))} ago`;
-  if (change.by !== undefined) return describeChangeByActor(change, change.by, ago, isExplained);
-  if (change.event === 'started') return describeStartWithoutTask(change, guest, ago);
-  return describeStopWithoutTask(change, guest, ago, isExplained);
-}
-
-/** Formats a time as, for example, `3 h ago`. */
-type AgeFormatter = (time: number | undefined) => string;
-
-function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
-  const { event, time, earlierStart, earlierStop, beside: circumstance } = change;
-  if (circumstance === 'reboot')
-    return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
-  const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
-  const isHaAlone = actor.kind === 'HA' && actor.user === undefined;
-  if (isHaAlone && event === 'migrated')
-    return `${fact} with no request on record, as happens for failback, a rule or maintenance`;
-  if (earlierStop !== undefined) return `${fact}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
-  if (earlierStart === undefined) return fact;
-  const haNote = isHaAlone && !isExplained ? ' (HA restarts a guest even after a shutdown from inside)' : '';
-  return `${fact}, after it had gone down without a task${haNote}`;
-}
-
-function describeStartWithoutTask({ time, beside: circumstance }: LastChange, guest: Guest, ago: AgeFormatter): string {
-  if (circumstance === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
-  const containerNote = guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : '';
-  return `it was started ${ago(time)}, and no task shows by whom${containerNote}`;
-}
-
-function describeStopWithoutTask(change: LastChange, guest: Guest, ago: AgeFormatter, isExplained: boolean): string {
-  const { time, task, earlierStart, beside: circumstance } = change;
-  if (circumstance === 'failed shutdown')
-    return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
-  if (circumstance === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
-  if (circumstance === 'backup')
-    return `it was shut down ${ago(task?.start)} by ${SYSTEM_USER}, or by a backup in stop mode, which would have started it again`;
-  const fact = `no task has stopped it${earlierStart === undefined ? '' : ` since its start ${ago(earlierStart.start)}`}`;
-  if (isExplained) return fact;
-  const when = time === undefined ? '' : ` ${ago(time)}`;
-  return circumstance === 'boot'
-    ? `${fact}, but ${guest.node} has booted since`
-    : `${fact}: it was shut down from inside, crashed or was killed${when}`;
 }

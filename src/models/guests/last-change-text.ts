@@ -1,0 +1,77 @@
+/**
+ * Puts a guest's last start or stop into words. If no task made the change, it has no actor (`by`), but a circumstance such as
+ * a backup may explain it. `earlierStart` is set only if the guest went down without a task.
+ */
+
+import { formatDuration } from '../../answer/units.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
+
+export function actorText(actor: Actor): string {
+  switch (actor.kind) {
+    case 'user':
+      return actor.user ?? 'an unknown user';
+    case 'bulk action':
+      return `a bulk action of ${actor.user ?? 'an unknown user'}`;
+    case 'HA':
+      return actor.user === undefined ? 'HA' : `HA at the request of ${actor.user}`;
+    case 'HA or root':
+      return `HA or ${SYSTEM_USER}`;
+    case 'backup':
+      return 'a backup in stop mode';
+    default:
+      return `the ${actor.kind} of ${actor.node}`;
+  }
+}
+
+/** Names who stopped a guest. The node's own tasks of that time weren't read, so a stop by root can be anyone's. */
+function stopperText({ user = 'an unknown user' }: Task): string {
+  return user === SYSTEM_USER ? `${SYSTEM_USER} (or a backup, HA or the node's shutdown)` : user;
+}
+
+/** @param isExplained whether the answer says elsewhere why the guest went down */
+export function describeLastChange(change: LastChange, guest: Guest, now: number, isExplained: boolean): string {
+  const ago: AgeFormatter = (at = now) => `${formatDuration(Math.max(0, now - at))} ago`;
+  if (change.by !== undefined) return describeChangeByActor(change, change.by, ago, isExplained);
+  if (change.event === 'started') return describeStartWithoutTask(change, guest, ago);
+  return describeStopWithoutTask(change, guest, ago, isExplained);
+}
+
+/** Formats a time as, for example, `3 h ago`. */
+type AgeFormatter = (time: number | undefined) => string;
+
+function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
+  const { event, time, earlierStart, earlierStop, beside: circumstance } = change;
+  if (circumstance === 'reboot')
+    return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
+  const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
+  const isHaAlone = actor.kind === 'HA' && actor.user === undefined;
+  if (isHaAlone && event === 'migrated')
+    return `${fact} with no request on record, as happens for failback, a rule or maintenance`;
+  if (earlierStop !== undefined) return `${fact}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
+  if (earlierStart === undefined) return fact;
+  const haNote = isHaAlone && !isExplained ? ' (HA restarts a guest even after a shutdown from inside)' : '';
+  return `${fact}, after it had gone down without a task${haNote}`;
+}
+
+function describeStartWithoutTask({ time, beside: circumstance }: LastChange, guest: Guest, ago: AgeFormatter): string {
+  if (circumstance === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
+  const containerNote = guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : '';
+  return `it was started ${ago(time)}, and no task shows by whom${containerNote}`;
+}
+
+function describeStopWithoutTask(change: LastChange, guest: Guest, ago: AgeFormatter, isExplained: boolean): string {
+  const { time, task, earlierStart, beside: circumstance } = change;
+  if (circumstance === 'failed shutdown')
+    return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
+  if (circumstance === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
+  if (circumstance === 'backup')
+    return `it was shut down ${ago(task?.start)} by ${SYSTEM_USER}, or by a backup in stop mode, which would have started it again`;
+  const fact = `no task has stopped it${earlierStart === undefined ? '' : ` since its start ${ago(earlierStart.start)}`}`;
+  if (isExplained) return fact;
+  const when = time === undefined ? '' : ` ${ago(time)}`;
+  return circumstance === 'boot'
+    ? `${fact}, but ${guest.node} has booted since`
+    : `${fact}: it was shut down from inside, crashed or was killed${when}`;
+}
