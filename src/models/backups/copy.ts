@@ -15,7 +15,7 @@ export interface BackupCopy {
    */
   readonly source: 'content' | 'dry-run' | 'snapshot' | 'group' | 'log';
   /** How many backups its group has. Only set if they weren't read one by one, so that this entry represents them all. */
-  readonly standsFor?: number | undefined;
+  readonly backupCount?: number | undefined;
   /** Where it lies: a storage's id, or a place on a backup server. */
   readonly storage: string;
   /** The node of a local storage. */
@@ -80,7 +80,7 @@ export function isSound(copy: BackupCopy): boolean {
 }
 
 export function countOfCopies(copies: readonly BackupCopy[]): number {
-  return copies.reduce((sum, { standsFor = 1 }) => sum + standsFor, 0);
+  return copies.reduce((sum, { backupCount = 1 }) => sum + backupCount, 0);
 }
 
 /** The guest that has a VMID today. */

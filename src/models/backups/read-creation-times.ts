@@ -36,7 +36,7 @@ interface UncertainGuest {
   /** The time of its newest backup. */
   readonly newest: number;
   /** Whether even the newest may be older than the guest, so that it would have no backup at all. */
-  readonly isDecisive: boolean;
+  readonly mayHaveNoBackup: boolean;
 }
 
 /**
@@ -104,11 +104,11 @@ function toUncertainGuest(
   const oldest = Math.min(copies.at(-1)?.time ?? newest, ...oldestOnServers);
   const startedAt = now - (guest.uptime ?? 0);
   const times = copies.flatMap(({ time }) => time ?? []);
-  return oldest < startedAt ? { guest, times, newest, isDecisive: newest < startedAt } : undefined;
+  return oldest < startedAt ? { guest, times, newest, mayHaveNoBackup: newest < startedAt } : undefined;
 }
 
 function mostAtRiskFirst(a: UncertainGuest, b: UncertainGuest): number {
-  if (a.isDecisive !== b.isDecisive) return a.isDecisive ? -1 : 1;
+  if (a.mayHaveNoBackup !== b.mayHaveNoBackup) return a.mayHaveNoBackup ? -1 : 1;
   return a.newest - b.newest;
 }
 
@@ -118,10 +118,12 @@ function mostAtRiskFirst(a: UncertainGuest, b: UncertainGuest): number {
  */
 function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestCount: number) {
   const usualLimit = guestCount <= SMALL_CLUSTER_GUESTS ? SMALL_CLUSTER_GUESTS : MAX_LOOKUPS;
-  const limit = call.readsAll ? Math.max(usualLimit, candidates.filter(({ isDecisive }) => isDecisive).length) : usualLimit;
+  const limit = call.readsAll
+    ? Math.max(usualLimit, candidates.filter(({ mayHaveNoBackup }) => mayHaveNoBackup).length)
+    : usualLimit;
   return {
     chosenGuests: candidates.slice(0, limit).map(({ guest }) => guest),
-    skippedCount: candidates.slice(limit).filter(({ isDecisive }) => isDecisive).length,
+    skippedCount: candidates.slice(limit).filter(({ mayHaveNoBackup }) => mayHaveNoBackup).length,
   };
 }
 

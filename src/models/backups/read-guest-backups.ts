@@ -251,7 +251,7 @@ export function summariseStorageBackups({ storage, node, isByLogs, copies }: Pla
     isByLogs,
     count: countOfCopies(finished),
     newest: copies.find((copy) => whyUnusable(copy, now) === undefined),
-    oldest: finished.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,
+    oldest: finished.findLast(({ time, backupCount = 1 }) => time !== undefined && backupCount === 1)?.time,
     protectedCount: copies.filter((copy) => copy.protected === true).length,
   };
 }

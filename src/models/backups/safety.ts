@@ -9,9 +9,9 @@
 
 import { whyUnusable } from './backup-flaws.ts';
 import { type Verification, verificationOf } from './best-copy.ts';
-import { type BackupCopy, type CreationTimes, type GuestId } from './copy.ts';
+import type { BackupCopy, CreationTimes, GuestId } from './copy.ts';
 import { findMirrors, type GuestMirror } from './guest-mirrors.ts';
-import { type ServerListing } from './servers/listing.ts';
+import type { ServerListing } from './servers/listing.ts';
 
 export type { GuestMirror };
 
@@ -121,7 +121,7 @@ function hasValidVerification({ verification, isVerifiedHere, isDoubtful: mayBeD
 
 /** Returns undefined if older backups may exist: a server only counted them, or only task logs show the backups. */
 function oldestTime(newestFirst: readonly BackupCopy[]): number | undefined {
-  const mayHaveOlder = newestFirst.some(({ source, standsFor = 1 }) => standsFor > 1 || source === 'log');
+  const mayHaveOlder = newestFirst.some(({ source, backupCount = 1 }) => backupCount > 1 || source === 'log');
   return mayHaveOlder ? undefined : newestFirst.findLast(({ time }) => time)?.time;
 }
 

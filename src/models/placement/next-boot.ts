@@ -39,7 +39,7 @@ export function whyStaysOff({ model, guest, parsed, resource: haResource }: Move
   // A storage without a definition would be reported as not defined. It may only be hidden, so the definitions are then
   // withheld.
   const areStoragesKnown = parsed.needed.every(
-    ({ storage, on: storageFacts }) => storage === undefined || storageFacts !== undefined,
+    ({ storage, storageFacts }) => storage === undefined || storageFacts !== undefined,
   );
   const reasons = startObstacles({
     // At boot, a node removes the locks that backups have left behind.
@@ -90,7 +90,7 @@ export function bootFindings(model: Model, node: string, starting: readonly Gues
     const isAlarm = checkFinding.severity !== 'info';
     switch (checkFinding.check.atBoot) {
       case 'clashes': {
-        // Guests clash if they can't run at the same time. That matters only if the boot starts one that is off now.
+        // Such a finding does harm only once its guests run, so it matters only if the boot starts one that is off now.
         const startsAnew = affectedAmong(starting).some((guest) => !isActive(guest));
         const runningAfterBoot = affectedAmong(starting).length + affectedAmong(runningElsewhere).length;
         const needsNoSecondGuest = vmids.length === 1;

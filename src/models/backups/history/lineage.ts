@@ -83,7 +83,8 @@ function traceCreation(time: number, changes: readonly Task[], findBackupTime: (
   let searchBefore = time;
   for (const change of changes) {
     const { start = 0 } = change;
-    if (start >= searchBefore) continue;
+    const isEarlier = start < searchBefore;
+    if (!isEarlier) continue;
     const backupTime = isTaskType(change, 'restore') ? findBackupTime(change) : undefined;
     const beginsNewGuest = backupTime === undefined;
     if (beginsNewGuest) return start;

@@ -133,12 +133,12 @@ export function groupToCopies(
   const vmid = Number(group.id);
   const snapshots = listing.snapshots.get(group);
   if (snapshots === undefined) {
-    const { lastFinished: time, count: standsFor, comment: notes } = group;
+    const { lastFinished: time, count: backupCount, comment: notes } = group;
     const unknown = { size: undefined, protected: undefined, encrypted: undefined, verification: undefined };
     // Without a time, only a lone snapshot is surely unfinished. Before 4.0.17, an unfinished one hides the time of the
     // others.
-    const unfinished = time === undefined && standsFor === 1;
-    return [{ source: 'group', storage, site, vmid, type, otherOwner, time, standsFor, notes, unfinished, ...unknown }];
+    const unfinished = time === undefined && backupCount === 1;
+    return [{ source: 'group', storage, site, vmid, type, otherOwner, time, backupCount, notes, unfinished, ...unknown }];
   }
   const { origin } = listing.copiesOf(group);
   const doubtful = doubtfulAmong(snapshots);

@@ -14,7 +14,7 @@ import { linksOf } from './links.ts';
 
 export interface Volume extends GuestDisk {
   /** Its storage. Undefined for a path on the node, and for a storage that is hidden or not defined. */
-  readonly on: StorageFacts | undefined;
+  readonly storageFacts: StorageFacts | undefined;
   readonly isLocal: boolean;
   /** Whether the guest's present configuration has it. If not, only a snapshot does. */
   readonly isCurrent: boolean;
@@ -38,7 +38,7 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
   const volumeOf = (disk: GuestDisk, isCurrent: boolean): Volume => {
     const storageFacts = disk.storage === undefined ? undefined : model.storages.get(disk.storage);
     return {
-      on: storageFacts,
+      storageFacts,
       isLocal: storageFacts?.shared === false,
       isCurrent,
       snapshot: snapshotDisks.get(disk.volume)?.name,
@@ -119,8 +119,8 @@ export function copiedVolumes({ volumes }: ParsedGuest): readonly Volume[] {
 }
 
 /** Only ZFS volumes are replicated. */
-export function isReplicable({ on, options, kind }: Volume): boolean {
-  return on?.plugin === 'zfspool' && kind !== 'cloud-init' && !options.includes('replicate=0');
+export function isReplicable({ storageFacts, options, kind }: Volume): boolean {
+  return storageFacts?.plugin === 'zfspool' && kind !== 'cloud-init' && !options.includes('replicate=0');
 }
 
 /** For example `scsi0 on tank, virtio0 (/dev/sdb), ide2 on local in snapshot old`. */

@@ -70,7 +70,9 @@ function storageState({ parsed, host }: GuestOnTarget, storage: string): 'availa
 function missingForUnusedVolume(onTarget: GuestOnTarget): string | undefined {
   const { volumes, needed } = onTarget.parsed;
   const unusedVolumes = volumes.filter((volume) => !volume.isLocal && !needed.includes(volume));
-  return storageInState('missing', onTarget, [...new Set(unusedVolumes.flatMap(({ on }) => on?.storage ?? []))]);
+  return storageInState('missing', onTarget, [
+    ...new Set(unusedVolumes.flatMap(({ storageFacts }) => storageFacts?.storage ?? [])),
+  ]);
 }
 
 /** Applies if a volume would be copied to a storage whose writes fail to this extent. */
@@ -112,7 +114,7 @@ function tooLittleSpace(onTarget: GuestOnTarget): string | undefined {
   for (const [storage = '', volumes] of groupBy(copied, (volume) => volume.storage)) {
     const free = parsed.model.facts.freeSpace?.get(host.node)?.get(storage);
     const size = totalSize(volumes);
-    if (free === undefined || withZfsMargin(size, volumes[0].on) <= free) continue;
+    if (free === undefined || withZfsMargin(size, volumes[0].storageFacts) <= free) continue;
     const overhead = size <= free ? " plus ZFS's overhead" : '';
     return `${formatBytes(size)}${overhead} to copy, but ${storage} on ${host.node} has only ${formatBytes(free)} free`;
   }
@@ -126,9 +128,9 @@ function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
   const { parsed } = onTarget;
   const source = replicaOnTarget(onTarget)?.job.source;
   if (source === undefined || parsed.config.type !== 'qemu') return undefined;
-  for (const { storage = '', size = 0, on } of copiedVolumes(parsed).filter(isReplicable)) {
+  for (const { storage = '', size = 0, storageFacts } of copiedVolumes(parsed).filter(isReplicable)) {
     const free = parsed.model.facts.freeSpace?.get(source)?.get(storage);
-    if (on?.sparse !== true && free !== undefined && free < size * SNAPSHOT_SHARE)
+    if (storageFacts?.sparse !== true && free !== undefined && free < size * SNAPSHOT_SHARE)
       return `a migration first takes a snapshot, but ${storage} on ${source} has only ${formatBytes(free)} free`;
   }
   return undefined;

@@ -66,7 +66,7 @@ export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly
     // No storage is known to receive these volumes. A "no" ends the search; an "unknown" is kept unless a later group gives
     // a "no".
     const types = inSentence([...new Set(offeredStorages.map(({ plugin = 'unknown' }) => plugin))], 'or');
-    const route = `from ${storageVolumes[0].on?.plugin} to ${types} on ${host.node}`;
+    const route = `from ${storageVolumes[0].storageFacts?.plugin} to ${types} on ${host.node}`;
     if (offeredStorages.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
       return { verdict: 'no', detail: `${volumeNames(streamedVolumes)} can't be copied ${route}; backup and restore works` };
     unknownTransfer = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamedVolumes)} can be copied ${route}` };
@@ -84,7 +84,7 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
 }
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
-  if (!Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
+  if (!Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.storageFacts?.plugin === 'unknown') return 'unknown';
   if (!STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume))) return 'no';
   const { release } = model.facts;
   if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
@@ -92,7 +92,7 @@ function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }:
 }
 
 function streamOf(volume: Volume): Stream {
-  const plugin = volume.on?.plugin;
+  const plugin = volume.storageFacts?.plugin;
   if (plugin === 'zfspool') return 'zfs';
   if (plugin === 'btrfs' && hasSnapshots(volume)) return 'btrfs';
   if (/\.(?:qcow2|vmdk)$/.test(volume.volume)) return 'image file';

@@ -37,7 +37,7 @@ const isOnlyInSnapshot: VolumeTest = ({ isCurrent }) => !isCurrent;
 const isLocalIso: VolumeTest = ({ kind, isLocal }) => kind === 'cdrom' && isLocal;
 const isLocalClone: VolumeTest = ({ isLocal, cloneOf }) => isLocal && cloneOf !== undefined;
 const isSavedMemory: VolumeTest = ({ kind }) => kind === 'state';
-const isUncopyable: VolumeTest = ({ isLocal, on }) => isLocal && !COPYABLE_PLUGINS.has(on?.plugin);
+const isUncopyable: VolumeTest = ({ isLocal, storageFacts }) => isLocal && !COPYABLE_PLUGINS.has(storageFacts?.plugin);
 const isNeededFromNode: VolumeTest = (volume, parsed) => isInUse(volume) && !isOnShare(volume, parsed);
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`. A row
@@ -87,8 +87,8 @@ function isOnShare({ volume }: Volume, { model }: ParsedGuest): boolean {
   return storageAt(`${volume}/`, model.facts.storages ?? [])?.shared === true;
 }
 
-function hasUnknownStorage({ storage, on }: Volume): boolean {
-  return storage !== undefined && on === undefined;
+function hasUnknownStorage({ storage, storageFacts }: Volume): boolean {
+  return storage !== undefined && storageFacts === undefined;
 }
 
 /** The content type that a storage must allow to hold the volume. */
@@ -106,12 +106,12 @@ export function isMirrored({ isCurrent, kind }: Volume, { config }: ParsedGuest)
 }
 
 /** An image file is always sent whole with its snapshots, which LVM can't do. */
-function isImageOnLvm({ isLocal, on, volume }: Volume): boolean {
-  return isLocal && on?.plugin === 'lvm' && volume.endsWith('.qcow2');
+function isImageOnLvm({ isLocal, storageFacts, volume }: Volume): boolean {
+  return isLocal && storageFacts?.plugin === 'lvm' && volume.endsWith('.qcow2');
 }
 
 function lacksContent(volume: Volume, parsed: ParsedGuest): boolean {
-  const content = volume.on?.content ?? [];
+  const content = volume.storageFacts?.content ?? [];
   if (volume.kind === 'state' && content.includes('vm-state')) return false;
   return content.length > 0 && !content.includes(contentOf(volume, parsed));
 }
@@ -130,7 +130,7 @@ function mayHaveClones({ guest, volumes }: ParsedGuest): boolean {
   return (
     guest.template &&
     guest.type === 'qemu' &&
-    volumes.some((volume) => volume.isLocal && isEssentialDisk(volume) && volume.on?.plugin !== 'lvmthin')
+    volumes.some((volume) => volume.isLocal && isEssentialDisk(volume) && volume.storageFacts?.plugin !== 'lvmthin')
   );
 }
 
@@ -179,10 +179,10 @@ export function hasSnapshots({ isLocal, snapshot, kind }: Volume): boolean {
 }
 
 /** Whether the volume's storage can send its snapshots to another node. */
-function sendsSnapshots({ on, volume }: Volume, { config }: ParsedGuest): boolean {
+function sendsSnapshots({ storageFacts, volume }: Volume, { config }: ParsedGuest): boolean {
   const isQcow2 = volume.endsWith('.qcow2');
-  if (on?.plugin === 'zfspool' || (on?.plugin === 'btrfs' && !volume.endsWith('.vmdk'))) return true;
-  return config.type === 'qemu' && isQcow2 && on?.volumeChain !== true;
+  if (storageFacts?.plugin === 'zfspool' || (storageFacts?.plugin === 'btrfs' && !volume.endsWith('.vmdk'))) return true;
+  return config.type === 'qemu' && isQcow2 && storageFacts?.volumeChain !== true;
 }
 
 /** Whether the volume's snapshots allow only an offline migration. A running VM takes snapshots along only by replication. */
