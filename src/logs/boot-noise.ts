@@ -109,10 +109,10 @@ function classifyLine(bucket: Bucket, boot: BootContext): keyof BootLines | unde
   if (fault !== undefined) return 'significant';
   if (isProblem(tone) && boot.loggedAfterBoot.has(bucket.template)) return 'significant';
   if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
-  if (program === 'pvestatd' && isFaultAtAnyBoot(bucket) && bucket.count <= MAX_EARLY_POLLS) return 'doubtful';
+  if (program === 'pvestatd' && isProblemAtAnyBoot(bucket) && bucket.count <= MAX_EARLY_POLLS) return 'doubtful';
 
   const isSuspect = isSuspectKernelLine(bucket, boot);
-  if (isFaultAtAnyBoot(bucket) || boot.failureReasons.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text))) {
+  if (isProblemAtAnyBoot(bucket) || boot.failureReasons.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text))) {
     // A second reboot within a day is often an attempt to fix what the first one broke.
     return boot.isNew(bucket) || boot.isSameDay ? 'significant' : 'repeated';
   }
@@ -144,7 +144,7 @@ function templatesJustAfterBoot({ boot, work }: BootSession): ReadonlySet<Templa
 }
 
 /** Whether a line reports a real problem, whatever the previous boot printed. */
-function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket): boolean {
+function isProblemAtAnyBoot({ template: { family, program, tone, text } }: Bucket): boolean {
   if (family === 'kernel') {
     return KVM_PROBLEM.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));
   }

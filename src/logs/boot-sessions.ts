@@ -37,13 +37,13 @@ const BANNER_WITHIN_BUCKETS = 5;
 export function bootSessionsIn(buckets: readonly Bucket[]): readonly BootSession[] {
   const sessions = [...groupBy(buckets, ({ boot }) => boot).values()];
   return sessions.map((all, index) => {
-    const hasBoot = index > 0 || all.slice(0, BANNER_WITHIN_BUCKETS).some(isKernelsFirstLine);
-    const bootEnd = endOfBoot(all, hasBoot);
+    const includesBootStart = index > 0 || all.slice(0, BANNER_WITHIN_BUCKETS).some(isKernelsFirstLine);
+    const bootEnd = endOfBoot(all, includesBootStart);
     const isShutDown = endsInShutdown(all);
     const hasEnded = index < sessions.length - 1 || isShutDown;
     const shutdownStart = hasEnded ? startOfShutdown(all, isShutDown) : all.length;
     return {
-      bootedAt: hasBoot ? all[0].first : undefined,
+      bootedAt: includesBootStart ? all[0].first : undefined,
       all,
       boot: all.slice(0, Math.min(bootEnd, shutdownStart)),
       work: all.slice(bootEnd, shutdownStart),
@@ -62,10 +62,10 @@ function systemdSays(pattern: RegExp, { template }: Bucket): boolean {
 }
 
 /** The index of the first bucket after the boot. A read can also begin in the middle of one. */
-function endOfBoot(all: readonly [Bucket, ...Bucket[]], hasBoot: boolean): number {
+function endOfBoot(all: readonly [Bucket, ...Bucket[]], includesBootStart: boolean): number {
   const start = all[0].first;
   const finished = all.find((bucket) => systemdSays(BOOT_ENDS, bucket) && bucket.first - start < MAX_BOOT_SECONDS);
-  if (finished === undefined && !hasBoot) return 0;
+  if (finished === undefined && !includesBootStart) return 0;
   const end = finished === undefined ? start + DEFAULT_BOOT_SECONDS : finished.first + BOOT_GRACE_SECONDS;
   const firstAfter = all.findIndex(({ first, place }) => first > end && place > (finished?.place ?? Number.NEGATIVE_INFINITY));
   return firstAfter < 0 ? all.length : firstAfter;

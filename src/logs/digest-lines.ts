@@ -35,7 +35,18 @@ export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[]
 
 /** Words a group: `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
 export function groupText(group: LineGroup): string {
-  const { program, example, count, first, last, history, lastValue, alike, related, isProvoked } = group;
+  const {
+    program,
+    example,
+    count,
+    first,
+    last,
+    history,
+    lastValue,
+    alike: otherDevices,
+    related: relatedLineCount,
+    isProvoked,
+  } = group;
   const span = last - first < 1 ? '' : ` in ${formatDuration(last - first)}`;
   if (example === undefined) return `${program}: ${counted(count, 'line')}${priorityText(group)}${span}, not quoted`;
   const remarks = [
@@ -43,8 +54,8 @@ export function groupText(group: LineGroup): string {
     ...(count > 1 && !isProvoked ? [`${count} ${group.isMixed ? 'similar lines' : 'times'}${span}`] : []),
     ...(history === undefined ? [] : [historyText(history)]),
     ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
-    ...(alike.length > 0 ? [`also ${shortList(alike)}`] : []),
-    ...(related > 0 ? [`with ${counted(related, 'more line')}`] : []),
+    ...(otherDevices.length > 0 ? [`also ${shortList(otherDevices)}`] : []),
+    ...(relatedLineCount > 0 ? [`with ${counted(relatedLineCount, 'more line')}`] : []),
   ];
   return `${program}: ${example}${remarks.length === 0 ? '' : ` (${remarks.join('; ')})`}`;
 }
@@ -68,11 +79,11 @@ export function bootText(boot: Boot): string {
   return `${endText(boot)}${change}`;
 }
 
-function endText({ time, after, lastSeen, askedBy, wasQuiet }: Boot): string {
+function endText({ time, after: previousEnd, lastSeen, askedBy, wasQuiet }: Boot): string {
   const pause = lastSeen === undefined || lastSeen > time ? '' : `, ${formatDuration(time - lastSeen)} after its last line`;
   const request = askedBy === undefined ? '' : `; the shutdown followed ${groupText(askedBy)}`;
-  if (after === 'clean') return `booted after a clean shutdown${pause}${request}`;
-  if (after === 'abrupt') return `booted after an abrupt end${pause}${wasQuiet ? `; ${QUIET_END}` : request}`;
+  if (previousEnd === 'clean') return `booted after a clean shutdown${pause}${request}`;
+  if (previousEnd === 'abrupt') return `booted after an abrupt end${pause}${wasQuiet ? `; ${QUIET_END}` : request}`;
   if (lastSeen === undefined) return 'booted; the journal that was read has no line from before';
   return `booted${pause}; a shutdown had begun, but the journal doesn't show its end${request}`;
 }
@@ -84,9 +95,9 @@ function endText({ time, after, lastSeen, askedBy, wasQuiet }: Boot): string {
  */
 export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[], nowMs: number): readonly string[] {
   const boot = boots.at(-1);
-  const shown = lines.slice(0, MAX_LINES);
+  const mainLines = lines.slice(0, MAX_LINES);
   const beforeBoot = boot?.lastLines.slice(-MAX_LINES_BEFORE_BOOT) ?? [];
-  const groups = [...shown, ...beforeBoot.filter((last) => !shown.some((line) => beginAlike(line, last)))];
+  const groups = [...mainLines, ...beforeBoot.filter((last) => !mainLines.some((line) => beginAlike(line, last)))];
   const events = groups.map((group) => ({ time: group.first, text: lineText(group, nowMs) }));
   if (boot !== undefined) {
     const bootCount = boots.length > 1 ? ` (${counted(boots.length, 'boot')} in all)` : '';

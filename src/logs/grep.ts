@@ -46,8 +46,8 @@ export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep>
   return Promise.all(
     (texts.length === 0 ? [grep] : texts).map(async (text) => {
       const withoutOwnSyntax = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
-      const mayBePattern = REGEX_SYNTAX.test(withoutOwnSyntax) && !TAG.test(text.trim());
-      return { text, pattern: mayBePattern ? await compilePattern(toRegexSource(text)) : undefined };
+      const hasRegexSyntax = REGEX_SYNTAX.test(withoutOwnSyntax) && !TAG.test(text.trim());
+      return { text, pattern: hasRegexSyntax ? await compilePattern(toRegexSource(text)) : undefined };
     }),
   );
 }
@@ -109,13 +109,13 @@ export function createGrepMatcher<L>(
     for (const alternative of asText) foundAsText.add(alternative);
     // Skip the patterns that a literal match has ruled out, or they would use up the search's time and its number of
     // matches.
-    const undecided = asText.length > 0 ? [] : grep.filter((alternative) => canBePattern(alternative, foundAsText));
+    const undecided = asText.length > 0 ? [] : grep.filter((alternative) => isStillTriedAsPattern(alternative, foundAsText));
     const asPattern = undecided.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
     return asText.length + asPattern.length === 0 ? undefined : { line, asText, asPattern };
   };
 }
 
-function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alternative>): boolean {
+function isStillTriedAsPattern(alternative: Alternative, foundAsText: ReadonlySet<Alternative>): boolean {
   return !foundAsText.has(alternative) || SURELY_PATTERN.test(alternative.text);
 }
 
@@ -124,11 +124,11 @@ function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alterna
  * surely a pattern. Call this once all lines are known.
  */
 export function preferLiteralHits<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
-  const asText = new Set(hits.flatMap((hit) => hit.asText));
-  const countsAsPattern = (alternative: Alternative): boolean => canBePattern(alternative, asText);
+  const foundAsText = new Set(hits.flatMap((hit) => hit.asText));
+  const countsAsPattern = (alternative: Alternative): boolean => isStillTriedAsPattern(alternative, foundAsText);
   const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(countsAsPattern));
   const asPattern = new Set(kept.flatMap((hit) => hit.asPattern).filter(countsAsPattern));
-  return { lines: kept.map(({ line }) => line), matched: { asText: [...asText], asPattern: [...asPattern] } };
+  return { lines: kept.map(({ line }) => line), matched: { asText: [...foundAsText], asPattern: [...asPattern] } };
 }
 
 /** Says how `grep=` was read, wherever that isn't obvious. */

@@ -107,19 +107,19 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
 function guestsOfVolumes(buckets: readonly Bucket[]): ReadonlyMap<Bucket, number> {
   const starts = buckets.filter(({ template }) => startsContainer(template));
   const startsBySecond = groupBy(starts, ({ first }) => Math.floor(first));
-  const owners = new Map<string, number | undefined>();
-  const guests = new Map<Bucket, number>();
+  const guestByMountedDevice = new Map<string, number | undefined>();
+  const guestByLine = new Map<Bucket, number>();
   for (const bucket of buckets) {
     const { family, names, text } = bucket.template;
     const device = family === 'kernel' ? names.find((name) => VOLUME.test(name)) : undefined;
     if (device === undefined) continue;
     const key = `${bucket.boot} ${device}`;
-    if (MOUNTED.test(text)) owners.set(key, onlyGuestNear(Math.floor(bucket.first), startsBySecond));
-    const vmid = owners.get(key);
-    if (vmid !== undefined) guests.set(bucket, vmid);
-    if (UNMOUNTED.test(text)) owners.delete(key);
+    if (MOUNTED.test(text)) guestByMountedDevice.set(key, onlyGuestNear(Math.floor(bucket.first), startsBySecond));
+    const vmid = guestByMountedDevice.get(key);
+    if (vmid !== undefined) guestByLine.set(bucket, vmid);
+    if (UNMOUNTED.test(text)) guestByMountedDevice.delete(key);
   }
-  return guests;
+  return guestByLine;
 }
 
 /**

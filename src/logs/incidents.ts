@@ -44,7 +44,7 @@ const KINDS = [
 /** A problem that begins within this time of another is taken for the same incident. */
 export const SAME_INCIDENT_S = 2 * MINUTE;
 /** The longer limit that applies if the earlier problem continues, or the same daemon reports both. */
-const SLOW_INCIDENT_S = 15 * MINUTE;
+const MAX_EFFECT_DELAY_S = 15 * MINUTE;
 /** A symptom is compared with this many of the latest incidents, and with this many of the latest symptoms of each. */
 const MAX_COMPARED = 10;
 /** Programs that report on many devices and services, so that two of their lines needn't be related. */
@@ -60,7 +60,7 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
   for (const symptom of symptoms.toSorted(bySecond)) {
     const current = incidents
       .slice(-MAX_COMPARED)
-      .findLast((incident) => incident.slice(-MAX_COMPARED).some((earlier) => leadsTo(earlier, symptom)));
+      .findLast((incident) => incident.slice(-MAX_COMPARED).some((earlier) => isSameIncident(earlier, symptom)));
     if (current === undefined) incidents.push([symptom]);
     else current.push(symptom);
   }
@@ -69,7 +69,7 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
 
 /** Puts the likeliest cause first, and then its worst consequences. */
 function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
-  const [lead, ...others] = incident.sort((a, b) => rankOf(a) - rankOf(b));
+  const [lead, ...others] = incident.sort((a, b) => rankOfKind(a) - rankOfKind(b));
   const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.grade === 'serious';
   const errors = others.filter(({ level }) => level === 'error');
   return [lead, ...new Set([...others.filter(isSerious), ...errors, ...others])];
@@ -81,7 +81,7 @@ export function rankOfIncident(incident: Symptoms<Symptom>): number {
   let level = isError ? 0 : 1;
   // What is logged on most days counts one level less.
   if (isChronic(incident[0].lines)) level += 1;
-  return level * KINDS.length + rankOf(incident[0]);
+  return level * KINDS.length + rankOfKind(incident[0]);
 }
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */
@@ -103,7 +103,7 @@ function bySecond(a: Symptom, b: Symptom): number {
   return Math.floor(a.from) - Math.floor(b.from);
 }
 
-function rankOf(symptom: Symptom): number {
+function rankOfKind(symptom: Symptom): number {
   return KINDS.indexOf(kindOf(symptom));
 }
 
@@ -152,11 +152,11 @@ function isEffect(lines: LineGroup): boolean {
 }
 
 /** Whether the later symptom belongs to the incident of the earlier one. */
-function leadsTo(earlier: Symptom, later: Symptom): boolean {
+function isSameIncident(earlier: Symptom, later: Symptom): boolean {
   if (isChronic(earlier.lines) !== isChronic(later.lines) || !canAffect(earlier, later)) return false;
   // A long-running problem would absorb everything, so it is linked only within one guest: a job's last failure still
   // belongs with the lines of its earlier ones.
-  if (later.from - earlier.from > SLOW_INCIDENT_S)
+  if (later.from - earlier.from > MAX_EFFECT_DELAY_S)
     return isSameGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
   const isLoggedLate = faultTypeOf(later.lines)?.course === 'late';
   const maxPause = isLoggedLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S;

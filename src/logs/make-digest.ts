@@ -37,8 +37,8 @@ const OCCASION_SECONDS = 2 * MINUTE;
 export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const buckets = withPortChanges(withProvokedMarked(withTasks(tallied)));
   const inPeriod = ({ first }: Bucket): boolean => first >= period.from;
-  const read = { from: buckets[0]?.first ?? period.from, to: period.to };
-  const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
+  const periodRead = { from: buckets[0]?.first ?? period.from, to: period.to };
+  const scope: Scope = { period, read: periodRead, guestOf: guestFinder(buckets) };
 
   const sessions = bootSessionsIn(buckets);
   const { unusual, chronic } = selectLines(buckets, sessions, scope);
@@ -64,45 +64,45 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     settingChanges: settingChangesIn(periodBuckets),
     usbPorts: usbPortsIn(buckets),
     linesRead: countLines(periodBuckets),
-    hasBaseline: hasBaseline(read),
+    hasBaseline: hasBaseline(periodRead),
   };
 }
 
-interface SelectedLines {
+interface PickedLines {
   /** The lines that stand out. */
   readonly unusual: readonly Candidate[];
   /** The complaints that the node logs every day. */
   readonly chronic: readonly Candidate[];
 }
 
-function selectLines(buckets: readonly Bucket[], sessions: readonly BootSession[], scope: Scope): SelectedLines {
+function selectLines(buckets: readonly Bucket[], sessions: readonly BootSession[], scope: Scope): PickedLines {
   const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
   const withoutBootNoise = classified.flatMap(({ session, significant, repeated }) => [
-    ...[...significant, ...repeated].sort(byPlace),
+    ...[...significant, ...repeated].sort(inJournalOrder),
     ...session.work,
     ...significantInShutdown(session),
   ]);
   const causedByPlannedWork = findPlannedWorkEffects(buckets);
 
-  const atEveryBoot = new Set(classified.flatMap(({ repeated }) => repeated));
+  const alsoAtPreviousBoot = new Set(classified.flatMap(({ repeated }) => repeated));
   const unexplained = withoutBootNoise.filter((bucket) => !causedByPlannedWork.has(bucket) && !bucket.isProvoked);
-  const notable = findUnusualLines(unexplained, scope).map((line) => (atEveryBoot.has(line.bucket) ? asOld(line) : line));
+  const notable = findUnusualLines(unexplained, scope).map((line) => (alsoAtPreviousBoot.has(line.bucket) ? asOld(line) : line));
 
   // Complaints that a boot or planned work may explain are shown only as information.
-  const doubtfulBuckets = [
+  const excusableBuckets = [
     ...classified.flatMap((boot) => boot.doubtful),
     ...withoutBootNoise.filter((bucket) => causedByPlannedWork.has(bucket)),
-  ].sort(byPlace);
+  ].sort(inJournalOrder);
   const shownTemplates = new Set(notable.map(({ bucket }) => bucket.template));
-  const doubtful = findUnusualLines(doubtfulBuckets, scope).filter(({ bucket }) => !shownTemplates.has(bucket.template));
+  const excusable = findUnusualLines(excusableBuckets, scope).filter(({ bucket }) => !shownTemplates.has(bucket.template));
 
   return {
-    unusual: [...notable, ...doubtful.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
+    unusual: [...notable, ...excusable.map(asInfo)].filter(({ group }) => !isBackground(group) && isWorthShowing(group)),
     chronic: notable.filter(({ group }) => isBackground(group)),
   };
 }
 
-function byPlace(a: Bucket, b: Bucket): number {
+function inJournalOrder(a: Bucket, b: Bucket): number {
   return a.place - b.place;
 }
 
@@ -130,7 +130,7 @@ function asInfo(candidate: Candidate): Candidate {
 }
 
 /** Builds the digest's `linesAbout`. `provoked` are the complaints that were logged only because a client asked. */
-function createLinePicker({ unusual, chronic }: SelectedLines, provoked: readonly Candidate[]): Digest['linesAbout'] {
+function createLinePicker({ unusual, chronic }: PickedLines, provoked: readonly Candidate[]): Digest['linesAbout'] {
   return (isAbout) => ({
     unusual: [
       ...rankLineGroups(foldReports(foldSiblings(withoutCopies(unusual.filter(({ group }) => isAbout(group)))))),

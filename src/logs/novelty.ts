@@ -74,7 +74,7 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
 
 /** Whether the lines have come at least three times since the last boot, and the next isn't overdue at `end`. */
 export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
-  const sinceBoot = buckets.filter(({ boot }) => boot === 0);
+  const sinceBoot = buckets.filter(({ boot: bootsAgo }) => bootsAgo === 0);
   const pauses = sinceBoot.slice(1).map(({ first }, index) => first - (sinceBoot[index]?.last ?? first));
   // One long pause only separates two events. It takes another to make a rhythm.
   const [, secondLongestPause] = pauses.sort((a, b) => b - a);

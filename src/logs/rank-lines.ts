@@ -9,7 +9,7 @@ import type { Candidate } from './unusual-lines.ts';
 
 /** If more programs than this log something new within minutes, an upgrade or an administrator at work explains it. */
 const MAX_ACTIVE_PROGRAMS = 2;
-const SLOT_SECONDS = 2 * MINUTE;
+const WINDOW_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
 
 export function rankLineGroups(candidates: readonly Candidate[]): readonly LineGroup[] {
@@ -45,15 +45,17 @@ function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
  * every fault, and before Proxmox VE 9.2.4 lines have no priority.
  */
 function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate) => boolean {
-  const slotOf = ({ group }: Candidate): number => Math.floor(group.first / SLOT_SECONDS);
-  const bySlot = groupBy(all, slotOf);
-  const programsBySlot = new Map([...bySlot].map(([slot, lines]) => [slot, new Set(lines.map(({ group }) => group.program))]));
+  const windowOf = ({ group }: Candidate): number => Math.floor(group.first / WINDOW_SECONDS);
+  const byWindow = groupBy(all, windowOf);
+  const programsByWindow = new Map(
+    [...byWindow].map(([window, lines]) => [window, new Set(lines.map(({ group }) => group.program))]),
+  );
   return (candidate) => {
     const { tone, family } = candidate.bucket.template;
     if (tone !== 'plain' || candidate.group.category !== 'new') return false;
     // These programs log what people and timers do.
     if (family === undefined || family === 'proxmox' || family === 'systemd') return false;
-    const activePrograms = [-1, 0, 1].flatMap((step) => [...(programsBySlot.get(slotOf(candidate) + step) ?? [])]);
+    const activePrograms = [-1, 0, 1].flatMap((step) => [...(programsByWindow.get(windowOf(candidate) + step) ?? [])]);
     return new Set(activePrograms).size <= MAX_ACTIVE_PROGRAMS;
   };
 }

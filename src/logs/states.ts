@@ -147,13 +147,13 @@ function stateAfterFault({ layer, state, endedAt, stoppedAt }: DeviceHistory, ch
   const missing = change.missing ?? (isFurtherLoss ? missingBefore + 1 : Math.max(missingBefore, 1));
   const isOnset = effect === 'begins' || endedAt !== undefined;
   const newState = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
-  if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return newState;
+  if (state === undefined || severityOf(layer, kind) > severityOf(layer, state.kind)) return newState;
   // What is logged after a restart is the state now, even if it is milder.
   if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return newState;
   return { ...state, last: bucket.last, missing, dropped, isRebuilding: state.isRebuilding === true && effect === 'holds' };
 }
 
-function rankOf(layer: Layer, kind: StateKind): number {
+function severityOf(layer: Layer, kind: StateKind): number {
   const kinds: readonly StateKind[] = STATES[layer];
   return kinds.indexOf(kind);
 }
