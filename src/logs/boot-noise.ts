@@ -106,19 +106,23 @@ function examineBoot(session: BootSession, previous: BootSession | undefined): B
 /** Returns undefined for noise. */
 function classifyLine(bucket: Bucket, boot: BootContext): keyof BootLines | undefined {
   const { fault, tone, family, program, text } = bucket.template;
-  if (fault !== undefined) return 'significant';
+  const isKnownFault = fault !== undefined;
+  if (isKnownFault) return 'significant';
   if (isProblem(tone) && boot.loggedAfterBoot.has(bucket.template)) return 'significant';
   if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
   if (program === 'pvestatd' && isProblemAtAnyBoot(bucket) && bucket.count <= MAX_EARLY_POLLS) return 'doubtful';
 
   const isSuspect = isSuspectKernelLine(bucket, boot);
-  if (isProblemAtAnyBoot(bucket) || boot.failureReasons.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text))) {
-    // A second reboot within a day is often an attempt to fix what the first one broke.
+  const isDriverProblem = isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text);
+  if (isProblemAtAnyBoot(bucket) || boot.failureReasons.has(bucket) || isDriverProblem) {
+    // A repeat within a day stays significant: a second reboot is often an attempt to fix what the first one broke.
     return boot.isNew(bucket) || boot.isSameDay ? 'significant' : 'repeated';
   }
 
-  if (!boot.complaints.has(bucket) || !boot.isNew(bucket)) return undefined;
+  const isNewComplaint = boot.complaints.has(bucket) && boot.isNew(bucket);
+  if (!isNewComplaint) return undefined;
   if (boot.isComparable) return 'significant';
+  // Without a similar boot to compare with, being new means little, so only a few kinds of complaint are shown.
   const hasTrace = family === 'kernel' && text.startsWith('WARNING: CPU');
   return isSuspect || hasTrace || family === 'time' || family === 'power' ? 'doubtful' : undefined;
 }

@@ -40,8 +40,8 @@ export function bootSessionsIn(buckets: readonly Bucket[]): readonly BootSession
     const includesBootStart = index > 0 || all.slice(0, BANNER_WITHIN_BUCKETS).some(isKernelsFirstLine);
     const bootEnd = endOfBoot(all, includesBootStart);
     const isShutDown = endsInShutdown(all);
-    const hasEnded = index < sessions.length - 1 || isShutDown;
-    const shutdownStart = hasEnded ? startOfShutdown(all, isShutDown) : all.length;
+    const isFollowedByBoot = index < sessions.length - 1;
+    const shutdownStart = isFollowedByBoot || isShutDown ? startOfShutdown(all, isShutDown) : all.length;
     return {
       bootedAt: includesBootStart ? all[0].first : undefined,
       all,

@@ -25,16 +25,18 @@ export function describeBoot(
   guestOf: (bucket: Bucket) => number | undefined,
 ): Boot {
   const toGroup = (bucket: Bucket): LineGroup => toLineGroup([bucket], 'rare', guestOf(bucket));
-  const after = classifyEnd(previous, session);
+  const previousEnd = classifyEnd(previous, session);
   const request = previous && findShutdownRequest(previous);
-  const ending = previous === undefined || after === 'clean' ? undefined : examineSessionEnd(previous, session);
+  const lastMinutes = previous === undefined || previousEnd === 'clean' ? undefined : examineSessionEnd(previous, session);
+  const newestBeforeBoot = previous?.all.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest));
+  const hadNoShutdown = previous?.shutdown.length === 0;
   return {
     time,
-    after,
-    lastSeen: previous?.all.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest)).last,
+    after: previousEnd,
+    lastSeen: newestBeforeBoot?.last,
     askedBy: request && toGroup(request),
-    lastLines: ending?.lines.map((line) => ({ ...toGroup(line), isOld: ending.isOld(line) })) ?? [],
-    wasQuiet: ending?.isQuiet === true && previous?.shutdown.length === 0,
+    lastLines: lastMinutes?.lines.map((line) => ({ ...toGroup(line), isOld: lastMinutes.isOld(line) })) ?? [],
+    wasQuiet: lastMinutes?.isQuiet === true && hadNoShutdown,
     kernels: previous && kernelChange(previous, session),
   };
 }
@@ -43,15 +45,17 @@ function classifyEnd(previous: BootSession | undefined, session: BootSession): B
   if (previous?.isShutDown) return 'clean';
   const wasLeftOpen = session.boot.some(({ template }) => template.family === 'systemd' && LEFT_OPEN.test(template.text));
   if (wasLeftOpen) return 'abrupt';
-  // A shutdown that began can have hung, or the journal can have lost its disk before the end.
-  return previous === undefined || previous.shutdown.length > 0 ? 'unknown' : 'abrupt';
+  if (previous === undefined) return 'unknown';
+  // An unfinished shutdown is ambiguous: it can have hung, or the journal can have lost its disk before the end.
+  return previous.shutdown.length > 0 ? 'unknown' : 'abrupt';
 }
 
 function findShutdownRequest({ all, shutdown: [start] }: BootSession): Bucket | undefined {
   if (start === undefined) return undefined;
-  const nearShutdown = all.filter(
-    ({ template, last }) => template.family !== undefined && Math.abs(start.first - last) < 2 * MINUTE,
-  );
+  const nearShutdown = all.filter(({ template, last }) => {
+    const canBeQuoted = template.family !== undefined;
+    return canBeQuoted && Math.abs(start.first - last) < 2 * MINUTE;
+  });
   return SHUTDOWN_REQUESTS.map((pattern) => nearShutdown.find(({ template }) => pattern.test(template.text))).find(Boolean);
 }
 

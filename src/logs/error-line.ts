@@ -107,22 +107,25 @@ export function isVagueError(message: string, wording = PLAIN_WORDING): boolean 
  */
 export function firstError(lines: readonly string[], ending: string | undefined, wording = PLAIN_WORDING): string | undefined {
   if (ending !== undefined && !isVagueError(ending, wording)) return ending;
-  const judged = lines.filter((line) => line.trim() !== '').map((line) => ({ line, kind: classifyLogLine(line, wording) }));
-  const isSpecific = ({ kind }: { readonly kind: LineKind }, index: number): boolean => {
+  const textLines = lines.filter((line) => line.trim() !== '');
+  const errorIndex = indexOfBestError(textLines.map((line) => classifyLogLine(line, wording)));
+  if (errorIndex === undefined) return ending;
+  const [message = '', next] = textLines.slice(errorIndex, errorIndex + 2).map(messageOf);
+  const continuesOnNextLine = message.endsWith(':') && next !== undefined;
+  return continuesOnNextLine ? `${message} ${next}` : message;
+}
+
+function indexOfBestError(kinds: readonly LineKind[]): number | undefined {
+  const givesReason = (kind: LineKind, index: number): boolean => {
     if (kind !== 'weak') return kind === 'specific';
-    const following = judged[index + 1];
-    return following === undefined || following.kind === 'vague';
+    const following = kinds[index + 1];
+    return following === undefined || following === 'vague';
   };
-  const lastProgress = judged.findLastIndex(({ kind }) => kind === 'progress');
-  const bestFirst = [
-    judged.findIndex((entry, index) => index > lastProgress && isSpecific(entry, index)),
-    judged.findIndex(isSpecific),
-    judged.findIndex(({ kind }) => kind === 'vague'),
-  ];
-  const best = bestFirst.find((index) => index >= 0);
-  if (best === undefined) return ending;
-  const [message = '', next] = judged.slice(best, best + 2).map(({ line }) => messageOf(line));
-  return message.endsWith(':') && next !== undefined ? `${message} ${next}` : message;
+  const lastProgress = kinds.lastIndexOf('progress');
+  const fatalError = kinds.findIndex((kind, index) => index > lastProgress && givesReason(kind, index));
+  const survivedError = kinds.findIndex(givesReason);
+  const vagueError = kinds.indexOf('vague');
+  return [fatalError, survivedError, vagueError].find((index) => index >= 0);
 }
 
 /** Reduces the commands that a message quotes to their program, e.g. `command 'zfs send …' failed`. */

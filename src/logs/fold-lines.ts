@@ -26,13 +26,18 @@ type NonEmptyCandidates = readonly [Candidate, ...Candidate[]];
 export function foldSiblings(candidates: readonly Candidate[]): readonly Candidate[] {
   const byShape = groupBy(inJournalOrder(candidates), mergeKeyOf);
   return [...byShape.values()].flatMap((siblings) =>
-    siblings.length <= MAX_UNMERGED_SIBLINGS && siblings[0].group.example !== undefined ? siblings : [mergeSiblings(siblings)],
+    siblings.length <= MAX_UNMERGED_SIBLINGS && isQuoted(siblings[0].group) ? siblings : [mergeSiblings(siblings)],
   );
+}
+
+/** Whether the lines' text can be shown. Other lines are only counted. */
+function isQuoted({ example }: LineGroup): boolean {
+  return example !== undefined;
 }
 
 function mergeKeyOf({ group, bucket: { template } }: Candidate): string {
   // A program that isn't quoted has nothing to tell its lines apart by.
-  if (group.example === undefined) return `${group.program} ${group.level}`;
+  if (!isQuoted(group)) return `${group.program} ${group.level}`;
   // Hangs and kills name a different process each time.
   if (template.fault !== undefined && template.fault.device === undefined) return template.fault.kind;
   return `${template.shape} ${group.level} ${group.fault}`;
@@ -67,7 +72,7 @@ export function withoutCopies(candidates: readonly Candidate[]): readonly Candid
 }
 
 function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
-  if (group.example === undefined || group.program === original.program) return false;
+  if (!isQuoted(group) || group.program === original.program) return false;
   return Math.abs(group.first - original.first) <= REPORT_SECONDS;
 }
 
@@ -134,19 +139,31 @@ function pickKeyLines(report: NonEmptyCandidates): readonly Candidate[] {
   const problems = report.filter(({ group }) => group.level !== 'info');
   const faults = problems.filter(({ group }) => group.fault !== undefined);
   if (faults.length > 0) {
-    const byFault = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
-    const firstOfEach = [...byFault.values()].map(([first]) => first).slice(0, KEPT_PER_REPORT.faults);
-    // What went wrong just before a fault is often its cause.
-    return [...new Set([...problems.slice(0, 1), ...firstOfEach, ...findOutcome(report, firstOfEach)])];
+    const firstFaults = firstOfEachFault(faults);
+    // The first problem is kept too: what went wrong just before a fault is often its cause.
+    return [...new Set([...problems.slice(0, 1), ...firstFaults, ...findOutcome(report, firstFaults)])];
   }
-  if (problems.length === 0) {
-    const unexplained = report.filter(({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain');
-    const first = report.filter(({ bucket }) => bucket.template.tone !== 'detail').slice(0, 1);
-    return [...new Set([...first, ...unexplained.slice(-1)])];
-  }
-  if (report[0].bucket.template.family === 'systemd') return problems.slice(0, 1);
+  if (problems.length === 0) return pickKeyInfos(report);
+  return report[0].bucket.template.family === 'systemd' ? problems.slice(0, 1) : pickKeyProblems(problems);
+}
+
+function firstOfEachFault(faults: readonly Candidate[]): readonly Candidate[] {
+  const byFault = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
+  return [...byFault.values()].map(([first]) => first).slice(0, KEPT_PER_REPORT.faults);
+}
+
+/** Picks the first line that is no mere detail (as of a call trace), and the kernel's last line in neutral words. */
+function pickKeyInfos(report: NonEmptyCandidates): readonly Candidate[] {
+  const mainLines = report.filter(({ bucket }) => bucket.template.tone !== 'detail');
+  const neutralKernelLines = report.filter(
+    ({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain',
+  );
+  return [...new Set([...mainLines.slice(0, 1), ...neutralKernelLines.slice(-1)])];
+}
+
+/** Picks the first few problems, the first error, and the last problem, which says what came of them. */
+function pickKeyProblems(problems: readonly Candidate[]): readonly Candidate[] {
   const firstError = problems.filter(({ group }) => group.level === 'error').slice(0, 1);
-  // The last line says what came of it.
   return inJournalOrder([...new Set([...problems.slice(0, KEPT_PER_REPORT.others), ...firstError, ...problems.slice(-1)])]);
 }
 

@@ -69,6 +69,22 @@ function estimateTimes({ first, last, count }: Bucket): readonly number[] {
  * @param buckets oldest first
  */
 export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => number | undefined {
+  const guestByProcess = mapProcessesToGuests(buckets);
+  const guestByVolumeLine = guestsOfVolumes(buckets);
+  const guestOfProcess = ({ boot, process }: Bucket) => guestByProcess.get(processKey(boot, process));
+
+  return (bucket) => {
+    const namedGuest = bucket.template.vmid;
+    // A kill goes by the killed process, because the first guest that its line names is the one that asked for memory.
+    if (OOM_VICTIM.test(bucket.template.text)) return guestOfProcess(bucket);
+    if (bucket.task !== undefined) return bucket.task.vmid ?? namedGuest;
+    if (namedGuest !== undefined) return namedGuest;
+    return bucket.process === undefined ? guestByVolumeLine.get(bucket) : guestOfProcess(bucket);
+  };
+}
+
+/** Returns the VMIDs by {@link processKey}. A killed process that belonged to no guest is listed with `undefined`. */
+function mapProcessesToGuests(buckets: readonly Bucket[]): ReadonlyMap<string, number | undefined> {
   const guestByProcess = new Map<string, number | undefined>();
   for (const bucket of buckets) {
     const [, vmid, pid] = matchBucket(bucket, 'proxmox', VM_PID);
@@ -86,18 +102,7 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
     const vmid = onlyGuestNear(Math.floor(bucket.last), changesBySecond);
     if (vmid !== undefined) guestByProcess.set(key, vmid);
   }
-
-  const guestByVolumeLine = guestsOfVolumes(buckets);
-
-  return (bucket) => {
-    // A report of a kill names the guest that asked for memory before the one that was killed.
-    if (OOM_VICTIM.test(bucket.template.text)) return guestByProcess.get(processKey(bucket.boot, bucket.process));
-    if (bucket.task !== undefined) return bucket.task.vmid ?? bucket.template.vmid;
-    if (bucket.template.vmid !== undefined) return bucket.template.vmid;
-    return bucket.process === undefined
-      ? guestByVolumeLine.get(bucket)
-      : guestByProcess.get(processKey(bucket.boot, bucket.process));
-  };
+  return guestByProcess;
 }
 
 /**

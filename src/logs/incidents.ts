@@ -38,7 +38,7 @@ const KINDS = [
   'effect', // a line that says what became of something, and not why
   'vague', // a warning only by its priority or its numbers, and not by its words
   'chronic', // a line that most days have
-  'hearsay', // a line of which only the program is known, or one of the cluster log, where anyone can fail to log in
+  'unverifiable', // a line whose text can't be shown, or one of the cluster log, where anyone can fail to log in
 ] as const;
 
 /** A problem that begins within this time of another is taken for the same incident. */
@@ -77,11 +77,12 @@ function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
 
 /** Returns a sort key, lowest first: errors go ahead of warnings, and within each, the kind of the leading symptom decides. */
 export function rankOfIncident(incident: Symptoms<Symptom>): number {
-  const isError = incident.some(({ level }) => level === 'error');
-  let level = isError ? 0 : 1;
-  // What is logged on most days counts one level less.
-  if (isChronic(incident[0].lines)) level += 1;
-  return level * KINDS.length + rankOfKind(incident[0]);
+  const [lead] = incident;
+  const hasError = incident.some(({ level }) => level === 'error');
+  let severityRank = hasError ? 0 : 1;
+  // A chronic error ranks with the warnings, and a chronic warning after them.
+  if (isChronic(lead.lines)) severityRank += 1;
+  return severityRank * KINDS.length + rankOfKind(lead);
 }
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */
@@ -110,14 +111,17 @@ function rankOfKind(symptom: Symptom): number {
 function kindOf(symptom: Symptom): (typeof KINDS)[number] {
   const { lines } = symptom;
   if (symptom.isOutage === true) return 'outage';
-  if (lines === undefined) return symptom.isOfClusterLog === true ? 'hearsay' : 'event';
-  if (lines.example === undefined) return 'hearsay';
+  if (lines === undefined) return symptom.isOfClusterLog === true ? 'unverifiable' : 'event';
+  const isTextWithheld = lines.example === undefined;
+  if (isTextWithheld) return 'unverifiable';
   if (isChronic(lines)) return 'chronic';
   if (isEffect(lines)) return 'effect';
   if (lines.isVague === true) return 'vague';
   const fault = faultTypeOf(lines);
-  // A line before a hang or a reset can name its reason.
-  return fault === undefined || fault.course === 'late' || fault.course === 'final' ? 'line' : 'fault';
+  if (fault === undefined) return 'line';
+  // These faults rank as ordinary lines, so that an earlier line, which may name their reason, can lead.
+  const isHangOrReset = fault.course === 'late' || fault.course === 'final';
+  return isHangOrReset ? 'line' : 'fault';
 }
 
 /** Whether the lines are logged all the time. They then precede every incident, and explain none. */
@@ -151,31 +155,52 @@ function isEffect(lines: LineGroup): boolean {
   return isHaReport(lines) || (family === 'proxmox' && /\btime(?:d )?out\b/.test(example));
 }
 
-/** Whether the later symptom belongs to the incident of the earlier one. */
 function isSameIncident(earlier: Symptom, later: Symptom): boolean {
-  if (isChronic(earlier.lines) !== isChronic(later.lines) || !canAffect(earlier, later)) return false;
-  // A long-running problem would absorb everything, so it is linked only within one guest: a job's last failure still
-  // belongs with the lines of its earlier ones.
-  if (later.from - earlier.from > MAX_EFFECT_DELAY_S)
-    return isSameGuest(earlier, later) && Math.abs(later.from - earlier.to) <= SAME_INCIDENT_S;
-  const isLoggedLate = faultTypeOf(later.lines)?.course === 'late';
-  const maxPause = isLoggedLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S;
-  return later.from - earlier.to <= maxPause || isSameDaemon(earlier, later);
+  // Chronic lines form incidents of their own, and so do problems with mail.
+  if (isChronic(earlier.lines) !== isChronic(later.lines)) return false;
+  if (isMail(earlier.lines) !== isMail(later.lines)) return false;
+  return canSpreadTo(earlier, later) && followsSoonEnough(earlier, later);
 }
 
-/**
- * Whether one symptom can have caused the other. A node's problem can hit any of its guests. That of a guest or a task
- * doesn't spread, unless it comes with a fault of the node.
- */
-function canAffect(earlier: Symptom, later: Symptom): boolean {
-  if (isMail(earlier.lines) !== isMail(later.lines)) return false;
-  if (earlier.vmid !== undefined && later.vmid !== undefined) return earlier.vmid === later.vmid;
-  // If the journal doesn't say which guest had the fault, any later symptom but another fault can be its effect.
-  if (isGuestFault(earlier.lines)) return later.lines?.fault === undefined && earlier.vmid === undefined;
-  if (earlier.lines?.fault !== undefined || later.lines?.fault !== undefined) return true;
-  // A line that keeps repeating would absorb whatever happens to any guest meanwhile.
-  if (later.isOutage === true || (later.vmid !== undefined && later.from - earlier.from > SAME_INCIDENT_S)) return false;
-  return earlier.vmid === undefined && (!earlier.isOfTask || later.isOfTask);
+function followsSoonEnough(earlier: Symptom, later: Symptom): boolean {
+  const secondsSinceStart = later.from - earlier.from;
+  const secondsSinceEnd = later.from - earlier.to;
+  if (secondsSinceStart > MAX_EFFECT_DELAY_S) {
+    // A long-running problem would absorb all that happens meanwhile. So it takes in only what happens to its own guest
+    // around its end, such as a job's last failure after the lines of its earlier ones.
+    return isSameGuest(earlier, later) && Math.abs(secondsSinceEnd) <= SAME_INCIDENT_S;
+  }
+  const isLoggedLate = faultTypeOf(later.lines)?.course === 'late';
+  const maxPause = isLoggedLate ? 2 * SAME_INCIDENT_S : SAME_INCIDENT_S;
+  return secondsSinceEnd <= maxPause || isSameDaemon(earlier, later);
+}
+
+/** Whether the earlier symptom can have caused the later, going by what each concerns: the node, a guest or a task. */
+function canSpreadTo(earlier: Symptom, later: Symptom): boolean {
+  if (namesGuest(earlier) && namesGuest(later)) return isSameGuest(earlier, later);
+  if (isGuestFault(earlier.lines)) {
+    // If the journal doesn't say which guest it was, anything but another fault can be the effect.
+    return !namesGuest(earlier) && !isFault(later);
+  }
+  return isFault(earlier) || isFault(later) || canSpreadWithoutFault(earlier, later);
+}
+
+/** Without a fault, a guest's problem doesn't spread, a task's spreads only to tasks, and none explains an outage. */
+function canSpreadWithoutFault(earlier: Symptom, later: Symptom): boolean {
+  if (namesGuest(earlier)) return false;
+  if (earlier.isOfTask && !later.isOfTask) return false;
+  if (later.isOutage === true) return false;
+  // A guest must be hit right at the start, or a line that keeps repeating would absorb whatever happens to any guest.
+  const hitsGuestLate = namesGuest(later) && later.from - earlier.from > SAME_INCIDENT_S;
+  return !hitsGuestLate;
+}
+
+function namesGuest({ vmid }: Symptom): boolean {
+  return vmid !== undefined;
+}
+
+function isFault({ lines }: Symptom): boolean {
+  return lines?.fault !== undefined;
 }
 
 function isSameGuest(first: Symptom, second: Symptom): boolean {

@@ -27,45 +27,82 @@ const MIN_USUAL_LINES = 5;
 /** The bridges log a dozen lines for each guest that starts or stops. */
 const PORT_CHATTER = /\b(?:entered|left) \w+ (?:state|mode)$/;
 
+/** The lines of a session's last minutes, without boot noise and without those that a client's request caused. */
+interface LastMinutes {
+  /** Newest first, without call traces and {@link PORT_CHATTER}. */
+  readonly lines: readonly Bucket[];
+  /** Those of `lines` that aren't routine, or name a guest: a guest's start is routine, and yet can freeze the node. */
+  readonly notable: readonly Bucket[];
+  /** The lines of a call trace or dump that came without a complaint: the node may have frozen before it logged one. */
+  readonly unfinishedTrace: readonly Bucket[];
+}
+
 /** @param next the session that followed, whose boot shows what every boot prints */
 export function examineSessionEnd(session: BootSession, next: BootSession): Ending {
+  const [lastLine] = mainLinesNewestFirst(session.all);
+  const end = lastLine?.last ?? 0;
+  const bootNoise = findBootNoise(session, next);
+  const lastMinutes = sortOutLastMinutes(
+    session.all.filter((bucket) => end - bucket.last < RECENT_SECONDS && !bootNoise.has(bucket) && !bucket.isProvoked),
+  );
+  const history = createShapeHistory(session, end);
+
+  const mostRelevantFirst = rankByRelevance(lastMinutes, history);
+  // The very last line is always shown, but boot noise mustn't look like a problem.
+  if (lastLine !== undefined) mostRelevantFirst.unshift(bootNoise.has(lastLine) ? asRoutine(lastLine) : lastLine);
+
+  const wasReadFromBoot = session.bootedAt !== undefined;
+  const wereLastMinutesRead = wasReadFromBoot || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
+  return {
+    lines: pickDistinct(mostRelevantFirst),
+    isOld: (line) => line.template.fault === undefined && !history.beganInLastHour(line),
+    isQuiet: wereLastMinutesRead && wereQuiet(lastMinutes, history),
+  };
+}
+
+function mainLinesNewestFirst(buckets: readonly Bucket[]): readonly Bucket[] {
+  return buckets.filter((bucket) => !isPartOfTrace(bucket)).sort((a, b) => b.lastPlace - a.lastPlace);
+}
+
+function isPartOfTrace({ template }: Bucket): boolean {
+  return template.tone === 'detail';
+}
+
+function sortOutLastMinutes(recent: readonly Bucket[]): LastMinutes {
+  const lines = mainLinesNewestFirst(recent).filter(({ template }) => !PORT_CHATTER.test(template.text));
+  const notable = lines.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);
+  return { lines, notable, unfinishedTrace: notable.some(complains) ? [] : recent.filter(isPartOfTrace) };
+}
+
+/** What the whole session shows about the lines of a bucket's shape. */
+interface ShapeHistory {
+  beganInLastHour(bucket: Bucket): boolean;
+  isUsual(bucket: Bucket): boolean;
+}
+
+function createShapeHistory(session: BootSession, end: number): ShapeHistory {
   const byShape = groupBy(session.all, ({ template }) => template.shape);
-  const newestFirst = session.all.filter(({ template }) => template.tone !== 'detail').sort((a, b) => b.lastPlace - a.lastPlace);
-  const end = newestFirst[0]?.last ?? 0;
-  const noise = findBootNoise(session, next);
+  const sameShapeAs = ({ template }: Bucket): readonly Bucket[] => byShape.get(template.shape) ?? [];
+  const beganInLastHour = (bucket: Bucket): boolean => end - (sameShapeAs(bucket)[0]?.first ?? end) < HOUR;
+  return { beganInLastHour, isUsual: (bucket) => !beganInLastHour(bucket) && countLines(sameShapeAs(bucket)) >= MIN_USUAL_LINES };
+}
 
-  const beganInLastHour = ({ template }: Bucket): boolean => end - (byShape.get(template.shape)?.[0].first ?? end) < HOUR;
-  const isUsual = (bucket: Bucket): boolean =>
-    !beganInLastHour(bucket) && countLines(byShape.get(bucket.template.shape) ?? []) >= MIN_USUAL_LINES;
-  const isRecent = (bucket: Bucket): boolean => end - bucket.last < RECENT_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
-
-  const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
-  // A guest's start is routine, and yet can be what froze the node.
-  const notable = recent.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);
-  const newLines = recent.filter(isQuoted).filter(beganInLastHour);
-  const hasComplained = notable.some(complains);
-  // A node can freeze in the middle of a report such as a call trace, before the line that sums it up.
-  const unfinishedReport = hasComplained
-    ? []
-    : session.all.filter((bucket) => bucket.template.tone === 'detail' && isRecent(bucket));
-
-  const lines = pickDistinct([
-    ...newestFirst.slice(0, 1).map((bucket) => (noise.has(bucket) ? asRoutine(bucket) : bucket)),
-    ...recent.filter(({ template }) => template.fault !== undefined),
-    ...unfinishedReport.slice(0, 1),
+/** Lists the lines that may explain the end, the likeliest first. A line can appear more than once. */
+function rankByRelevance({ lines, notable, unfinishedTrace }: LastMinutes, { beganInLastHour }: ShapeHistory): Bucket[] {
+  const newLines = lines.filter(isQuoted).filter(beganInLastHour);
+  return [
+    ...lines.filter(({ template }) => template.fault !== undefined),
+    ...unfinishedTrace.slice(0, 1),
     ...newLines.filter(({ template }) => isProblem(template.tone)),
     ...newLines,
     ...notable.filter(isQuoted),
     ...notable.filter(beganInLastHour),
-  ]);
+  ];
+}
 
-  const wereLastMinutesRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= RECENT_SECONDS);
-  const showsProblem = hasComplained || unfinishedReport.length > 0;
-  return {
-    lines,
-    isOld: (line) => line.template.fault === undefined && !beganInLastHour(line),
-    isQuiet: wereLastMinutesRead && !showsProblem && notable.every(isUsual) && countLines(notable) < MIN_BUSY_LINES,
-  };
+function wereQuiet({ notable, unfinishedTrace }: LastMinutes, { isUsual }: ShapeHistory): boolean {
+  if (notable.some(complains) || unfinishedTrace.length > 0) return false;
+  return notable.every(isUsual) && countLines(notable) < MIN_BUSY_LINES;
 }
 
 /** Returns the first few lines that differ in shape, in the journal's order. */

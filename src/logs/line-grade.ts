@@ -16,6 +16,9 @@ export function gradeOf(line: Line): LineGroup['level'] {
   if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
   const tone = toneOf(line, family, text);
   if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
-  if (tone === 'error' && (priority === undefined || priority === WARNING_PRIORITY)) return 'error';
-  return fault !== undefined || isProblem(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
+  // A line logged as less than a warning is no error, however it sounds, because every boot has many such lines.
+  const canWordsMakeError = priority === undefined || priority === WARNING_PRIORITY;
+  if (tone === 'error' && canWordsMakeError) return 'error';
+  const isMildFault = fault !== undefined;
+  return isMildFault || isProblem(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
 }

@@ -89,7 +89,8 @@ function exampleOf(quote: Quote | undefined): Pick<LineGroup, 'example' | 'cut'>
   const line = withoutFigures(quote.text);
   const example = shortenError(withShortReply(line), MAX_EXAMPLE_CHARS);
   if (quote.isCut) return { example, cut: 'withheld' };
-  return example === shortenError(line, Number.POSITIVE_INFINITY) ? { example } : { example, cut: 'shortened' };
+  const isWhole = example === shortenError(line, Number.POSITIVE_INFINITY);
+  return isWhole ? { example } : { example, cut: 'shortened' };
 }
 
 /** Drops the figures that say little. Otherwise a long line would be cut in the middle, where it says what happened. */
@@ -125,20 +126,22 @@ function levelOf(
   { count, first, last, category }: Pick<LineGroup, 'count' | 'first' | 'last' | 'category'>,
 ): LineGroup['level'] {
   if (fault !== undefined) return FAULTS[fault.kind].grade === 'mild' ? 'warning' : 'error';
+  const isQuoted = family !== undefined;
   const perHour = count / Math.max((last - first) / HOUR, 1);
   const isSudden = (category === 'new' || category === 'burst') && perHour >= MIN_SUSPECT_LINES;
   // What suddenly repeats is suspect, whatever its words.
-  if (tone === 'plain' && family !== undefined && isSudden) return 'warning';
+  if (isSudden && tone === 'plain' && isQuoted) return 'warning';
   if (isSudden && startsContainer({ family, text })) return 'warning';
   // QEMU keeps no log: what it prints is a complaint, in whatever words.
   if (tone === 'plain' && family === 'guests' && text.startsWith('kvm: ')) return 'warning';
   if (tone !== 'error' && tone !== 'warning') return 'info';
-  const perDay = count / Math.max((last - first) / DAY, 1);
+  // A transient problem, such as a mistyped password, matters only if it keeps coming.
   if (isTransient(text)) {
+    const perDay = count / Math.max((last - first) / DAY, 1);
     const lines = category === 'chronic' ? perDay : count;
     return lines < MIN_SUSPECT_LINES ? 'info' : 'warning';
   }
-  if (family !== undefined) return tone;
-  // A program without a family isn't quoted. The user can't verify its line, so that counts one level less.
+  if (isQuoted) return tone;
+  // The user can't verify a line that isn't quoted, so it counts one level less.
   return tone === 'error' || count >= MIN_SUSPECT_LINES ? 'warning' : 'info';
 }

@@ -116,12 +116,14 @@ function asOld(candidate: Candidate): Candidate {
  */
 function isBackground({ category, level, example, isVague }: LineGroup): boolean {
   if (category !== 'chronic') return false;
-  return level === 'info' || example === undefined || isVague === true || isAppArmorDenial(example);
+  const isQuoted = example !== undefined;
+  return level === 'info' || !isQuoted || isVague === true || isAppArmorDenial(example);
 }
 
 /** Whether the lines deserve a row. Those of a program that isn't quoted do only as a complaint or a flood. */
 function isWorthShowing({ example, level, category, priority }: LineGroup): boolean {
-  if (example !== undefined || level !== 'info' || category === 'burst') return true;
+  const isQuoted = example !== undefined;
+  if (isQuoted || level !== 'info' || category === 'burst') return true;
   return priority !== undefined && priority <= WARNING_PRIORITY;
 }
 
@@ -131,15 +133,16 @@ function asInfo(candidate: Candidate): Candidate {
 
 /** Builds the digest's `linesAbout`. `provoked` are the complaints that were logged only because a client asked. */
 function createLinePicker({ unusual, chronic }: PickedLines, provoked: readonly Candidate[]): Digest['linesAbout'] {
-  return (isAbout) => ({
-    unusual: [
-      ...rankLineGroups(foldReports(foldSiblings(withoutCopies(unusual.filter(({ group }) => isAbout(group)))))),
-      ...foldSiblings(provoked.filter(({ group }) => isAbout(group))).map(({ group }) => group),
-    ],
-    chronic: foldSiblings(chronic.filter(({ group }) => isAbout(group)))
-      .map(({ group }) => group)
-      .sort((a, b) => b.count - a.count),
-  });
+  return (isAbout) => {
+    const isRelevant = ({ group }: Candidate): boolean => isAbout(group);
+    // Lines that say the same of different devices (siblings) are merged, and each burst (report) is cut to its key lines.
+    const keyLines = foldReports(foldSiblings(withoutCopies(unusual.filter(isRelevant))));
+    const mergeRelevant = (lines: readonly Candidate[]) => foldSiblings(lines.filter(isRelevant)).map(({ group }) => group);
+    return {
+      unusual: [...rankLineGroups(keyLines), ...mergeRelevant(provoked)],
+      chronic: mergeRelevant(chronic).sort((a, b) => b.count - a.count),
+    };
+  };
 }
 
 function summariseFaults(buckets: readonly Bucket[], { guestOf }: Scope): readonly Fault[] {

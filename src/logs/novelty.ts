@@ -33,20 +33,30 @@ export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Peri
   // A problem that began the night before the period still counts as new.
   if (hasOnset && firstSeen >= period.from - DAY) return { is: 'new' };
 
-  const secondsRead = read.to - read.from;
-  const dayLength = secondsRead >= 2 * DAY ? DAY : Math.max(secondsRead / SHORT_JOURNAL_PARTS, HOUR);
-  const days = groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength));
-  // Ordinary lines come on half of the days, or in all but one of a short journal's parts.
-  const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(secondsRead / DAY) / 2) : SHORT_JOURNAL_PARTS - 1;
-  const earlierDays = [...days.values()].filter(([{ first }]) => first < period.from).length;
-  const isOrdinary = days.size >= daysNeeded || earlierDays >= ORDINARY_DAYS;
+  const { days, minOrdinaryDays } = splitIntoDays(buckets, read);
+  const daysBeforePeriod = days.filter((day) => day[0].first < period.from).length;
+  const isOrdinary = days.length >= minOrdinaryDays || daysBeforePeriod >= ORDINARY_DAYS;
   if (!isOrdinary) {
     const mayBeOlder = firstSeen < period.from || quietBefore < HOUR;
     return { is: mayBeOlder ? 'rare' : 'new' };
   }
 
-  const burstStart = findBurstStart(buckets, [...days.values()], period);
+  const burstStart = findBurstStart(buckets, days, period);
   return burstStart === undefined ? { is: 'ordinary' } : { is: 'burst', since: burstStart };
+}
+
+/**
+ * Returns the buckets of each day that has any, and how many such days make the lines ordinary: half of those read, or all
+ * but one of a short journal's parts.
+ */
+function splitIntoDays(buckets: readonly Bucket[], read: Period) {
+  const secondsRead = read.to - read.from;
+  const isShortJournal = secondsRead < 2 * DAY;
+  const dayLength = isShortJournal ? Math.max(secondsRead / SHORT_JOURNAL_PARTS, HOUR) : DAY;
+  return {
+    days: [...groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength)).values()],
+    minOrdinaryDays: isShortJournal ? SHORT_JOURNAL_PARTS - 1 : Math.max(2, Math.floor(secondsRead / DAY) / 2),
+  };
 }
 
 /** Returns the start of the period's first hour with far more lines than the busiest hour of a typical day. */
@@ -80,7 +90,9 @@ export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
   const [, secondLongestPause] = pauses.sort((a, b) => b - a);
   const [oldest, newest] = [sinceBoot[0], sinceBoot.at(-1)];
   if (secondLongestPause === undefined || oldest === undefined || newest === undefined) return false;
-  return newest.last - oldest.first > ONE_EVENT_SECONDS && end - newest.last < 2 * secondLongestPause + ONE_EVENT_SECONDS;
+  const isSeveralEvents = newest.last - oldest.first > ONE_EVENT_SECONDS;
+  const overdueAfter = 2 * secondLongestPause + ONE_EVENT_SECONDS;
+  return isSeveralEvents && end - newest.last < overdueAfter;
 }
 
 /** The longest time without such a line, between the first and the last. */

@@ -27,49 +27,66 @@ const LEAVING_SECONDS = 30;
 const COROSYNC_PEER_GONE = /\b(?:host: (?=\d+ )|Members left: (?=\d+$))(\d+)/;
 const HA_PEER_GONE = /^node '[^']+': state changed from '\w+' => 'unknown'/;
 
-/** @param buckets oldest first */
+/** @param buckets oldest first; each holds similar lines, logged from the time `first` to the time `last` */
 export function findPlannedWorkEffects(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
-  const restartsByHour = groupBy(findRestarts(buckets), ({ from }) => Math.floor(from / HOUR));
-  const startsByProgram = groupBy(
-    buckets,
-    ({ template }) => template.family === 'systemd' && programOf(STARTS.exec(template.text)?.[1] ?? ''),
-  );
-  const handoversByDevice = groupBy(buckets, ({ template }) => PASSED_THROUGH.exec(template.text)?.[1] ?? '');
-  const peerShutdowns = buckets.filter(({ template }) => template.program === 'corosync' && PEER_LEAVES.test(template.text));
+  const isDuringRestart = createRestartTest(buckets);
+  const isStartMessage = createStartMessageTest(buckets);
+  const isBeforeHandover = createHandoverTest(buckets);
+  const isWhilePeerLeaves = createPeerShutdownTest(buckets);
+  // What a daemon logged just before its service failed is a real problem, even during a restart.
+  const failureReasons = findServiceFailureReasons(buckets);
+  const isOfRestart: LineTest = (bucket) => (isDuringRestart(bucket) || isStartMessage(bucket)) && !failureReasons.has(bucket);
 
-  // A daemon complains of what it finds at every start, and others complain while it is away.
-  function isDuringRestart({ template: { family }, first, last }: Bucket): boolean {
+  // An unmistakable fault, such as a disk error, is never a mere side effect.
+  const complaints = buckets.filter(({ template }) => isProblem(template.tone) && template.fault === undefined);
+  return new Set(complaints.filter((bucket) => isOfRestart(bucket) || isBeforeHandover(bucket) || isWhilePeerLeaves(bucket)));
+}
+
+type LineTest = (bucket: Bucket) => boolean;
+
+/** Tests for lines during a restart. A daemon complains of what it finds at every start, and others complain while it is away. */
+function createRestartTest(buckets: readonly Bucket[]): LineTest {
+  const restartsByHour = groupBy(findRestarts(buckets), ({ from }) => Math.floor(from / HOUR));
+  return ({ template: { family }, first, last }) => {
     if (family === 'kernel' || family === 'systemd') return false;
     const hour = Math.floor(first / HOUR);
     return [hour - 1, hour].some((startHour) =>
       restartsByHour.get(startHour)?.some(({ from, to }) => from <= first && last <= to),
     );
-  }
+  };
+}
 
-  // A daemon can announce its start with any priority, even that of an error.
-  function isStartMessage({ template: { program, text }, first, last }: Bucket): boolean {
+/** Tests for a daemon's announcement of its start, which can have any priority, even that of an error. */
+function createStartMessageTest(buckets: readonly Bucket[]): LineTest {
+  const systemdLines = buckets.filter(({ template }) => template.family === 'systemd');
+  const startsByProgram = groupBy(systemdLines, ({ template }) => programOf(STARTS.exec(template.text)?.[1] ?? ''));
+  return ({ template: { program, text }, first, last }) => {
     const isAround = (start: Bucket): boolean =>
       start.first - START_MESSAGE_SECONDS <= first && last <= start.last + START_MESSAGE_SECONDS;
     return startsByProgram.get(program)?.some(isAround) === true && !reportsProblem(text);
-  }
+  };
+}
 
-  // The host's driver reports the loss of a device that a VM is about to get.
-  function isBeforeHandover({ template, first, place }: Bucket): boolean {
+/** Tests for a warning in which the host's driver reports the loss of a device that a VM is about to get. */
+function createHandoverTest(buckets: readonly Bucket[]): LineTest {
+  const handoversByDevice = groupBy(buckets, ({ template }) => PASSED_THROUGH.exec(template.text)?.[1] ?? '');
+  return ({ template, first, place }) => {
     if (template.tone !== 'warning' || template.text.startsWith('vfio')) return false;
-    const deviceHandovers = template.names.flatMap((name) => handoversByDevice.get(name) ?? []);
-    return deviceHandovers.some((handover) => handover.lastPlace > place && handover.first - first < HANDOVER_SECONDS);
-  }
+    const deviceHandovers = template.names.flatMap((device) => handoversByDevice.get(device) ?? []);
+    return deviceHandovers.some((handover) => {
+      const isLaterInJournal = handover.lastPlace > place;
+      return isLaterInJournal && handover.first - first < HANDOVER_SECONDS;
+    });
+  };
+}
 
-  function isWhilePeerLeaves({ template, first, last }: Bucket): boolean {
+/** Tests for lines that report the absence of a node that has just been shut down. */
+function createPeerShutdownTest(buckets: readonly Bucket[]): LineTest {
+  const peerShutdowns = buckets.filter(({ template }) => template.program === 'corosync' && PEER_LEAVES.test(template.text));
+  return ({ template, first, last }) => {
     const justBefore = peerShutdowns.filter((shutdown) => shutdown.first <= first && last - shutdown.last < LEAVING_SECONDS);
     return justBefore.some((shutdown) => onlyReportsPeerGone(template, PEER_LEAVES.exec(shutdown.template.text)?.[1]));
-  }
-
-  const failureReasons = findServiceFailureReasons(buckets);
-  const complaints = buckets.filter(({ template }) => isProblem(template.tone) && template.fault === undefined);
-  const isOfRestart = (bucket: Bucket): boolean =>
-    (isDuringRestart(bucket) || isStartMessage(bucket)) && !failureReasons.has(bucket);
-  return new Set(complaints.filter((bucket) => isOfRestart(bucket) || isBeforeHandover(bucket) || isWhilePeerLeaves(bucket)));
+  };
 }
 
 /**

@@ -68,7 +68,8 @@ function findPortSlowdown(portLines: readonly Bucket[], journalEnd: Bucket): Buc
   const newest = portLines.toSorted((a, b) => a.lastPlace - b.lastPlace).at(-1);
   // A bucket keeps only its first line, so of several the final speed isn't known.
   if (newest === undefined || newest.count > 1) return undefined;
-  if (newest.boot !== journalEnd.boot || journalEnd.last - newest.last < LASTING_SECONDS) return undefined;
+  const hasLasted = newest.boot === journalEnd.boot && journalEnd.last - newest.last >= LASTING_SECONDS;
+  if (!hasLasted) return undefined;
   const current = parseLinkMode(newest);
   if (current === undefined) return undefined;
   const earlier = portLines.flatMap((bucket) => parseLinkMode(bucket) ?? []);

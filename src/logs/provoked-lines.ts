@@ -69,12 +69,12 @@ export function findProvokedComplaints(
     shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingKey(bucket.template)),
   );
   const provoked = buckets.filter(({ isProvoked, template }) => isProvoked && !REQUEST_NOISE.test(template.text));
-  const byText = groupBy(provoked, ({ template }) => template.text);
-  const byWording = groupBy([...byText.values()], ([{ template }]) => wordingKey(template));
+  const byWording = groupBy(firstOfEachText(provoked), ({ template }) => wordingKey(template));
   return [...byWording]
     .filter(([wording]) => !shownWordings.has(wording))
-    .map(([, sameWording]) => {
-      const [bucket] = sameWording[0];
-      return { bucket, group: toLineGroup([bucket], 'rare', guestOf(bucket)) };
-    });
+    .map(([, [bucket]]) => ({ bucket, group: toLineGroup([bucket], 'rare', guestOf(bucket)) }));
+}
+
+function firstOfEachText(buckets: readonly Bucket[]): readonly Bucket[] {
+  return [...groupBy(buckets, ({ template }) => template.text).values()].map(([first]) => first);
 }

@@ -53,9 +53,12 @@ function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate
   return (candidate) => {
     const { tone, family } = candidate.bucket.template;
     if (tone !== 'plain' || candidate.group.category !== 'new') return false;
-    // These programs log what people and timers do.
-    if (family === undefined || family === 'proxmox' || family === 'systemd') return false;
-    const activePrograms = [-1, 0, 1].flatMap((step) => [...(programsByWindow.get(windowOf(candidate) + step) ?? [])]);
+    const isQuoted = family !== undefined;
+    const logsWhatPeopleAndTimersDo = family === 'proxmox' || family === 'systemd';
+    if (!isQuoted || logsWhatPeopleAndTimersDo) return false;
+    const ownWindow = windowOf(candidate);
+    const nearbyWindows = [ownWindow - 1, ownWindow, ownWindow + 1];
+    const activePrograms = nearbyWindows.flatMap((window) => [...(programsByWindow.get(window) ?? [])]);
     return new Set(activePrograms).size <= MAX_ACTIVE_PROGRAMS;
   };
 }

@@ -102,9 +102,11 @@ function applyChange(histories: Map<string, DeviceHistory>, change: Change): voi
   const { layer, device, effect } = change;
   const history = histories.get(deviceKey(change)) ?? { layer, device };
   const uuid = change.uuid ?? history.uuid;
-  // The device's name has passed to another file system.
-  const isOtherFileSystem = history.state !== undefined && history.uuid !== undefined && uuid !== history.uuid;
-  if (!isOtherFileSystem) histories.set(deviceKey(change), { ...historyAfter(history, change), uuid });
+  const isNameReused = history.state !== undefined && history.uuid !== undefined && uuid !== history.uuid;
+  // If another file system now has the device's name, its lines mustn't change the bad state of the earlier one.
+  if (!isNameReused) histories.set(deviceKey(change), { ...historyAfter(history, change), uuid });
+
+  // The line can apply to further entries: the same file system under an earlier name, or all devices of its layer.
   for (const [key, other] of histories) {
     const isSameFileSystem = effect === 'ends' && uuid !== undefined && other.uuid === uuid;
     const mayBeMeant = device === ANY_DEVICE && other.layer === layer;
@@ -138,19 +140,26 @@ function historyAfter(history: DeviceHistory, change: Change): DeviceHistory {
 
 /** Returns the state after a line that begins or confirms one. A more severe state replaces a milder one. */
 function stateAfterFault({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
-  const { kind, effect, member, bucket } = change;
+  const { kind, effect, bucket } = change;
   if (kind === undefined) return state;
-  const missingBefore = state?.missing ?? 0;
-  const droppedBefore = state?.dropped ?? [];
-  const isFurtherLoss = member !== undefined && !droppedBefore.includes(member);
-  const dropped = isFurtherLoss ? [...droppedBefore, member] : droppedBefore;
-  const missing = change.missing ?? (isFurtherLoss ? missingBefore + 1 : Math.max(missingBefore, 1));
-  const isOnset = effect === 'begins' || endedAt !== undefined;
+  const { missing, dropped } = countLostMembers(state, change);
+  const wasSeenHealthy = endedAt !== undefined;
+  const isOnset = effect === 'begins' || wasSeenHealthy;
   const newState = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
   if (state === undefined || severityOf(layer, kind) > severityOf(layer, state.kind)) return newState;
   // What is logged after a restart is the state now, even if it is milder.
-  if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return newState;
+  const wasRestarted = stoppedAt !== undefined;
+  if (wasRestarted && (effect === 'begins' || kind !== state.kind)) return newState;
   return { ...state, last: bucket.last, missing, dropped, isRebuilding: state.isRebuilding === true && effect === 'holds' };
+}
+
+/** Adds the member that a line drops to an array's losses. If the line itself says how many are missing, that number counts. */
+function countLostMembers(before: State | undefined, { member, missing }: Change): Pick<State, 'missing' | 'dropped'> {
+  const missingBefore = before?.missing ?? 0;
+  const droppedBefore = before?.dropped ?? [];
+  const isFurtherLoss = member !== undefined && !droppedBefore.includes(member);
+  if (isFurtherLoss) return { missing: missing ?? missingBefore + 1, dropped: [...droppedBefore, member] };
+  return { missing: missing ?? Math.max(missingBefore, 1), dropped: droppedBefore };
 }
 
 function severityOf(layer: Layer, kind: StateKind): number {

@@ -21,7 +21,9 @@ export function stuckMailIn(buckets: readonly Bucket[], period: Period): StuckMa
   const lastSentAnywhere = lastSentTime(mailLines);
   const failures = mailLines.filter((bucket) => {
     if (isLocal(bucket)) return bucket.first > lastSentAnywhere && statusOf(bucket) === 'deferred';
-    return bucket.first > lastSentOut && statusOf(bucket) !== undefined;
+    // Any attempt after the last successful one has failed.
+    const isAttempt = statusOf(bucket) !== undefined;
+    return isAttempt && bucket.first > lastSentOut;
   });
   const newest = failures.at(-1);
   if (newest === undefined || newest.last < period.from) return undefined;

@@ -58,10 +58,8 @@ export function createTally(period: Period): Tally {
     return bucket.boot === boot && bucket.process === process && isSameSide && Math.abs(bucket.last - time) < MINUTE;
   }
 
-  function openBucketsOf(pid: number | undefined, { text }: Template): Map<Template, Bucket> {
+  function openBucketsOf(pid: number | undefined): Map<Template, Bucket> {
     if (pid === undefined) return openBuckets;
-    // Beyond such a line, the same words from the same PID can be about another guest.
-    if (isTaskLine(text) || backupStepIn(text) !== undefined) openByPid.clear();
     const open = openByPid.get(pid) ?? new Map<Template, Bucket>();
     openByPid.set(pid, open);
     return open;
@@ -73,7 +71,9 @@ export function createTally(period: Period): Tally {
     const template = templateOf(entry);
     const process = template.family === 'guests' ? entry.pid : template.process;
     const pid = RUNS_TASKS.test(entry.program) ? entry.pid : undefined;
-    const open = openBucketsOf(pid, template);
+    // Close the tasks' buckets here: beyond this line, the same words from the same PID can be about another guest.
+    if (pid !== undefined && beginsOrEndsWork(template)) openByPid.clear();
+    const open = openBucketsOf(pid);
     const bucket = open.get(template);
     // Entries arrive newest first, so each becomes the first line of its bucket.
     if (bucket !== undefined && fitsBucket(bucket, entry, process)) {
@@ -90,4 +90,9 @@ export function createTally(period: Period): Tally {
   }
 
   return { add, buckets: () => buckets.toSorted((a, b) => a.place - b.place) };
+}
+
+/** Whether a line marks the start or end of a task, or of one guest's backup within a job. */
+function beginsOrEndsWork({ text }: Template): boolean {
+  return isTaskLine(text) || backupStepIn(text) !== undefined;
 }

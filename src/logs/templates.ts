@@ -53,91 +53,117 @@ const FAULT_LIMIT_FACTOR = 1.4;
 
 const MAX_CACHE_ENTRIES = 30_000;
 
-/** Returns a function that gives each entry its template. */
+/**
+ * Returns a function that gives each entry its template. Finding a message's shape is slow, so the results are cached by
+ * its wording: the text with only the numbers removed.
+ */
 export function createTemplateSorter(): (entry: JournalEntry) => Template {
-  const outlineIdOf = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
+  const wordingIdOf = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
   const hashNames = createNamesHasher();
   const namesIdOf = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
-  const spawnVerdictIdOf = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
-  const findOrCreateTemplate = createRegistry();
+  const noNamesId = namesIdOf(EMPTY_MESSAGE);
+  const findFamily = createFamilyFinder();
+  const registry = new TemplateRegistry();
   const cache = new Map<string, Template>();
-  const firstOutlines = new Map<Template, string>();
-
-  function reportsSpawnFailure({ program, message }: JournalEntry): boolean {
-    return isChildOfSystemd(program) && spawnVerdictIdOf(message) !== spawnVerdictIdOf(EMPTY_MESSAGE);
-  }
 
   return (entry) => {
-    const family = reportsSpawnFailure(entry) ? 'systemd' : familyOf(entry);
-    // A line that names nothing is cached by its outline alone, which saves looking for names the next time.
-    const outline = `${entry.program} ${family} ${entry.priority} ${outlineIdOf(entry.message)}`;
-    const cachedByOutline = cache.get(outline);
-    if (cachedByOutline !== undefined) return cachedByOutline;
+    const family = findFamily(entry);
+    const wording = `${entry.program} ${family} ${entry.priority} ${wordingIdOf(entry.message)}`;
+    const cachedWithoutNames = cache.get(wording);
+    if (cachedWithoutNames !== undefined) return cachedWithoutNames;
 
-    const namesId = family === undefined ? undefined : namesIdOf(entry.message);
-    const outlineAndNames = `${outline} ${namesId}`;
-    const cachedWithNames = cache.get(outlineAndNames);
+    const namesId = isQuoted(family) ? namesIdOf(entry.message) : noNamesId;
+    const wordingAndNames = `${wording} ${namesId}`;
+    const cachedWithNames = cache.get(wordingAndNames);
     if (cachedWithNames !== undefined) return cachedWithNames;
 
-    const template = findOrCreateTemplate(entry, family, namesId);
-    if (!firstOutlines.has(template)) firstOutlines.set(template, outline);
-    if (firstOutlines.get(template) !== outline) template.isMixed = true;
+    const template = registry.templateFor(entry, family, namesId);
+    registry.markIfMixed(template, wording);
 
     if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
-    const namesNothing = namesId === undefined || namesId === namesIdOf(EMPTY_MESSAGE);
-    cache.set(namesNothing ? outline : outlineAndNames, template);
+    // A line that names nothing is cached by its wording alone, which saves looking for names the next time.
+    cache.set(namesId === noNamesId ? wording : wordingAndNames, template);
     return template;
   };
 }
 
-/** A message to compare ids with. It names nothing and reports no failure, and so does any message that gets the same id. */
+/** A message that names nothing and reports no failure. It shows which id a sorter gives to all such messages. */
 const EMPTY_MESSAGE = new SealedText('', (raw) => raw);
 
-/** Returns a function that finds or creates an entry's template. Over a limit, it returns a template that many lines share. */
-function createRegistry(): (entry: JournalEntry, family: ProgramFamily | undefined, namesId: number | undefined) => Template {
-  const shapeIdOf = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
-  const severityIdOf = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
-  const templates = new Map<string, Template>();
-  // How many templates each shape and each program has used.
-  const counts = new Map<string, number>();
+function isQuoted(family: ProgramFamily | undefined): boolean {
+  return family !== undefined;
+}
 
-  function getOrCreate(key: string, make: () => Template): Template {
-    const template = templates.get(key) ?? make();
-    templates.set(key, template);
-    return template;
-  }
+/** Like `familyOf`, but a failure to spawn a program counts as systemd's line, although it bears that program's name. */
+function createFamilyFinder(): (entry: JournalEntry) => ProgramFamily | undefined {
+  const verdictIdOf = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
+  const noFailureId = verdictIdOf(EMPTY_MESSAGE);
+  return (entry) => {
+    const reportsSpawnFailure = isChildOfSystemd(entry.program) && verdictIdOf(entry.message) !== noFailureId;
+    return reportsSpawnFailure ? 'systemd' : familyOf(entry);
+  };
+}
 
-  function count(key: string): number {
-    return counts.get(key) ?? 0;
-  }
+/** Holds the templates of one journal, and keeps their number within the limits. */
+class TemplateRegistry {
+  readonly #shapeIdOf = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
+  readonly #severityIdOf = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
+  readonly #templates = new Map<string, Template>();
+  /** How many templates each shape and each program has used. */
+  readonly #counts = new Map<string, number>();
+  readonly #firstWordings = new Map<Template, string>();
 
-  /** Returns the template that a program's lines of one severity share once it is over its limit. */
-  function overflowTemplateFor(entry: JournalEntry, family: ProgramFamily | undefined): Template {
-    // Endless different programs would need endless templates too, so in the end they share a name.
-    const keepsName = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES;
-    const program = keepsName ? entry.program : 'others';
-    const key = `rest of ${program} ${family} ${entry.priority} ${severityIdOf(entry.message)}`;
-    return getOrCreate(key, () => withoutNames(createTemplate({ ...entry, program }, family, key)));
-  }
-
-  return (entry, family, namesId) => {
-    const shape = `${entry.program} ${family} ${shapeIdOf(entry.message)}`;
+  /** Finds or creates an entry's template. Over a limit, returns a catch-all template that many lines share. */
+  templateFor(entry: JournalEntry, family: ProgramFamily | undefined, namesId: number): Template {
+    const shape = `${entry.program} ${family} ${this.#shapeIdOf(entry.message)}`;
     const key = `${shape} ${entry.priority} ${namesId}`;
-    const existing = templates.get(key);
+    const existing =
+      this.#templates.get(key) ?? this.#catchAllOfProgram(entry, family) ?? this.#catchAllOfShape(entry, family, shape);
     if (existing !== undefined) return existing;
 
-    const programLimit = family === undefined ? MAX_PER_UNQUOTED_PROGRAM : MAX_PER_QUOTED_PROGRAM;
-    const usedShare = Math.max(count(entry.program) / programLimit, templates.size / MAX_TEMPLATES);
-    if (usedShare >= 1) {
-      const overflow = overflowTemplateFor(entry, family);
-      if (usedShare >= limitFactorOf(overflow)) return overflow;
-    }
+    const cost = Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE);
+    this.#counts.set(shape, this.#usedBy(shape) + 1);
+    this.#counts.set(entry.program, this.#usedBy(entry.program) + cost);
+    return this.#getOrCreate(key, () => createTemplate(entry, family, shape));
+  }
 
-    if (count(shape) >= MAX_PER_SHAPE) return getOrCreate(shape, () => withoutNames(createTemplate(entry, family, shape)));
-    counts.set(shape, count(shape) + 1);
-    counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_TEMPLATE));
-    return getOrCreate(key, () => createTemplate(entry, family, shape));
-  };
+  /** Sets a template's `isMixed` once it has been seen with two different wordings. */
+  markIfMixed(template: Template, wording: string): void {
+    const firstWording = this.#firstWordings.get(template);
+    if (firstWording === undefined) this.#firstWordings.set(template, wording);
+    else if (firstWording !== wording) template.isMixed = true;
+  }
+
+  /** Returns the template that a program's lines of one severity share, if the program or the journal is over its limit. */
+  #catchAllOfProgram(entry: JournalEntry, family: ProgramFamily | undefined): Template | undefined {
+    const programLimit = isQuoted(family) ? MAX_PER_QUOTED_PROGRAM : MAX_PER_UNQUOTED_PROGRAM;
+    const shareOfLimit = Math.max(this.#usedBy(entry.program) / programLimit, this.#templates.size / MAX_TEMPLATES);
+    if (shareOfLimit < 1) return undefined;
+
+    // Endless different programs would need endless catch-alls, so in the end new programs are all called `others`.
+    const keepsName = this.#counts.has(entry.program) || this.#templates.size < 2 * MAX_TEMPLATES;
+    const program = keepsName ? entry.program : 'others';
+    const key = `rest of ${program} ${family} ${entry.priority} ${this.#severityIdOf(entry.message)}`;
+    const catchAll = this.#getOrCreate(key, () => withoutNames(createTemplate({ ...entry, program }, family, key)));
+    // The catch-all is as severe as the entry, so it shows whether the higher limit for problems or faults applies.
+    return shareOfLimit >= limitFactorOf(catchAll) ? catchAll : undefined;
+  }
+
+  /** Returns the template that the lines of one shape share whatever they name, if that shape is over its limit. */
+  #catchAllOfShape(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template | undefined {
+    if (this.#usedBy(shape) < MAX_PER_SHAPE) return undefined;
+    return this.#getOrCreate(shape, () => withoutNames(createTemplate(entry, family, shape)));
+  }
+
+  #usedBy(shapeOrProgram: string): number {
+    return this.#counts.get(shapeOrProgram) ?? 0;
+  }
+
+  #getOrCreate(key: string, create: () => Template): Template {
+    const template = this.#templates.get(key) ?? create();
+    this.#templates.set(key, template);
+    return template;
+  }
 }
 
 function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
@@ -149,7 +175,7 @@ function createTemplate(entry: JournalEntry, family: ProgramFamily | undefined, 
     priority: entry.priority,
     text,
     shape,
-    names: family === undefined ? [] : namesIn(text),
+    names: isQuoted(family) ? namesIn(text) : [],
     vmid: family && guestNamedIn(text),
     process: family === 'kernel' ? processNamedIn(text) : undefined,
     tone: fault === undefined ? toneOf(entry, family, text) : 'error',
