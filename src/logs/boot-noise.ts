@@ -1,6 +1,8 @@
 /**
- * Separates real problems in a boot or a shutdown from the errors and warnings that every healthy one prints. A bucket holds
- * up to a minute of lines that differ only in their numbers.
+ * Separates real problems in a boot or a shutdown from the complaints (errors and warnings) that every healthy one prints.
+ *
+ * Lines that differ only in their numbers share a template, and a bucket holds up to a minute of them. Templates that differ
+ * only in their devices share a shape.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -67,6 +69,7 @@ interface BootContext {
   readonly loggedAfterBoot: ReadonlySet<Template>;
   /** The errors and warnings, without those that are always noise. */
   readonly complaints: ReadonlySet<Bucket>;
+  /** The kernel's complaints that reach {@link MIN_PERSISTENCE}. */
   readonly persistent: ReadonlySet<Bucket>;
   /** What daemons logged just before their service failed. */
   readonly failureReasons: ReadonlySet<Bucket>;

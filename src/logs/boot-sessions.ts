@@ -1,4 +1,9 @@
-/** Splits a journal into boot sessions: each has a boot, a time of normal operation, and perhaps a shutdown. */
+/**
+ * Splits a journal into boot sessions: each has a boot, a time of normal operation, and perhaps a shutdown.
+ *
+ * The lines come in buckets of similar ones. `first` and `last` are the times of a bucket's first and last line, and `place`
+ * and `lastPlace` are their positions in the journal.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
@@ -74,7 +79,7 @@ function endOfBoot(all: readonly [Bucket, ...Bucket[]], includesBootStart: boole
 function endsInShutdown(all: readonly Bucket[]): boolean {
   const ending = all.findLast((bucket) => systemdSays(SHUTDOWN_ENDS, bucket));
   if (ending === undefined) return false;
-  // The journal also stops when it is restarted, and then says that it has started.
+  // A mere restart of journald logs "Journal stopped" too, so it was no shutdown if the journal starts again or goes on.
   const later = all.filter(({ place }) => place > ending.lastPlace);
   return later.every((bucket) => bucket.first - ending.last < 5 * MINUTE && !systemdSays(/^Journal started/, bucket));
 }

@@ -1,4 +1,7 @@
-/** Says how the node went down before each boot. */
+/**
+ * Says how the node went down before each boot. A session is the journal from one boot to the next, in buckets of similar
+ * lines.
+ */
 
 import { MINUTE } from '../util/time/durations.ts';
 import { type BootSession, isKernelsFirstLine } from './boot-sessions.ts';

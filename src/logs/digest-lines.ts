@@ -33,7 +33,10 @@ export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[]
   return groups.filter(({ level, isProvoked, example = '' }) => (isProvoked ? !isTransient(example) : level !== 'info'));
 }
 
-/** Words a group: `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
+/**
+ * Words a group of similar lines: `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to
+ * the caller.
+ */
 export function groupText(group: LineGroup): string {
   const {
     program,

@@ -165,6 +165,7 @@ export function shortenError(message: string, max: number): string {
   if (line.length <= max) return line;
   const short = line.replace(HTTP_URL, '$1');
   if (short.length <= max) return short;
+  // The part before the cut ends at a word, if one ends nearby.
   const head = shorten(short, Math.floor(max * HEAD_SHARE)).replace(/ \S{0,12}…$/, ' …');
   // The end starts at a word too, or at least at a whole character.
   const end = short.slice(short.length - (max - head.length - 1)).replace(/^\S{0,20} |^[\udc00-\udfff]/, '');

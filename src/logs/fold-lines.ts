@@ -1,7 +1,10 @@
 /**
- * Shortens a digest by letting one line stand for those that belong to it:
+ * Shortens the summary of a journal by letting one line stand for those that belong to it:
  * - siblings say the same about different devices, guests or addresses;
  * - a report is a burst of lines from one program, such as an error and its call trace.
+ *
+ * A `Candidate` is a `group` of similar lines as it would be shown, with the earliest of those lines in `bucket`. A fault is
+ * an unmistakable error from the table in faults.ts.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -38,7 +41,7 @@ function isQuoted({ example }: LineGroup): boolean {
 function mergeKeyOf({ group, bucket: { template } }: Candidate): string {
   // A program that isn't quoted has nothing to tell its lines apart by.
   if (!isQuoted(group)) return `${group.program} ${group.level}`;
-  // Hangs and kills name a different process each time.
+  // Faults without a device are merged by kind, because hangs and kills name a different process each time.
   if (template.fault !== undefined && template.fault.device === undefined) return template.fault.kind;
   return `${template.shape} ${group.level} ${group.fault}`;
 }
@@ -173,7 +176,7 @@ function findOutcome(report: NonEmptyCandidates, firstFaults: readonly Candidate
   const crashLocation = report.find(({ bucket }) => bucket.template.text.startsWith('RIP: 0010:'));
   if (crashLocation !== undefined) return [crashLocation];
   const later = report.slice(report.findLastIndex((line) => firstFaults.includes(line)) + 1);
-  // A further hang or kill is more of the same.
+  // Only faults of a device count, because a further hang or kill is more of the same.
   const deviceFaults = later.filter(({ bucket }) => bucket.template.fault?.device !== undefined);
   const errors = later.filter(({ group }) => group.level === 'error' && group.fault === undefined);
   return (deviceFaults.length > 0 ? deviceFaults : errors).slice(-1);

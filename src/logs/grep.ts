@@ -96,7 +96,10 @@ function toRegexSource(text: string): string {
     .replace(/\\[<>]/g, '\\b');
 }
 
-/** Returns a function that tests a line. Both callbacks must look only at text that the caller can be shown. */
+/**
+ * Returns a function that tests the lines of one search. It remembers which alternatives have matched as literal text, and
+ * stops trying those as patterns. Both callbacks must look only at text that the caller can be shown.
+ */
 export function createGrepMatcher<L>(
   grep: Grep,
   literalFilter: (text: string) => (line: L) => boolean,

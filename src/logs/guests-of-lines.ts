@@ -1,4 +1,8 @@
-/** Finds the guest that a line concerns. QEMU's own lines and the kernel's report of a kill name only a process. */
+/**
+ * Finds the guest that a line concerns. QEMU's own lines and the kernel's report of a kill name only a process.
+ *
+ * Lines that differ only in their numbers share a template, and a bucket holds up to a minute of them.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import type { GuestEnd } from './digest.ts';

@@ -1,6 +1,8 @@
 /**
- * Groups the problems of one node into incidents, and decides which symptom leads each. The digest and the timeline both use
- * this.
+ * Groups the symptoms of one node (journal lines, failed tasks, outages) into incidents, by their times and guests. Each
+ * incident is led by its likeliest cause. The summary of a journal and the timeline both use this.
+ *
+ * A fault here is an unmistakable error from the table in faults.ts, such as a failed write to a disk.
  */
 
 import { MINUTE } from '../util/time/durations.ts';
@@ -13,6 +15,7 @@ import { SYSTEMD_UNIT } from './fold-lines.ts';
 /** One time that something went wrong. */
 export interface Symptom extends Period {
   readonly level: LineGroup['level'];
+  /** The guest that it concerns. Undefined if it concerns the node, or the guest isn't known. */
   readonly vmid: number | undefined;
   /** Undefined if it isn't from the journal. */
   readonly lines: LineGroup | undefined;
@@ -43,7 +46,7 @@ const KINDS = [
 
 /** A problem that begins within this time of another is taken for the same incident. */
 export const SAME_INCIDENT_S = 2 * MINUTE;
-/** The longer limit that applies if the earlier problem continues, or the same daemon reports both. */
+/** An effect begins at most this long after its cause began, unless both concern the same guest. */
 const MAX_EFFECT_DELAY_S = 15 * MINUTE;
 /** A symptom is compared with this many of the latest incidents, and with this many of the latest symptoms of each. */
 const MAX_COMPARED = 10;

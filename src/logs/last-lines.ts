@@ -1,4 +1,9 @@
-/** What a node logged last before it went down without a shutdown. */
+/**
+ * What a node logged last before it went down without a shutdown.
+ *
+ * A session is the journal from one boot to the next. A bucket holds up to a minute of similar lines, and lines have the
+ * same shape if they differ only in numbers, paths and devices.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { HOUR, MINUTE } from '../util/time/durations.ts';

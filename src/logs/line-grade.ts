@@ -7,8 +7,8 @@ interface Line extends Pick<LineGroup, 'program' | 'priority' | 'family'> {
 }
 
 /**
- * Returns the level of a single journal line. Unlike in a digest, its words can't make it an error if it was logged as less
- * than a warning, because a boot has many such lines. A lower priority number is more severe.
+ * Returns the level of a single journal line, from three things: whether it is a known fault, its syslog priority (a lower
+ * number is more severe), and its tone, which is how its words sound.
  */
 export function gradeOf(line: Line): LineGroup['level'] {
   const { priority, family, text = '' } = line;

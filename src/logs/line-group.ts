@@ -121,6 +121,7 @@ export function countLines(buckets: readonly { readonly count: number }[]): numb
   return buckets.reduce((lines, { count }) => lines + count, 0);
 }
 
+/** Grades lines by their tone (how their words sound; `plain` is neutral), and by how often they came. */
 function levelOf(
   { tone, family, fault, text }: Template,
   { count, first, last, category }: Pick<LineGroup, 'count' | 'first' | 'last' | 'category'>,

@@ -35,6 +35,8 @@ const OCCASION_SECONDS = 2 * MINUTE;
 
 /** @param tallied oldest first; those before the period show what is ordinary */
 export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
+  // Annotate the buckets: which task logged them, whether a client's request caused them, and lasting changes of network
+  // ports.
   const buckets = withPortChanges(withProvokedMarked(withTasks(tallied)));
   const inPeriod = ({ first }: Bucket): boolean => first >= period.from;
   const periodRead = { from: buckets[0]?.first ?? period.from, to: period.to };
@@ -75,6 +77,10 @@ interface PickedLines {
   readonly chronic: readonly Candidate[];
 }
 
+/**
+ * Picks the lines to show. Of a boot, only its real problems count in full: the `significant` ones, and those `repeated`
+ * from the boot before. Its `doubtful` lines are complaints that a healthy boot may have too.
+ */
 function selectLines(buckets: readonly Bucket[], sessions: readonly BootSession[], scope: Scope): PickedLines {
   const classified = sessions.map((session, index) => ({ session, ...classifyBootLines(session, sessions[index - 1]) }));
   const withoutBootNoise = classified.flatMap(({ session, significant, repeated }) => [

@@ -1,4 +1,7 @@
-/** Judges how unusual lines are, against the node's own ordinary days. */
+/**
+ * Judges how unusual a kind of journal line is, against the node's own ordinary days. A bucket holds up to a minute of such
+ * lines, from the time `first` to the time `last`.
+ */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../util/time/durations.ts';
@@ -86,7 +89,7 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
 export function isRecurring(buckets: readonly Bucket[], end: number): boolean {
   const sinceBoot = buckets.filter(({ boot: bootsAgo }) => bootsAgo === 0);
   const pauses = sinceBoot.slice(1).map(({ first }, index) => first - (sinceBoot[index]?.last ?? first));
-  // One long pause only separates two events. It takes another to make a rhythm.
+  // The second longest pause stands for the rhythm, because a single long one only separates two events.
   const [, secondLongestPause] = pauses.sort((a, b) => b - a);
   const [oldest, newest] = [sinceBoot[0], sinceBoot.at(-1)];
   if (secondLongestPause === undefined || oldest === undefined || newest === undefined) return false;

@@ -1,6 +1,9 @@
 /**
  * Raises a line to a warning if a network port slows down or leaves its bridge, and stays that way. The kernel logs both in
  * words that sound harmless.
+ *
+ * A bucket holds similar lines, logged from the time `first` to the time `last`. `lastPlace` is the last one's position in
+ * the journal.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -87,7 +90,10 @@ function parseLinkMode({ message: { text } }: Bucket): LinkMode | undefined {
   return { mbps: Number(figure) * (unit === 'G' ? 1_000 : 1), isHalf: /\bhalf\b/i.test(text) };
 }
 
-/** Makes the lines a warning, with a shape of their own, so that the same words on ordinary days don't make them ordinary. */
+/**
+ * Makes the lines a warning. Their `shape`, the key by which they are compared with other days, changes too, so that the
+ * same words on ordinary days don't make them ordinary.
+ */
 function asProblem(bucket: Bucket): Bucket {
   return { ...bucket, template: { ...bucket.template, tone: 'warning', shape: `${bucket.template.shape} lasting` } };
 }

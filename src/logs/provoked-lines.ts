@@ -26,7 +26,10 @@ const WHILE_ANSWERING: readonly RegExp[] = [
 /** Provoked lines that say nothing about the node. Asking for its time starts timedated. */
 const REQUEST_NOISE = /vanished client|systemd-timedated|org\.freedesktop\.timedate1/;
 
-/** Returns the same buckets. Those that a request provoked are marked, and count as routine. */
+/**
+ * Returns the same buckets (runs of similar lines). Those that a request provoked are marked, and count as routine. What a
+ * task logged is never marked.
+ */
 export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
   const templates = [...new Set(buckets.map(({ template }) => template))];
   // pvestatd polls every ten seconds for what clients ask now and then, so a request can provoke the same complaints.

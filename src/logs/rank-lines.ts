@@ -31,6 +31,7 @@ function rankProblems(candidates: readonly Candidate[]): readonly LineGroup[] {
 function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
   const infos = inJournalOrder(candidates.filter(({ group }) => group.level === 'info'));
   const unexplained = infos.filter(createUnexplainedTest(candidates)).slice(0, MAX_UNEXPLAINED);
+  // Best first. A line that is in several of these lists keeps its first position.
   const infosInOrder = new Set([
     ...infos.filter(({ group }) => group.category === 'burst'),
     ...unexplained,

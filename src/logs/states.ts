@@ -35,6 +35,10 @@ export interface LoggedStates {
   readonly watchedSince: number | undefined;
 }
 
+/**
+ * A line's effect on a device, with the times of that line in `bucket`. A bad state `begins`, `holds` (is confirmed) or
+ * `ends`. An array `rebuilds` and is `rebuilt`. A device `stops`, and a failed or damaged mount `taints` it.
+ */
 interface Change extends StateLine {
   readonly bucket: Bucket;
 }
@@ -128,7 +132,8 @@ function historyAfter(history: DeviceHistory, change: Change): DeviceHistory {
       // The kernel also calls a recovery done when too few members are left to recover from.
       if (state?.kind === 'raid-failed') return history;
       if (state === undefined || state.missing <= 1) return ended;
-      // One rebuild can fill several places, and the kernel doesn't say how many.
+      // One rebuild can replace several members, and the kernel doesn't say how many. So count one, and set `stoppedAt`,
+      // which marks the state as no longer certain.
       return { ...history, state: { ...state, missing: state.missing - 1, dropped: [], isRebuilding: false }, stoppedAt: last };
     case 'stops':
     case 'taints':

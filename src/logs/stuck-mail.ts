@@ -16,7 +16,7 @@ export interface StuckMail extends Period {
  */
 export function stuckMailIn(buckets: readonly Bucket[], period: Period): StuckMail | undefined {
   const mailLines = buckets.filter(({ template }) => template.family === 'mail');
-  // Mail to root is delivered on the node itself even while none can leave it.
+  // Local deliveries are counted apart, because mail to root arrives on the node itself even while none can leave it.
   const lastSentOut = lastSentTime(mailLines.filter((bucket) => !isLocal(bucket)));
   const lastSentAnywhere = lastSentTime(mailLines);
   const failures = mailLines.filter((bucket) => {

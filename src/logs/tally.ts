@@ -12,9 +12,9 @@ export interface Bucket {
   readonly template: Template;
   /** How many boots ago the lines were logged. 0 is the newest boot that was read. */
   readonly boot: number;
-  /** The process that the lines are from or about, where that tells which guest they concern. */
+  /** The PID of a guest's process that logged the lines, or of the process that the kernel names in them. */
   readonly process: number | undefined;
-  /** Set if the program that logged them runs tasks. */
+  /** The PID of the logging program, if that program runs tasks. It links the lines to a task, as `process` does to a guest. */
   readonly pid: number | undefined;
   /** Set if a task's worker logged them. */
   readonly task?: { readonly vmid: number | undefined };
@@ -48,6 +48,7 @@ export function createTally(period: Period): Tally {
   const openBuckets = new Map<Template, Bucket>();
   const openByPid = new Map<number, Map<Template, Bucket>>();
   const buckets: Bucket[] = [];
+  // Counts down, so that older entries get lower places.
   let place = 0;
 
   function fitsBucket(bucket: Bucket, { time, boot }: JournalEntry, process: number | undefined): boolean {

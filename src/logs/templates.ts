@@ -2,13 +2,12 @@
  * Sorts a journal's entries into templates. Only one entry of each template is redacted and judged, and the number of
  * templates is limited, so that neither a flood nor endless variety costs much.
  *
- * Three things are derived from a message:
- * - its shape: the text without numbers, paths and other variable parts;
- * - its names: the devices, guests and processes in it. Shape and names together select the template;
- * - its outline: the text without only its numbers. That is much faster to compute, and is the key of a cache.
+ * Two things select the template of a message such as `I/O error, dev sda, sector 42`:
+ * - its shape, the text without any variable part: `I/O error, dev #, sector #`;
+ * - its names, the devices, guests and processes in it: `sda`.
  *
- * Messages aren't redacted yet, so their text can't be read here. Instead, `SealedText.sorter` gives an id to each different
- * shape, list of names or outline.
+ * Messages aren't redacted yet, so they are sealed. `SealedText.sorter(keyOf)` returns a function that applies `keyOf` to
+ * the raw text, and reveals only an id, which is equal for equal keys.
  */
 
 import { SealedText } from '../redact/sealed-text.ts';
@@ -23,7 +22,7 @@ import { isProblem, soundsBad, type Tone, toneOf } from './tone.ts';
 /** A log template: the lines of one program that differ only in their numbers, and name the same devices and guests. */
 export interface Template {
   readonly program: string;
-  /** Undefined if the program is not quoted. */
+  /** The kind of program. Undefined if the program is not quoted, which means that its lines are only counted. */
   readonly family: ProgramFamily | undefined;
   readonly priority: number | undefined;
   /** One of its lines, to judge it by. Although redacted, it can still hold a password that is an ordinary word. */
@@ -209,6 +208,7 @@ function createNamesHasher(): (message: string) => string {
   const cache = new Map<string, string>();
   return (message) => {
     const key = hashOf(message.replace(LONG_FIGURES, ''));
+    // `stateKeyOf` adds the numbers that matter in a line about storage, such as how many members of an array are active.
     const namesKey = cache.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}${stateKeyOf(message)}`);
     if (cache.size >= MAX_CACHE_ENTRIES) cache.clear();
     cache.set(key, namesKey);
