@@ -19,7 +19,7 @@ const MIN_ABSENT_SHARE = 0.1;
 /** A storage that was active for less than a day, and less than this share of its history, is switched on only for its job. */
 const MAX_PRESENT_SHARE = 0.25;
 /** A storage that was active only once, and for longer than this, looks like a new one that has failed. */
-const MAX_VISIT_SECONDS = 6 * HOUR;
+const MAX_SINGLE_USE_SECONDS = 6 * HOUR;
 
 /**
  * Whether a storage that is away now is often away for that long. Undefined if there is no history.
@@ -44,7 +44,7 @@ export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: read
     const comparable = earlierLengths.filter((seconds) => currentSeconds <= MAX_LENGTH_FACTOR * seconds);
     return comparable.length >= MIN_EARLIER_ABSENCES && absentSeconds >= (absentSeconds + presentSeconds) * MIN_ABSENT_SHARE;
   }
-  if (earlierLengths.length === 0 && presentSeconds > MAX_VISIT_SECONDS) return false;
+  if (earlierLengths.length === 0 && presentSeconds > MAX_SINGLE_USE_SECONDS) return false;
   // Up to release 8 a point stands for twelve hours, and a visit of a few hours leaves none.
   return presentSeconds < Math.min(DAY, totalSeconds(intervals) * MAX_PRESENT_SHARE);
 }

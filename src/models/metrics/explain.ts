@@ -87,7 +87,7 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
   const matches = tasks
     .filter((task) => canAffect(task, target, observation))
     .flatMap((task) => {
-      const matchedMoments = moments.filter((moment) => ranAt(task, moment, observation, target));
+      const matchedMoments = moments.filter((moment) => mayHaveCaused(task, moment, observation, target));
       return matchedMoments.map((moment) => ({ task, moment, overlap: overlapOf(runPeriodOf(task), moment) }));
     });
   return [...groupBy(matches, ({ task }) => `${task.type} ${task.id}`).values()]
@@ -114,7 +114,7 @@ export function withTasks(observed: TargetObservation, taskList: TasksAt | undef
 export function leadingTask({ observation, target, tasks = [] }: Explained): Task | undefined {
   if (observation.kind === 'step') return undefined;
   const isOwn = (task: Task): boolean => target.kind === 'guest' && taskVmid(task) === target.vmid;
-  return tasks.find((task) => isGap(observation) || isOwn(task) || ranThrough(task, observation));
+  return tasks.find((task) => isGap(observation) || isOwn(task) || coversAnyMoment(task, observation));
 }
 
 export function isAccountedFor(explained: Explained): boolean {
@@ -126,11 +126,11 @@ export function isAccountedFor(explained: Explained): boolean {
  * so a short task in it may have run hours apart.
  */
 export function overlapsForSure(task: Task, observation: Observation): boolean {
-  return observation.interval <= MINUTE || ranThrough(task, observation);
+  return observation.interval <= MINUTE || coversAnyMoment(task, observation);
 }
 
-function ranThrough(task: Task, observation: Observation): boolean {
-  return momentsOf(observation).some((moment) => covers(task, moment));
+function coversAnyMoment(task: Task, observation: Observation): boolean {
+  return momentsOf(observation).some((moment) => coversMoment(task, moment));
 }
 
 export function comesDaily({ observation, recurs }: Pick<Explained, 'observation' | 'recurs'>): boolean {
@@ -158,10 +158,10 @@ function canAffect(task: Task, target: MetricsTarget, observation: Observation):
 }
 
 /** Whether a task ran for much of a moment, or started close enough to its beginning to have set it off. */
-function ranAt(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
+function mayHaveCaused(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
   const { interval } = observation;
   const run = runPeriodOf(task);
-  if (covers(task, moment)) return true;
+  if (coversMoment(task, moment)) return true;
   if (isGap(observation)) {
     // Recording can have stopped in the last interval that has a measurement.
     const from = moment.from - interval - (isTaskType(task, 'stop-all') ? RECORDING_LAG_SECONDS : 0);
@@ -177,7 +177,7 @@ export function stopsTarget(task: Task, target: MetricsTarget): boolean {
   return target.kind === 'guest' ? stopsGuest(task) || isTaskType(task, 'pause') : isTaskType(task, 'stop-all');
 }
 
-function covers(task: Task, moment: Period): boolean {
+function coversMoment(task: Task, moment: Period): boolean {
   return overlapOf(runPeriodOf(task), moment) >= lengthOf(moment) * MIN_COVERED_SHARE;
 }
 

@@ -10,19 +10,21 @@ import { MINUTE } from '../../util/time/durations.ts';
  * Points this close to one for which QEMU didn't answer are dropped too. A point averages six polls, and lacks its disk
  * figures only if most of them were missed, so its neighbours may have missed a few.
  */
-const NEAR_MISS_SECONDS = 5 * MINUTE;
+const UNANSWERED_MARGIN_SECONDS = 5 * MINUTE;
 
 /** Returns only the points with the guest's figure, or only those with the host's, whichever the history has more of. */
 export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
   const measured = points.filter(({ values }) => values.has('mem'));
-  const hostViewPoints = measured.filter(({ values }) => isHostView(values));
-  const switches = measured.filter(({ values, highest }) => holdsHostView(values) || holdsHostView(highest ?? values));
+  const hostViewPoints = measured.filter(({ values }) => isPurelyHostFigure(values));
+  const switches = measured.filter(
+    ({ values, highest }) => isAtLeastPartlyHostFigure(values) || isAtLeastPartlyHostFigure(highest ?? values),
+  );
   // The driver is only loaded once the guest has booted.
   const starts = points.filter(({ values }, index) => values.has('memhost') && points[index - 1]?.values.has('mem') === false);
   const unclear = [...switches, ...starts];
   const misses = measured.some(({ values }) => values.has('diskread')) ? measured.filter(lacksQemuFigures) : [];
   const guestViewPoints = measured.filter(
-    (point) => !isNear(point, unclear, MINUTE) && !isNear(point, misses, NEAR_MISS_SECONDS),
+    (point) => !isNear(point, unclear, MINUTE) && !isNear(point, misses, UNANSWERED_MARGIN_SECONDS),
   );
   return hostViewPoints.length > guestViewPoints.length ? hostViewPoints : guestViewPoints;
 }
@@ -30,19 +32,20 @@ export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
 /** Whether a part of a history's `mem` is in another view than the rest. */
 export function hasMixedMemoryViews(points: readonly Point[]): boolean {
   const measured = points.filter(({ values }) => values.has('mem'));
-  const hasHostView = measured.some((point) => holdsHostView(point.values) || lacksQemuFigures(point));
-  return hasHostView && inOneMemoryView(points).length < measured.length;
+  const hasAnyHostFigure = measured.some((point) => isAtLeastPartlyHostFigure(point.values) || lacksQemuFigures(point));
+  return hasAnyHostFigure && inOneMemoryView(points).length < measured.length;
 }
 
 /** Whether `mem` is the host's figure. Only Proxmox VE 9.0 and later record that separately, as `memhost`. */
-function isHostView(values: Point['values']): boolean {
+function isPurelyHostFigure(values: Point['values']): boolean {
   return values.has('memhost') && values.get('mem') === values.get('memhost');
 }
 
 /** Whether `mem` is at least partly the host's figure. A guest can't use more than it has, but its process on the host can. */
-function holdsHostView(values: Point['values']): boolean {
-  const exceeds = values.has('memhost') && (values.get('mem') ?? 0) > (values.get('maxmem') ?? Number.POSITIVE_INFINITY);
-  return exceeds || isHostView(values);
+function isAtLeastPartlyHostFigure(values: Point['values']): boolean {
+  const exceedsGuestMemory =
+    values.has('memhost') && (values.get('mem') ?? 0) > (values.get('maxmem') ?? Number.POSITIVE_INFINITY);
+  return exceedsGuestMemory || isPurelyHostFigure(values);
 }
 
 /**

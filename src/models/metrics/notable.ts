@@ -50,22 +50,22 @@ export function notableIn(
   { ceilings, isSlowOrFrozen = false }: GuestNow = {},
 ): readonly TargetObservation[] {
   const weekObservations = observe(week, target.kind);
-  const lasting = weekObservations.filter(
-    (observation) => isNotable(observation, target) && stillHolds(observation, weekObservations, day),
+  const stillHolding = weekObservations.filter(
+    (observation) => deservesLine(observation, target) && stillHolds(observation, weekObservations, day),
   );
-  const climbs = lasting.filter(({ kind }) => kind === 'climb');
+  const weekClimbs = stillHolding.filter(({ kind }) => kind === 'climb');
 
-  function isNotableToday(observation: Observation): boolean {
-    if (isNotable(observation, target) && !isUsualPause(observation, week)) return true;
+  function deservesLineToday(observation: Observation): boolean {
+    if (deservesLine(observation, target) && !isUsualPause(observation, week)) return true;
     return isOngoingPeak(observation) && (isSlowOrFrozen || mayBePaging(observation, day));
   }
   const recent = observe(day, target.kind, undefined, { ceilings })
-    .filter(isNotableToday)
-    .filter((observation) => !climbs.some((climb) => isSameSeries(observation, climb)))
+    .filter(deservesLineToday)
+    .filter((observation) => !weekClimbs.some((climb) => isSameSeries(observation, climb)))
     .map((observation) => ({ observation, target, recurs: rhythmOf(observation, weekObservations) }))
     .filter((candidate) => !isDailyWork(candidate));
 
-  const onlyInWeek = lasting.filter((weekly) => !recent.some((daily) => isSameEvent(weekly, daily)));
+  const onlyInWeek = stillHolding.filter((weekly) => !recent.some((daily) => isSameEvent(weekly, daily)));
   return [...recent, ...onlyInWeek.map((observation): TargetObservation => ({ observation, target, isOfWeek: true }))];
 }
 
@@ -74,11 +74,11 @@ function isSameEvent(weekly: Observation, { observation, recurs }: TargetObserva
   return recurs === weekly || (weekly.kind === observation.kind && overlapOf(weekly, observation) > 0);
 }
 
-function isNotable(observation: Observation, target: Subject): boolean {
+function deservesLine(observation: Observation, target: Subject): boolean {
   if (!('series' in observation)) return observation.isSevere;
   if (observation.kind === 'climb') return isHeadingForProblem(observation, target);
   return [observation, ...observation.along].some(
-    (change) => isNoticeable(change, target) || (target.kind === 'node' && isCpuRise(change)),
+    (change) => isDisruptive(change, target) || (target.kind === 'node' && isCpuRise(change)),
   );
 }
 
@@ -100,10 +100,10 @@ function isUsualPause(observation: Observation, week: readonly Point[]): boolean
     change.kind === 'plateau' &&
     change.ceiling === undefined &&
     hasPausedBefore(change, samplesOf(week, 'guest', change.series.name));
-  return isPause(observation) && observation.along.every((change) => isPause(change) || !isNoticeableAlone(change));
+  return isPause(observation) && observation.along.every((change) => isPause(change) || !isPlateauOrSevere(change));
 }
 
-function isNoticeableAlone({ kind, isSevere }: Change): boolean {
+function isPlateauOrSevere({ kind, isSevere }: Change): boolean {
   return kind === 'plateau' || isSevere;
 }
 
@@ -122,15 +122,15 @@ function isDailyWork({ observation, target, recurs }: TargetObservation): boolea
   return !hadToWait && lengthOf(observation) <= 2 * median(recurs.times.map(lengthOf));
 }
 
-function isNoticeable(change: Change, target: Subject): boolean {
-  const { name, stalls, noticeable = Number.POSITIVE_INFINITY } = change.series;
+function isDisruptive(change: Change, target: Subject): boolean {
+  const { name, stalls: measuresWaiting, noticeable: noticeableLevel = Number.POSITIVE_INFINITY } = change.series;
   if (change.kind === 'plateau') return true;
   // A guest fills its memory with cache, so reaching the top says nothing.
   if (!change.isSevere || name === 'mem') return false;
-  const isOwnWork = target.kind === 'guest' && stalls !== true;
+  const isOwnWork = target.kind === 'guest' && measuresWaiting !== true;
   if (change.kind === 'rhythm') return !isOwnWork;
   if (change.kind !== 'peak') return true;
-  if (change.held < noticeable * MIN_HELD_SHARE) return false;
+  if (change.held < noticeableLevel * MIN_HELD_SHARE) return false;
   return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK_SECONDS : lengthOf(change) >= MIN_PEAK_SECONDS || change.alike > 0;
 }
 

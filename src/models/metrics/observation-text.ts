@@ -67,8 +67,8 @@ export function observationText(observation: Observation): string {
     if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
     return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
   }
-  const along = observation.along.slice(0, MAX_OTHER_SERIES).map(alongText);
-  return `${nameOf(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
+  const along = observation.along.slice(0, MAX_OTHER_SERIES).map(otherSeriesText);
+  return `${seriesLabel(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
 }
 
 /** Such as `IO delay peaked`. */
@@ -83,7 +83,7 @@ function verbOf(change: Change): string {
   return { peak: 'peaked', rhythm: 'peaked regularly', climb: 'climbed steadily' }[change.kind];
 }
 
-function nameOf(change: Change): string {
+function seriesLabel(change: Change): string {
   const { series, isLessCache } = change;
   if (change.kind === 'plateau' && change.ceiling !== undefined) return inSentence(change.ceiling.of.map(seriesWords));
   return `${seriesWords(series.name)}${isLessCache ? ' without the ZFS cache' : ''}`;
@@ -121,7 +121,7 @@ function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, level: 
   const usually = plateau.usual === undefined ? '' : ` (usually ${level(plateau.usual)})`;
   const verb = plateau.ceiling === undefined ? 'dropped to' : 'stayed at';
   const atLeast = plateau.isFirst ? 'at least ' : '';
-  return `${verb} ${heldText(plateau)} for ${atLeast}${formatDuration(lengthOf(plateau))} so far${usually}`;
+  return `${verb} ${plateauLevelText(plateau)} for ${atLeast}${formatDuration(lengthOf(plateau))} so far${usually}`;
 }
 
 function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText): string {
@@ -144,7 +144,7 @@ function lowText({ series, held }: Change & Plateau): string {
   return held === 0 ? 'zero' : levelText(series.name, held);
 }
 
-function heldText(plateau: Change & Plateau): string {
+function plateauLevelText(plateau: Change & Plateau): string {
   const { series, held, ceiling } = plateau;
   if (ceiling === undefined) return lowText(plateau);
   const level = levelText(series.name, held);
@@ -161,11 +161,11 @@ function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
   return lengthOf(peak) <= 2 * peak.interval ? `for up to ${length}` : `for ${length}`;
 }
 
-function alongText(change: Change): string {
+function otherSeriesText(change: Change): string {
   const level = (value: number): string => levelText(change.series.name, value);
-  if (change.kind === 'step') return `${nameOf(change)} from ${level(change.before)} to ${level(change.after)}`;
-  if (change.kind === 'plateau') return `${nameOf(change)} ${change.ceiling ? 'at' : 'down to'} ${heldText(change)}`;
-  return `${nameOf(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
+  if (change.kind === 'step') return `${seriesLabel(change)} from ${level(change.before)} to ${level(change.after)}`;
+  if (change.kind === 'plateau') return `${seriesLabel(change)} ${change.ceiling ? 'at' : 'down to'} ${plateauLevelText(change)}`;
+  return `${seriesLabel(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
 }
 
 /**
@@ -267,7 +267,7 @@ export function leadClauses(circumstances: Circumstances): readonly string[] {
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // If a task is named, it isn't worth saying that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
-    parts.push(target.kind === 'storage' ? writersText(guests) : `${risenText(guests)} rose with it`);
+    parts.push(target.kind === 'storage' ? writersText(guests) : `${risenGuestNames(guests)} rose with it`);
   return parts;
 }
 
@@ -277,11 +277,11 @@ export function leadClauses(circumstances: Circumstances): readonly string[] {
  */
 function writersText(guests: Compared): string {
   return guests.risen.length === 0
-    ? `${risenText(guests)} wrote enough to it to explain that`
-    : `of the guests with disks on it, ${risenText(guests)} wrote most then`;
+    ? `${risenGuestNames(guests)} wrote enough to it to explain that`
+    : `of the guests with disks on it, ${risenGuestNames(guests)} wrote most then`;
 }
 
-function risenText({ risen, compared }: Compared): string {
+function risenGuestNames({ risen, compared }: Compared): string {
   return risen.length === 0 ? busyGuestsText(risen, compared) : inSentence(risen.map(({ guest }) => labelInSentence(guest)));
 }
 

@@ -55,8 +55,10 @@ export async function readAbsences(
 
 async function readAbsence(call: Call, storage: string, node: string): Promise<Reading<Absence | undefined>> {
   const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
-  const hasGaps = points.some(({ values }) => values.size === 0);
-  const nodeHistory = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
+  const hasEmptyPoints = points.some(({ values }) => values.size === 0);
+  const nodeHistory = await attempt({ node }, async () =>
+    hasEmptyPoints ? readMetrics(call, { kind: 'node', node }, 'month') : [],
+  );
   // Without the node's history, the node's own downtime would look like an absence of the storage.
   const isUsual = nodeHistory.data && isUsualAbsence(points, nodeHistory.data);
   return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: secondsAbsent(points) }, nodeHistory);

@@ -113,8 +113,9 @@ async function readLines(
   const config = configReading.data;
   const { own: guestLines, ofNode: nodeLines, chronic } = linesAboutGuest(digest, { vmid, config });
   // A bind mount, a backup or a move can reach a storage that the configuration doesn't name.
-  const mayUseOthers = config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
-  const relevantNodeLines = mayUseOthers ? nodeLines : nodeLines.filter((group) => !namesStorage(group));
+  const mayUseOtherStorages =
+    config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
+  const relevantNodeLines = mayUseOtherStorages ? nodeLines : nodeLines.filter((group) => !namesStorage(group));
   const lines = [...new Set([...problemLinesIn(guestLines), ...problemLinesIn(relevantNodeLines), ...guestLines])];
   return withGaps({ lines, chronic }, deniedAsHidden(configReading, "the guest's configuration"));
 }

@@ -29,7 +29,7 @@ const BACKUP_LOOKBACK_SECONDS = 8 * DAY;
 export async function readNodeHistory(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Explained[]>> {
   const target = { kind: 'node', node } as const;
   const { data, ...gaps } = await gather({ day: readPoints(call, target, 'day'), week: readPoints(call, target, 'week') });
-  const notable = await readNotable(call, inventory, node, notableIn(target, data.day, data.week));
+  const notable = await readUnexplained(call, inventory, node, notableIn(target, data.day, data.week));
   return withGaps(notable.data.slice(0, MAX_LINES), gaps, notable);
 }
 
@@ -43,7 +43,7 @@ export async function readGuestHistory(
   call: Call,
   inventory: Inventory,
   guest: Guest,
-  now?: GuestNow,
+  guestNow?: GuestNow,
 ): Promise<Reading<readonly Explained[]>> {
   if (guest.template) return withGaps([]);
   const { node, vmid, type } = guest;
@@ -60,16 +60,19 @@ export async function readGuestHistory(
   const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
   const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
   const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
-  const guestObservations = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day, week, now)];
+  const guestObservations = [
+    ...lateEnd.map((observation) => ({ observation, target })),
+    ...notableIn(target, day, week, guestNow),
+  ];
   const hostObservations = notableIn(host, hostDay, [])
     .filter(({ observation }) => slowedGuest(observation, day))
     .map((candidate) => ({ ...candidate, isOfHost: true as const }));
 
   // A mild change in the guest mustn't push out a severe one in its node.
   const candidates = [...guestObservations, ...hostObservations].sort((a, b) => severeFirst(a.observation, b.observation));
-  const notable = await readNotable(call, inventory, node, candidates);
+  const notable = await readUnexplained(call, inventory, node, candidates);
   const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
-  const withHostState = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
+  const withHostState = await Promise.all(lines.data.map((line) => (seesHost ? withNodeState(call, line) : withGaps(line))));
   return withGaps(
     withHostState.map(({ data }) => data),
     ...[gaps, hour, notable, lines, ...withHostState],
@@ -77,7 +80,7 @@ export async function readGuestHistory(
 }
 
 /** Adds the node's state to a gap in a guest's metrics, from the node's finest history of that time. */
-async function withHost(call: Call, line: Explained): Promise<Reading<Explained>> {
+async function withNodeState(call: Call, line: Explained): Promise<Reading<Explained>> {
   const { observation, target } = line;
   if (!isGap(observation)) return withGaps(line);
   const { node } = target;
@@ -103,7 +106,7 @@ async function readPoints(call: Call, target: MetricsTarget, timeframe: Timefram
 }
 
 /** Adds the tasks to each observation, and drops those that a planned stop or a usual backup explains. */
-async function readNotable(
+async function readUnexplained(
   call: Call,
   inventory: Inventory,
   node: string,
@@ -130,16 +133,18 @@ async function withoutTimesElsewhere(
   guest: Guest,
   lines: readonly Explained[],
 ): Promise<Reading<readonly Explained[]>> {
-  const gapLines = lines.filter(({ observation, tasks }) => isGap(observation) && tasks !== undefined);
+  const gapsWithKnownTasks = lines.filter(({ observation, tasks }) => isGap(observation) && tasks !== undefined);
   const hostLines = lines.filter(({ isOfHost }) => isOfHost);
-  const doubtful = [...gapLines, ...hostLines];
-  if (doubtful.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
-  const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
+  const linesToRecheck = [...gapsWithKnownTasks, ...hostLines];
+  if (linesToRecheck.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
+  const since = Math.min(...linesToRecheck.map(({ observation }) => observation.from)) - DAY;
   const taskList = await attemptReading(() =>
     readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: MAX_GUEST_TASKS_PER_NODE }),
   );
   const tasks = taskList.data?.tasks ?? [];
-  const stoppedByTask = gapLines.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
+  const stoppedByTask = gapsWithKnownTasks.filter(({ observation, target }) =>
+    tasksAt(observation, target, tasks).some(stopsGuest),
+  );
   const whileElsewhere = hostLines.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
   const kept = lines.filter((line) => !stoppedByTask.includes(line) && !whileElsewhere.includes(line));
   const withNodeAtTheTime = (line: Explained): Explained => ({
@@ -147,7 +152,7 @@ async function withoutTimesElsewhere(
     target: { ...line.target, node: nodeAt(guest, line.observation.from, tasks) },
   });
   return withGaps(
-    kept.map((line) => (gapLines.includes(line) ? withNodeAtTheTime(line) : line)),
+    kept.map((line) => (gapsWithKnownTasks.includes(line) ? withNodeAtTheTime(line) : line)),
     taskList,
   );
 }

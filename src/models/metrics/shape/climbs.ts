@@ -21,7 +21,7 @@ interface Rise extends Period {
 const MIN_SAMPLES = 6;
 const MIN_RISE_SECONDS = HOUR / 2;
 /** Noise has short rises too, so together they must take this share of the series. */
-const MIN_SHARE = 0.06;
+const MIN_CLIMBING_SHARE = 0.06;
 /** A rise is steady if each of its quarters adds at least this share of it. */
 const MIN_GAIN_PER_QUARTER = 0.08;
 /** Within this share of a rise's height, a value counts as being at its bottom or its top. */
@@ -38,7 +38,7 @@ export function climbOf(samples: readonly Sample[], minChange: number): Climb | 
   const rises = climbing.map(({ rise }) => rise);
   const [highest] = rises.toSorted((a, b) => b.top - a.top);
   const climbingSeconds = rises.reduce((seconds, rise) => seconds + lengthOf(rise), 0);
-  if (highest === undefined || climbingSeconds < lengthOf(periodOf(samples)) * MIN_SHARE) return undefined;
+  if (highest === undefined || climbingSeconds < lengthOf(periodOf(samples)) * MIN_CLIMBING_SHARE) return undefined;
   const resets = climbing.flatMap(({ reset }) => reset ?? []);
   const { from, to } = periodOf(rises);
   const { low, top } = highest;

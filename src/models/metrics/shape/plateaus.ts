@@ -52,8 +52,10 @@ export function findHalt(samples: readonly Sample[], minActiveLevel: number): Pl
   const halt = periodOf(lastPause);
   if (usual < minActiveLevel || halt.to < whole.to || halt.from < steadyAt) return undefined;
   const earlierLengths = pauses.slice(0, -1).map((pause) => lengthOf(periodOf(pause)));
-  const isNew = earlierLengths.every((length) => length < STEADY_SECONDS && length * MIN_HALT_FACTOR <= lengthOf(halt));
-  return isNew && lengthOf(halt) >= MIN_PLATEAU_SECONDS ? plateauOf(lastPause, samples) : undefined;
+  const wereEarlierPausesShort = earlierLengths.every(
+    (length) => length < STEADY_SECONDS && length * MIN_HALT_FACTOR <= lengthOf(halt),
+  );
+  return wereEarlierPausesShort && lengthOf(halt) >= MIN_PLATEAU_SECONDS ? plateauOf(lastPause, samples) : undefined;
 }
 
 /** Whether a longer history has been as quiet before, as between two jobs or at weekends. */
