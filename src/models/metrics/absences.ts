@@ -33,20 +33,26 @@ export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: read
     .filter(({ to }) => !nodeDownTimes.has(to));
   if (intervals.length === 0) return undefined;
 
-  const presentSeconds = totalSeconds(intervals.filter(({ point }) => isMeasured(point)));
-  const gaps = runsOf(intervals, ({ point }) => !isMeasured(point));
-  const currentGap = gaps.find((gap) => gap.at(-1) === intervals.at(-1));
-  const currentSeconds = totalSeconds(currentGap ?? []);
-  // Before it was first there, the storage may not have existed.
-  const earlierLengths = gaps.filter((gap) => gap !== currentGap && gap[0] !== intervals[0]).map(totalSeconds);
-  if (earlierLengths.length >= MIN_EARLIER_ABSENCES) {
-    const absentSeconds = sum(earlierLengths);
-    const comparable = earlierLengths.filter((seconds) => currentSeconds <= MAX_LENGTH_FACTOR * seconds);
-    return comparable.length >= MIN_EARLIER_ABSENCES && absentSeconds >= (absentSeconds + presentSeconds) * MIN_ABSENT_SHARE;
-  }
-  if (earlierLengths.length === 0 && presentSeconds > MAX_SINGLE_USE_SECONDS) return false;
-  // Up to release 8 a point stands for twelve hours, and a visit of a few hours leaves none.
-  return presentSeconds < Math.min(DAY, totalSeconds(intervals) * MAX_PRESENT_SHARE);
+  const activeSeconds = totalSeconds(intervals.filter(({ point }) => isMeasured(point)));
+  const absences = runsOf(intervals, ({ point }) => !isMeasured(point));
+  const current = absences.find((absence) => absence.at(-1) === intervals.at(-1));
+  // An absence at the very start doesn't count, because the storage may not have existed yet.
+  const earlierLengths = absences.filter((absence) => absence !== current && absence[0] !== intervals[0]).map(totalSeconds);
+  if (earlierLengths.length >= MIN_EARLIER_ABSENCES)
+    return fitsPattern(totalSeconds(current ?? []), earlierLengths, activeSeconds);
+
+  const looksNewAndFailed = earlierLengths.length === 0 && activeSeconds > MAX_SINGLE_USE_SECONDS;
+  if (looksNewAndFailed) return false;
+  // Without a pattern, it is enough that the storage was hardly ever active. Up to Proxmox VE 8 a point stands for twelve
+  // hours, so a few hours of use leave no trace.
+  return activeSeconds < Math.min(DAY, totalSeconds(intervals) * MAX_PRESENT_SHARE);
+}
+
+/** Whether several earlier absences were comparable with the current one, and all of them add up to more than outages would. */
+function fitsPattern(currentSeconds: number, earlierLengths: readonly number[], activeSeconds: number): boolean {
+  const absentSeconds = sum(earlierLengths);
+  const comparable = earlierLengths.filter((seconds) => currentSeconds <= MAX_LENGTH_FACTOR * seconds);
+  return comparable.length >= MIN_EARLIER_ABSENCES && absentSeconds >= (absentSeconds + activeSeconds) * MIN_ABSENT_SHARE;
 }
 
 /**
@@ -54,7 +60,8 @@ export function isUsualAbsence(storagePoints: readonly Point[], nodePoints: read
  * being unfinished.
  */
 export function secondsAbsent(storagePoints: readonly Point[]): number {
-  return totalSeconds(intervalsOf(storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1)).slice(1));
+  const emptyPointsAtEnd = storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1);
+  return totalSeconds(intervalsOf(emptyPointsAtEnd).slice(1));
 }
 
 function totalSeconds(intervals: readonly Period[]): number {

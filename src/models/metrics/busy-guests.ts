@@ -83,6 +83,7 @@ export function busyGuestsOf(
     [observation, ...observation.along].flatMap(({ series }) => GUEST_SERIES_BEHIND[series.name] ?? []),
   );
   const busyGuests = [...guestSeries].flatMap((series) => {
+    // If the node rose only faintly, a guest needs to have risen less too.
     const minRise = MIN_GUEST_RISE[series] * Math.min(relativeSize(observation), 1);
     const risen = histories
       .flatMap((history) => measureRise(history, series, times, minRise) ?? [])
@@ -104,17 +105,17 @@ function relativeSize(change: Change): number {
 /** When the node's level was high, and the period from which a guest's usual level is taken. */
 interface ComparedTimes {
   readonly moments: readonly Period[];
-  readonly near: Period;
+  readonly baseline: Period;
 }
 
 function timesToCompare(observation: Extract<Observation, Change>): ComparedTimes {
   if (observation.kind === 'climb') {
     const { from, to } = observation.highest;
     const edge = (to - from) * CLIMB_EDGE_SHARE;
-    return { moments: [{ from: to - edge, to }], near: { from, to: from + edge } };
+    return { moments: [{ from: to - edge, to }], baseline: { from, to: from + edge } };
   }
   const moments = observation.kind === 'step' ? [{ from: observation.to, to: Number.POSITIVE_INFINITY }] : momentsOf(observation);
-  return { moments, near: widened(periodOf(moments), BASELINE_SECONDS) };
+  return { moments, baseline: widened(periodOf(moments), BASELINE_SECONDS) };
 }
 
 /**
@@ -134,13 +135,13 @@ export function gainOf({ level, usual }: BusyGuest): number {
 function measureRise(
   { guest, points }: GuestHistory,
   series: GuestSeries,
-  { moments, near }: ComparedTimes,
+  { moments, baseline }: ComparedTimes,
   minRise: number,
 ): BusyGuest | undefined {
   const samples = intervalsOf(points).map(({ from, to, point }) => ({ from, to, level: levelOf(point, series) }));
   const runs = moments.map((moment) => during(samples, moment)).filter((run) => run.length > 0);
   const busySamples = new Set(runs.flat());
-  const baselineLevels = during(samples, near).flatMap((sample) => (busySamples.has(sample) ? [] : sample.level));
+  const baselineLevels = during(samples, baseline).flatMap((sample) => (busySamples.has(sample) ? [] : sample.level));
   if (runs.length === 0 || baselineLevels.length === 0) return undefined;
   // Take each run's upper quartile, because the first and last intervals of a peak hold only a part of it.
   const runLevels = runs.map((run) => run.map((sample) => sample.level));

@@ -163,13 +163,14 @@ function mayHaveCaused(task: Task, moment: Period, observation: Observation, tar
   const run = runPeriodOf(task);
   if (coversMoment(task, moment)) return true;
   if (isGap(observation)) {
-    // Recording can have stopped in the last interval that has a measurement.
+    // Look one interval back, because recording can have stopped in the last interval that has a measurement.
     const from = moment.from - interval - (isTaskType(task, 'stop-all') ? RECORDING_LAG_SECONDS : 0);
     return stopsTarget(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
   }
-  // A change late in a long interval hardly moves its average, and shows only in the next.
-  const from = moment.from - (interval > MINUTE ? interval : 0);
-  return run.to >= from && run.from >= moment.from - interval - RECORDING_LAG_SECONDS && run.from <= moment.from + interval;
+  const startedNearby = run.from >= moment.from - interval - RECORDING_LAG_SECONDS && run.from <= moment.from + interval;
+  // The task may have ended an interval earlier: a change late in a long one hardly moves its average, and shows in the next.
+  const earliestEnd = interval > MINUTE ? moment.from - interval : moment.from;
+  return startedNearby && run.to >= earliestEnd;
 }
 
 /** Whether a task is an order after which a node or guest records nothing, or next to nothing. */

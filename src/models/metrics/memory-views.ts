@@ -14,19 +14,38 @@ const UNANSWERED_MARGIN_SECONDS = 5 * MINUTE;
 
 /** Returns only the points with the guest's figure, or only those with the host's, whichever the history has more of. */
 export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
-  const measured = points.filter(({ values }) => values.has('mem'));
-  const hostViewPoints = measured.filter(({ values }) => isPurelyHostFigure(values));
-  const switches = measured.filter(
-    ({ values, highest }) => isAtLeastPartlyHostFigure(values) || isAtLeastPartlyHostFigure(highest ?? values),
-  );
-  // The driver is only loaded once the guest has booted.
-  const starts = points.filter(({ values }, index) => values.has('memhost') && points[index - 1]?.values.has('mem') === false);
-  const unclear = [...switches, ...starts];
-  const misses = measured.some(({ values }) => values.has('diskread')) ? measured.filter(lacksQemuFigures) : [];
-  const guestViewPoints = measured.filter(
-    (point) => !isNear(point, unclear, MINUTE) && !isNear(point, misses, UNANSWERED_MARGIN_SECONDS),
-  );
+  const hostViewPoints = points.filter(({ values }) => values.has('mem') && isPurelyHostFigure(values));
+  const guestViewPoints = findGuestViewPoints(points);
   return hostViewPoints.length > guestViewPoints.length ? hostViewPoints : guestViewPoints;
+}
+
+/** Returns the points that are well clear of any sign of the host's figure. */
+function findGuestViewPoints(points: readonly Point[]): readonly Point[] {
+  const measured = points.filter(({ values }) => values.has('mem'));
+  const withHostFigure = [...measured.filter(hasHostFigureInAverageOrMaximum), ...findFirstPointsAfterStart(points)];
+  const unanswered = findUnansweredPoints(measured);
+  return measured.filter(
+    (point) => !isNear(point, withHostFigure, MINUTE) && !isNear(point, unanswered, UNANSWERED_MARGIN_SECONDS),
+  );
+}
+
+function hasHostFigureInAverageOrMaximum({ values, highest }: Point): boolean {
+  return isAtLeastPartlyHostFigure(values) || isAtLeastPartlyHostFigure(highest ?? values);
+}
+
+/** Returns the first point of each run of the VM. It has the host's figure, because the driver is loaded only after booting. */
+function findFirstPointsAfterStart(points: readonly Point[]): readonly Point[] {
+  return points.filter(({ values }, index) => {
+    const previous = points[index - 1];
+    const wasOff = previous !== undefined && !previous.values.has('mem');
+    return wasOff && values.has('memhost');
+  });
+}
+
+/** Returns the points for which QEMU didn't answer. That can be told only in a history that otherwise has disk figures. */
+function findUnansweredPoints(points: readonly Point[]): readonly Point[] {
+  const recordsDiskFigures = points.some(({ values }) => values.has('diskread'));
+  return recordsDiskFigures ? points.filter(lacksQemuFigures) : [];
 }
 
 /** Whether a part of a history's `mem` is in another view than the rest. */

@@ -71,7 +71,8 @@ export function notableIn(
 
 /** Whether an observation of the week's history repeats one of the day's. */
 function isSameEvent(weekly: Observation, { observation, recurs }: TargetObservation): boolean {
-  return recurs === weekly || (weekly.kind === observation.kind && overlapOf(weekly, observation) > 0);
+  const isOneOfItsPeaks = recurs === weekly;
+  return isOneOfItsPeaks || (weekly.kind === observation.kind && overlapOf(weekly, observation) > 0);
 }
 
 function deservesLine(observation: Observation, target: Subject): boolean {
@@ -131,7 +132,9 @@ function isDisruptive(change: Change, target: Subject): boolean {
   if (change.kind === 'rhythm') return !isOwnWork;
   if (change.kind !== 'peak') return true;
   if (change.held < noticeableLevel * MIN_HELD_SHARE) return false;
-  return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK_SECONDS : lengthOf(change) >= MIN_PEAK_SECONDS || change.alike > 0;
+  if (isOwnWork) return lengthOf(change) >= MIN_GUEST_PEAK_SECONDS;
+  const hasRecurred = change.alike > 0;
+  return hasRecurred || lengthOf(change) >= MIN_PEAK_SECONDS;
 }
 
 /** Whether an observation of the week's history still applies today. */

@@ -41,10 +41,11 @@ export async function readAbsences(
     (place) => place,
     ({ storage, node }) => readAbsence(call, storage, node),
   );
+  const readings = results.map(({ data }) => data);
   return withGaps(
-    results.flatMap(({ data }) => data.data ?? []),
+    readings.flatMap(({ data: absence }) => absence ?? []),
     gaps,
-    ...results.map(({ data }) => data),
+    ...readings,
     capGaps(
       places.length > capFor(call, MAX_ABSENCES),
       'the other storages',

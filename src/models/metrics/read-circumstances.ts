@@ -13,6 +13,7 @@ import { busyGuestsOf, type Compared, isLoad, isWorthComparing, loadedAt } from 
 import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
 import { readMigrations } from './guest-location.ts';
 import { isGap, type Observation, observe } from './observe.ts';
+import type { HistoryChoice } from './read-guest-histories.ts';
 import { readHistoriesOf } from './read-guest-histories.ts';
 import { readTasksAt } from './read-tasks-at.ts';
 import { readWriters } from './read-writers.ts';
@@ -111,25 +112,39 @@ async function withBusyGuests(
 ): Promise<Reading<readonly Circumstances[]>> {
   const lead = entries.find(isWorthComparing);
   if (lead === undefined) return withGaps(entries);
-  // Prefer the week's history if it has fewer points, so that more guests fit the budget.
-  const usesWeek = week.points.length < history.points.length && isVisibleInWeek(week, lead);
-  const { timeframe, points } = usesWeek ? { timeframe: 'week' as const, points: week.points } : history;
-  const consolidation = needsMaximums(lead.observation, points) ? 'MAX' : 'AVERAGE';
+  const { choice, canShow } = chooseGuestHistory(history, week, lead);
   const migrations = await readMigrations(call, inventory, Math.min(...entries.map(({ observation }) => observation.from)));
   const wasOnNode = (guest: Guest, { observation }: Explained): boolean =>
     nodeAt(guest, loadedAt(observation), migrations.data) === history.target.node;
   const guests = inventory.guests.filter((guest) => entries.some((entry) => wasOnNode(guest, entry)));
-  const guestHistories = await readHistoriesOf(call, guests, { timeframe, cf: consolidation, points: points.length });
-  const canCompare = (entry: Explained): boolean => {
-    if (usesWeek && !isVisibleInWeek(week, entry)) return false;
-    return consolidation === 'MAX' || !needsMaximums(entry.observation, points);
-  };
+  const guestHistories = await readHistoriesOf(call, guests, choice);
   const compared = entries.map((entry) => {
     const histories = guestHistories.data.filter(({ guest }) => wasOnNode(guest, entry));
-    if (!isLoad(entry.observation) || histories.length === 0 || !canCompare(entry)) return entry;
+    if (!isLoad(entry.observation) || histories.length === 0 || !canShow(entry)) return entry;
     return { ...entry, guests: { risen: busyGuestsOf(entry.observation, histories), compared: histories.length } };
   });
   return withGaps(compared, migrations, guestHistories);
+}
+
+/**
+ * Chooses the timeframe of the guests' histories, and averages or maximums, so that they show the leading observation.
+ * `canShow` says whether they are fine enough for another observation too.
+ */
+function chooseGuestHistory(nodeHistory: History, week: Week, lead: Explained) {
+  // A call reads a limited number of points, so the history with fewer of them allows more guests.
+  const usesWeek = week.points.length < nodeHistory.points.length && isVisibleInWeek(week, lead);
+  const { points } = usesWeek ? week : nodeHistory;
+  const usesMaximums = needsMaximums(lead.observation, points);
+  const choice: HistoryChoice = {
+    timeframe: usesWeek ? 'week' : nodeHistory.timeframe,
+    cf: usesMaximums ? 'MAX' : 'AVERAGE',
+    points: points.length,
+  };
+  const canShow = (entry: Explained): boolean => {
+    if (usesWeek && !isVisibleInWeek(week, entry)) return false;
+    return usesMaximums || !needsMaximums(entry.observation, points);
+  };
+  return { choice, canShow };
 }
 
 function isVisibleInWeek(week: Week, { observation, recurs }: Explained): boolean {

@@ -44,20 +44,26 @@ const LEAD_SECONDS = 15 * MINUTE;
 export function needsExplaining(circumstances: Circumstances): boolean {
   const { observation, target, guests } = circumstances;
   if (target.kind === 'storage') return false;
-  if (!('series' in observation)) return observation.isSevere && !isAccountedFor(circumstances);
-  // What is logged every day isn't unusual, and a slow climb has no clear beginning.
+  const isGapInMetrics = !('series' in observation);
+  if (isGapInMetrics) return observation.isSevere && !isAccountedFor(circumstances);
+  // The journal can't help with these: a slow climb has no clear beginning, and what is logged daily doesn't stand out.
   if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
   if (observation.isSevere) return true;
-  return isLoad(observation) && guests?.risen.length === 0 && !isAccountedFor(circumstances);
+  const didNoGuestRise = guests?.risen.length === 0;
+  return isLoad(observation) && didNoGuestRise && !isAccountedFor(circumstances);
 }
 
 /** Returns the period to read: the observation's beginning and, for a gap, the boot that ends it. */
 export function onsetOf(observation: Observation, now: number): Period {
-  const { from, to, interval, kind } = observation;
-  const firstHour = from + interval + HOUR;
-  const end = kind === 'gap' ? Math.min(to + BOOT_TO_METRICS_SECONDS, from + DAY) : firstHour;
-  const isOverSooner = kind === 'peak' && to < end;
-  return { from: from - interval - LEAD_SECONDS, to: Math.min(isOverSooner ? to + MINUTE : end, Math.floor(now)) };
+  const from = observation.from - observation.interval - LEAD_SECONDS;
+  return { from, to: Math.min(endOfOnset(observation), Math.floor(now)) };
+}
+
+function endOfOnset({ from, to, interval, kind }: Observation): number {
+  if (kind === 'gap') return Math.min(to + BOOT_TO_METRICS_SECONDS, from + DAY);
+  const endOfFirstHour = from + interval + HOUR;
+  const isShortPeak = kind === 'peak' && to < endOfFirstHour;
+  return isShortPeak ? to + MINUTE : endOfFirstHour;
 }
 
 /** Undefined if the journal wasn't read. */

@@ -56,17 +56,9 @@ export async function readGuestHistory(
     hostDay: seesHost ? readPoints(call, host, 'day') : withGaps([]),
   });
   const { day, week, hostDay } = parts;
-  // Before Proxmox VE 9.0, a day's history lags by up to an hour, so a recent stop shows only in the hour's.
-  const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
-  const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
-  const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
-  const guestObservations = [
-    ...lateEnd.map((observation) => ({ observation, target })),
-    ...notableIn(target, day, week, guestNow),
-  ];
-  const hostObservations = notableIn(host, hostDay, [])
-    .filter(({ observation }) => slowedGuest(observation, day))
-    .map((candidate) => ({ ...candidate, isOfHost: true as const }));
+  const recentStop = await readRecentStop(call, guest, day);
+  const guestObservations = [...recentStop.data, ...notableIn(target, day, week, guestNow)];
+  const hostObservations = findHostSlowdowns(node, hostDay, day);
 
   // A mild change in the guest mustn't push out a severe one in its node.
   const candidates = [...guestObservations, ...hostObservations].sort((a, b) => severeFirst(a.observation, b.observation));
@@ -75,8 +67,29 @@ export async function readGuestHistory(
   const withHostState = await Promise.all(lines.data.map((line) => (seesHost ? withNodeState(call, line) : withGaps(line))));
   return withGaps(
     withHostState.map(({ data }) => data),
-    ...[gaps, hour, notable, lines, ...withHostState],
+    ...[gaps, recentStop, notable, lines, ...withHostState],
   );
+}
+
+/**
+ * Finds the end of a stopped guest's metrics in the hour's history, if the day's still shows it running. Before Proxmox VE 9.0,
+ * the day's lags by up to an hour.
+ */
+async function readRecentStop(call: Call, guest: Guest, day: readonly Point[]): Promise<Reading<readonly TargetObservation[]>> {
+  const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
+  if (!stoppedLately) return withGaps([]);
+  const target: MetricsTarget = { kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type };
+  const hour = await readPoints(call, target, 'hour');
+  const ends = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
+  return { ...hour, data: ends.map((observation) => ({ observation, target })) };
+}
+
+/** Returns what stands out in the day of a guest's node, and made the guest wait. */
+function findHostSlowdowns(node: string, hostDay: readonly Point[], guestDay: readonly Point[]): readonly TargetObservation[] {
+  const noWeek: readonly Point[] = [];
+  return notableIn({ kind: 'node', node }, hostDay, noWeek)
+    .filter(({ observation }) => slowedGuest(observation, guestDay))
+    .map((candidate) => ({ ...candidate, isOfHost: true }));
 }
 
 /** Adds the node's state to a gap in a guest's metrics, from the node's finest history of that time. */

@@ -30,12 +30,15 @@ export async function readTasksAt(
   const until = Math.max(...moments.map(({ to }) => to)) + HOUR;
   const query = { node, since, until, completeSince: firstMoment, perNode: MAX_TASKS };
   const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
-  if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
+  const didNodeAnswer = data !== undefined && data.answered > 0;
+  if (!didNodeAnswer) return withGaps(undefined, gaps);
+
+  const isListCut = data.more;
   const oldestStart = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
   // A list that was cut reaches back to its oldest task, and a whole one as far as the node keeps tasks.
-  const listedSince = data.more ? oldestStart : (data.keptSince.get(node) ?? 0);
+  const listedSince = isListCut ? oldestStart : (data.keptSince.get(node) ?? 0);
   const limitGaps = capGaps(
-    data.more && oldestStart > firstMoment,
+    isListCut && oldestStart > firstMoment,
     'older tasks',
     `only the newest ${MAX_TASKS} tasks of ${node} were read`,
   );

@@ -29,20 +29,26 @@ export function growthOf(observation: Observation, points: readonly Point[]): Gr
 
 /** The guests that wrote more than they usually do, the most first. A guest's history sums all of its disks. */
 export function writersOf(growth: Growth, histories: readonly GuestHistory[]): readonly BusyGuest[] {
-  const writers = histories.flatMap(({ guest, points }) => {
-    const samples = intervalsOf(points).map(({ from, to, point }) => {
-      const average = point.values.get('diskwrite') ?? 0;
-      return { from, to, average, highest: average };
-    });
-    const growthSamples = during(samples, growth);
-    const otherRates = samples.filter((sample) => !growthSamples.includes(sample)).map(({ average }) => average);
-    const level = meanOf(growthSamples);
-    const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: otherRates.length === 0 ? level : median(otherRates) };
-    // If the growth spans nearly the whole history, there is no usual rate to subtract.
-    const spansHistory = otherRates.length < growthSamples.length / 4;
-    const rate = spansHistory ? level : gainOf(writer);
-    const bytes = rate * lengthOf(periodOf(growthSamples));
-    return bytes >= growth.bytes * MIN_SHARE ? [{ writer, bytes }] : [];
+  return histories
+    .map((history) => measureExtraWrites(history, growth))
+    .filter(({ bytes }) => bytes >= growth.bytes * MIN_SHARE)
+    .sort((a, b) => b.bytes - a.bytes)
+    .map(({ writer }) => writer);
+}
+
+/** Returns a guest's write rates, and the bytes that it wrote during the growth beyond its usual rate. */
+function measureExtraWrites({ guest, points }: GuestHistory, growth: Growth): { writer: BusyGuest; bytes: number } {
+  const samples = intervalsOf(points).map(({ from, to, point }) => {
+    const average = point.values.get('diskwrite') ?? 0;
+    return { from, to, average, highest: average };
   });
-  return writers.sort((a, b) => b.bytes - a.bytes).map(({ writer }) => writer);
+  const growthSamples = during(samples, growth);
+  const otherRates = samples.filter((sample) => !growthSamples.includes(sample)).map(({ average }) => average);
+  const rateDuringGrowth = meanOf(growthSamples);
+  const usualRate = otherRates.length === 0 ? rateDuringGrowth : median(otherRates);
+  // If the growth spans nearly the whole history, the usual rate means little, so it isn't subtracted.
+  const spansHistory = otherRates.length < growthSamples.length / 4;
+  const writer: BusyGuest = { guest, series: 'diskwrite', level: rateDuringGrowth, usual: usualRate };
+  const extraRate = spansHistory ? rateDuringGrowth : gainOf(writer);
+  return { writer, bytes: extraRate * lengthOf(periodOf(growthSamples)) };
 }

@@ -48,10 +48,12 @@ export function climbOf(samples: readonly Sample[], minChange: number): Climb | 
 /** The indexes at which the level has fallen. The interval of a fall averages both levels, so a fall may take two. */
 function findFalls(values: readonly number[], minChange: number): readonly number[] {
   return values.flatMap((value, at) => {
-    const before = values[at - 1] ?? value;
-    const fallOverTwo = Math.max((values[at - 2] ?? before) - value, before - (values[at + 1] ?? value));
-    const fall = before - value;
-    return fall >= minChange || (fall >= minChange / 2 && fallOverTwo >= minChange) ? [at] : [];
+    const previous = values[at - 1] ?? value;
+    const fall = previous - value;
+    const withFallBefore = (values[at - 2] ?? previous) - value;
+    const withFallAfter = previous - (values[at + 1] ?? value);
+    const isMainPartOfFall = fall >= minChange / 2 && Math.max(withFallBefore, withFallAfter) >= minChange;
+    return fall >= minChange || isMainPartOfFall ? [at] : [];
   });
 }
 
@@ -82,15 +84,24 @@ function trimLevelEnds(values: readonly number[], low: number, top: number): { r
   return { start, end: isTailShort ? values.length : afterTop };
 }
 
-/** Whether each quarter of a rise adds to it, and nine values in ten are within a sixth of its height of the highest so far. */
 function isSteady(values: readonly number[], height: number): boolean {
-  const quarterIndexes = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
-  const levels = quarterIndexes.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
-  const gains = levels.slice(1).map((level, index) => level - (levels[index] ?? level));
+  const gainsThroughout = gainsPerQuarter(values).every((gain) => gain >= height * MIN_GAIN_PER_QUARTER);
+  // Nine setbacks in ten must be within a sixth of the height.
+  return gainsThroughout && quantile(measureSetbacks(values), 0.9) <= height / 6;
+}
+
+/** Returns how much each quarter adds. The level at a boundary is the median of the value there and its two neighbours. */
+function gainsPerQuarter(values: readonly number[]): readonly number[] {
+  const boundaries = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
+  const levels = boundaries.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
+  return levels.slice(1).map((level, index) => level - (levels[index] ?? level));
+}
+
+/** Returns how far each value lies below the highest so far. */
+function measureSetbacks(values: readonly number[]): readonly number[] {
   let highestSoFar = Number.NEGATIVE_INFINITY;
-  const setbacks = values.map((value) => {
+  return values.map((value) => {
     highestSoFar = Math.max(highestSoFar, value);
     return highestSoFar - value;
   });
-  return gains.every((gain) => gain >= height * MIN_GAIN_PER_QUARTER) && quantile(setbacks, 0.9) <= height / 6;
 }

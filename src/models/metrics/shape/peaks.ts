@@ -39,7 +39,8 @@ const LONG_PEAK = { length: 2 * HOUR, samples: 4, spike: 1.5 };
 export function peaksOf(samples: readonly Sample[], minRise: number): readonly Peak[] {
   const usual = median(samples.map(({ average }) => average));
   const lasting = findHighRuns(samples, ({ average }) => average, minRise).map((run) => peakOf(run, usual));
-  if (samples.every(({ average, highest }) => average === highest)) return lasting;
+  const hasMaximums = samples.some(({ average, highest }) => average !== highest);
+  if (!hasMaximums) return lasting;
   const brief = findHighRuns(samples, ({ highest }) => highest, minRise)
     .map((run) => ({ ...peakOf(run, usual), hasSpike: false, isBrief: true }))
     .filter((peak) => during(lasting, peak).length === 0);
@@ -58,27 +59,44 @@ export function peakOf(run: readonly Sample[], usual: number): Peak {
 const FLANK_SHARE = 0.6;
 const NOISE_QUANTILE = 0.99;
 
+/** Consecutive samples. */
+type Run = readonly Sample[];
+
 /** Returns the runs of samples that rise clearly above both the usual level and the noise. */
-function findHighRuns(
-  samples: readonly Sample[],
-  levelOf: (sample: Sample) => number,
-  minRise: number,
-): readonly (readonly Sample[])[] {
+function findHighRuns(samples: readonly Sample[], levelOf: (sample: Sample) => number, minRise: number): readonly Run[] {
   const levels = samples.map(levelOf);
   const usual = median(levels);
   const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(levels));
-  const riseOf = (run: readonly Sample[]): number => Math.max(...run.map(levelOf)) - usual;
-  const raisedRuns = runsOf(samples, (sample) => levelOf(sample) >= usual + requiredRise * FLANK_SHARE).flatMap(cutAtOutages);
-  const withoutNoise = (runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] => {
-    const inPeaks = new Set(runs.flat());
-    const noise = quantile(samples.filter((sample) => !inPeaks.has(sample)).map(levelOf), NOISE_QUANTILE) - usual;
-    const kept = runs.filter(
-      (run) => riseOf(run) >= noise * (run.length <= MAX_SHORT_SAMPLES ? MIN_RISE_OVER_NOISE.short : MIN_RISE_OVER_NOISE.long),
-    );
-    // A rejected run is noise too, and raises the threshold for the others.
-    return kept.length === runs.length ? kept : withoutNoise(kept);
-  };
-  return withoutNoise(joinAcrossLulls(raisedRuns.filter((run) => riseOf(run) >= requiredRise)));
+  const flankLevel = usual + requiredRise * FLANK_SHARE;
+  const series = { samples, levelOf, usual };
+  const highRuns = runsOf(samples, (sample) => levelOf(sample) >= flankLevel)
+    .flatMap(cutAtOutages)
+    .filter((run) => riseOf(run, series) >= requiredRise);
+  return withoutNoise(joinAcrossLulls(highRuns), series);
+}
+
+interface Series {
+  readonly samples: readonly Sample[];
+  /** Picks a sample's average or its maximum. */
+  levelOf(sample: Sample): number;
+  readonly usual: number;
+}
+
+function riseOf(run: Run, { levelOf, usual }: Series): number {
+  return Math.max(...run.map(levelOf)) - usual;
+}
+
+/** Drops the runs that don't rise far enough above the noise, which is measured on all samples outside the runs. */
+function withoutNoise(runs: readonly Run[], series: Series): readonly Run[] {
+  const inRuns = new Set(runs.flat());
+  const otherLevels = series.samples.filter((sample) => !inRuns.has(sample)).map(series.levelOf);
+  const noise = quantile(otherLevels, NOISE_QUANTILE) - series.usual;
+  const kept = runs.filter((run) => {
+    const factor = run.length <= MAX_SHORT_SAMPLES ? MIN_RISE_OVER_NOISE.short : MIN_RISE_OVER_NOISE.long;
+    return riseOf(run, series) >= noise * factor;
+  });
+  // Repeat until none is dropped: a dropped run is noise too, and raises the threshold for the others.
+  return kept.length === runs.length ? kept : withoutNoise(kept, series);
 }
 
 function joinAcrossLulls(runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] {

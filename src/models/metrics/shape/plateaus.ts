@@ -50,7 +50,9 @@ export function findHalt(samples: readonly Sample[], minActiveLevel: number): Pl
   const pauses = findPauses(samples, usual);
   const lastPause = pauses.at(-1) ?? [];
   const halt = periodOf(lastPause);
-  if (usual < minActiveLevel || halt.to < whole.to || halt.from < steadyAt) return undefined;
+  const wasSteadilyActive = usual >= minActiveLevel && halt.from >= steadyAt;
+  const hasResumed = halt.to < whole.to;
+  if (!wasSteadilyActive || hasResumed) return undefined;
   const earlierLengths = pauses.slice(0, -1).map((pause) => lengthOf(periodOf(pause)));
   const wereEarlierPausesShort = earlierLengths.every(
     (length) => length < STEADY_SECONDS && length * MIN_HALT_FACTOR <= lengthOf(halt),
@@ -76,7 +78,8 @@ export function findPlateauAtCeiling(samples: readonly Sample[], ceiling: Ceilin
   const isHeld = sinceDip.filter(isOffCeiling).length <= sinceDip.length / 4;
   if (!isHeld || lengthOf(periodOf(sinceDip)) < MIN_PLATEAU_SECONDS) return undefined;
   const plateau = { ...plateauOf(sinceDip, samples), ceiling };
-  return ceiling.setting !== undefined || isStuckThread(plateau) ? plateau : undefined;
+  const isConfiguredLimit = ceiling.setting !== undefined;
+  return isConfiguredLimit || isStuckThread(plateau) ? plateau : undefined;
 }
 
 /**

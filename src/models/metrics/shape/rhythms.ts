@@ -42,33 +42,54 @@ export function dailyRhythmsOf(all: readonly Sample[], minRise: number): readonl
 /** A sample belongs to a peak from this share of the required rise on. */
 const FLANK_SHARE = 0.6;
 
-function findDailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => number, minRise: number): readonly Rhythm[] {
-  const slots = groupByTimeOfDay(samples).map((days) => ({ days, level: median(days.map(levelOf)) }));
-  const levels = slots.map(({ level }) => level);
-  const usual = quantile(levels, 0.25);
-  const noise = spreadOf(slots.flatMap(({ days, level }) => days.map((sample) => levelOf(sample) - level)));
-  const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * noise);
-  const busyLevel = usual + requiredRise * FLANK_SHARE;
-  // The day begins at its quietest, so that a peak around midnight stays in one piece.
-  const quietest = levels.indexOf(Math.min(...levels));
-  const fromQuietest = [...slots.slice(quietest), ...slots.slice(0, quietest)];
-  const busyRuns = runsOf(fromQuietest, ({ level }) => level >= busyLevel);
-  const windows = busyRuns.filter((run) => run.some(({ level }) => level >= usual + requiredRise));
-  if (windows.length > MAX_WINDOWS_PER_DAY) return [];
-  // After a step in the middle of the history, some times of day are high on most days without ever peaking.
-  const risesOverItsDay = (run: readonly Sample[]): boolean => {
-    const surroundingDay = during(samples, widened(periodOf(run), DAY / 2));
-    return Math.max(...run.map(levelOf)) - quantile(surroundingDay.map(levelOf), 0.1) >= busyLevel - usual;
-  };
-  return windows.flatMap((window) => {
-    const inWindow = new Set(window.flatMap(({ days }) => days));
-    const times = runsOf(samples, (sample) => inWindow.has(sample))
+/** Picks a sample's average or its maximum. */
+type LevelOf = (sample: Sample) => number;
+
+/** The typical day of a series: for each time of day, the median of all days. */
+interface TypicalDay {
+  /** The stretches in which it is high, such as 02:00 to 03:00, each with the samples of all days at those times. */
+  readonly busyWindows: readonly ReadonlySet<Sample>[];
+  readonly usual: number;
+  /** The level from which a sample counts as high. */
+  readonly busyLevel: number;
+}
+
+/** Returns a rhythm for each busy window of the typical day in which enough of the real days had a peak. */
+function findDailyRhythms(samples: readonly Sample[], levelOf: LevelOf, minRise: number): readonly Rhythm[] {
+  const { busyWindows, usual, busyLevel } = examineTypicalDay(samples, levelOf, minRise);
+  if (busyWindows.length > MAX_WINDOWS_PER_DAY) return [];
+  return busyWindows.flatMap((window) => {
+    const peaks = runsOf(samples, (sample) => window.has(sample))
       .filter((run) => run.some((sample) => levelOf(sample) >= busyLevel))
-      .filter(risesOverItsDay);
-    if (times.length < MIN_DAYS) return [];
-    const quietLevel = median(samples.filter((sample) => !inWindow.has(sample)).map(({ average }) => average));
-    return [toRhythm(DAY, times.map(periodOf), quietLevel, times.map(topOf))];
+      // Being high isn't enough: after a step up, a time of day can be high on most days without ever peaking.
+      .filter((run) => riseOverItsDay(run, samples, levelOf) >= busyLevel - usual);
+    if (peaks.length < MIN_DAYS) return [];
+    const quietLevel = median(averagesOf(samples.filter((sample) => !window.has(sample))));
+    return [toRhythm(DAY, peaks.map(periodOf), quietLevel, peaks.map(topOf))];
   });
+}
+
+function examineTypicalDay(samples: readonly Sample[], levelOf: LevelOf, minRise: number): TypicalDay {
+  const timesOfDay = groupByTimeOfDay(samples).map((sameTime) => ({ sameTime, level: median(sameTime.map(levelOf)) }));
+  const levels = timesOfDay.map(({ level }) => level);
+  const usual = quantile(levels, 0.25);
+  const deviations = timesOfDay.flatMap(({ sameTime, level }) => sameTime.map((sample) => levelOf(sample) - level));
+  const requiredRise = Math.max(minRise, MIN_RISE_IN_SPREADS * spreadOf(deviations));
+  const busyLevel = usual + requiredRise * FLANK_SHARE;
+
+  // Begin the day at its quietest, so that a peak around midnight stays in one piece.
+  const quietest = levels.indexOf(Math.min(...levels));
+  const fromQuietest = [...timesOfDay.slice(quietest), ...timesOfDay.slice(0, quietest)];
+  const busyWindows = runsOf(fromQuietest, ({ level }) => level >= busyLevel)
+    .filter((run) => run.some(({ level }) => level >= usual + requiredRise))
+    .map((run) => new Set(run.flatMap(({ sameTime }) => sameTime)));
+  return { busyWindows, usual, busyLevel };
+}
+
+/** Returns how far a run's top lies above the quietest tenth of the day around it. */
+function riseOverItsDay(run: readonly Sample[], samples: readonly Sample[], levelOf: LevelOf): number {
+  const surroundingDay = during(samples, widened(periodOf(run), DAY / 2));
+  return Math.max(...run.map(levelOf)) - quantile(surroundingDay.map(levelOf), 0.1);
 }
 
 /** Returns the samples of all days for each time of day, from midnight UTC on. Times with too few days are left out. */

@@ -36,8 +36,7 @@ function samplesOutside(periods: readonly Period[], samples: readonly Sample[]):
 export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
   const { minChange } = scale;
   // In a measure of load, a smaller change counts too if it lasts for days or comes like clockwork.
-  const isLoad = scale.noticeable !== undefined && !scale.fills;
-  const minFaintChange = isLoad ? minChange / 3 : minChange;
+  const minFaintChange = measuresLoad(scale) ? minChange / 3 : minChange;
   if (topOf(samples) - Math.min(...averagesOf(samples)) < minFaintChange) return [];
 
   const climb = scale.fills ? climbOf(samples, minChange) : undefined;
@@ -50,15 +49,24 @@ export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Sha
     .filter((peak) => !dailyRhythms.some((rhythm) => isPartOf(peak, rhythm)))
     .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, minChange)));
 
-  // A beat is a rhythm with any fixed interval, such as that of an hourly job.
-  const faintBeat = minFaintChange < minChange ? shortBeatOf(samples, minChange / 2) : undefined;
+  return [...withLongPeaks(steps, samples), ...dailyRhythms, ...classifyPeaks(peaks, samples, scale)];
+}
+
+/** Whether a series is one such as CPU use or IO delay: a high level is bad, but nothing fills up. */
+function measuresLoad({ noticeable, fills }: Scale): boolean {
+  return noticeable !== undefined && !fills;
+}
+
+/** Merges the peaks that come at a fixed interval, as from an hourly job, into a rhythm (a beat), and adds the notable others. */
+function classifyPeaks(peaks: readonly Peak[], samples: readonly Sample[], scale: Scale): readonly Shape[] {
+  const faintBeat = measuresLoad(scale) ? shortBeatOf(samples, scale.minChange / 2) : undefined;
   const beat = faintBeat ?? beatOf(peaks);
   const irregularPeaks = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
 
-  // A peak that hasn't ended may really be a step to a new level.
+  // A peak that hasn't ended becomes a step: at once if the series keeps what it gains, and otherwise after a day.
   const toStep = scale.keeps ? asRise : asStep;
   const oneOffs = selectNotablePeaks(irregularPeaks, scale).map((peak) => toStep(peak, samples) ?? peak);
-  return [...withLongPeaks(steps, samples), ...dailyRhythms, ...(beat === undefined ? [] : [beat]), ...oneOffs];
+  return beat === undefined ? oneOffs : [beat, ...oneOffs];
 }
 
 /** Returns the clear steps or, if there are none, a faint rise that has lasted. */
