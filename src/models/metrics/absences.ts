@@ -12,7 +12,7 @@ import { runsOf } from './shape/samples.ts';
 
 /** It takes this many earlier absences to make a pattern. */
 const MIN_EARLIER_ABSENCES = 2;
-/** An earlier absence counts while the present one is at most this many times as long. */
+/** An earlier absence is comparable if the current one is at most this many times as long. */
 const MAX_LENGTH_FACTOR = 2;
 /** A storage that was away for less than this share of its history is meant to be on, and has had outages. */
 const MIN_ABSENT_SHARE = 0.1;
@@ -56,8 +56,8 @@ function fitsPattern(currentSeconds: number, earlierLengths: readonly number[], 
 }
 
 /**
- * Returns for how many seconds a storage has been away. The newest point doesn't count, because it may be empty only for
- * being unfinished.
+ * Returns for how many seconds a storage has been away. Counts one empty point fewer than there are, because the newest may
+ * be empty only for being unfinished.
  */
 export function secondsAbsent(storagePoints: readonly Point[]): number {
   const emptyPointsAtEnd = storagePoints.slice(storagePoints.findLastIndex(isMeasured) + 1);

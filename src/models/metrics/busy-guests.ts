@@ -1,4 +1,7 @@
-/** Finds the guests whose load rose when their node's did. */
+/**
+ * Finds the guests whose load rose when their node's did. An observation is what stood out in the node's metrics: a gap, or
+ * a change in one `series`, such as a peak, a step or a slow climb. Its `along` lists the other series that changed with it.
+ */
 
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
@@ -73,7 +76,7 @@ export function isWorthComparing(explained: Explained): boolean {
   return isLoad(explained.observation) && (explained.observation.isSevere || !isAccountedFor(explained));
 }
 
-/** Returns the guests that rose, the largest rise first. Each is listed once, with the series that best matches the node's. */
+/** Returns the guests that rose, the largest rise first. A guest that rose in several series is listed only with the first. */
 export function busyGuestsOf(
   observation: Extract<Observation, Change>,
   histories: readonly GuestHistory[],
@@ -95,7 +98,7 @@ export function busyGuestsOf(
   return busyGuests.filter(isFirstOfGuest).slice(0, MAX_BUSY_GUESTS);
 }
 
-/** Returns the node's rise as a multiple of the smallest that normally counts. Below 1, a guest needs to have risen less too. */
+/** Returns the node's rise as a multiple of the smallest that normally counts. */
 function relativeSize(change: Change): number {
   if (change.kind === 'climb' || change.kind === 'plateau') return 1;
   const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;

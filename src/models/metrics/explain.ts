@@ -1,6 +1,9 @@
 /**
  * Matches an observation (a peak, step or gap in the metrics, for example) with what else went on at its time. Only the
  * times are compared: none of this proves a cause.
+ *
+ * An `end` is a gap that lasts until now. An observation's `interval` is the time between two points of its history, and
+ * `isFirst` means that it was already under way when that history begins.
  */
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
@@ -191,7 +194,7 @@ export function hostAt(nodePoints: readonly Point[], { from, to, interval }: Obs
   const intervals = intervalsOf(nodePoints);
   const gapStart = during(intervals, { from, to: Math.min(to, from + interval + RECORDING_LAG_SECONDS) });
   if (gapStart.length === 0) return undefined;
-  // An average would hide a last spike, and the gap's first interval may hold it.
+  // Take the memory from the maximums, up to the gap's first interval, because an average would hide a last spike.
   const aroundStart = during(intervals, { from: from - 2 * interval, to: from + interval });
   const [fullest] = aroundStart
     .map(({ point }) => point.highest ?? point.values)

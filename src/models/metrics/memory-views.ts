@@ -1,6 +1,7 @@
 /**
- * A VM's `mem` is the guest's own figure while its balloon driver reports through QEMU, and the host's figure otherwise. The host's
- * can be several times as high, so a switch between them looks like a peak or a step.
+ * A VM's `mem` comes from one of two views: it is the guest's own figure while its balloon driver reports through QEMU, and
+ * the host's figure otherwise. The host's can be several times as high, so a switch between them looks like a peak or a
+ * step. A point averages several polls, so it can also be a blend of both.
  */
 
 import type { Point } from '../../pve/metrics/read-metrics.ts';
@@ -60,7 +61,10 @@ function isPurelyHostFigure(values: Point['values']): boolean {
   return values.has('memhost') && values.get('mem') === values.get('memhost');
 }
 
-/** Whether `mem` is at least partly the host's figure. A guest can't use more than it has, but its process on the host can. */
+/**
+ * Also recognises a blend, if it exceeds the VM's memory: a guest can't use more than it has, but its process on the host
+ * can.
+ */
 function isAtLeastPartlyHostFigure(values: Point['values']): boolean {
   const exceedsGuestMemory =
     values.has('memhost') && (values.get('mem') ?? 0) > (values.get('maxmem') ?? Number.POSITIVE_INFINITY);

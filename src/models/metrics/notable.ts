@@ -1,6 +1,12 @@
 /**
- * Decides which observations in the metrics (peaks, steps, gaps and so on) deserve a line in an answer about a guest or
- * node, where nobody asked about the past.
+ * Decides which observations in the metrics deserve a line in an answer about a guest or node, where nobody asked about the
+ * past. An observation is a gap (an `end` if it lasts until now), or a change in one `series`:
+ * - a peak, or a rhythm of regular peaks;
+ * - a step to a new level, or a slow climb;
+ * - a plateau: the series is stuck at a limit (its `ceiling`), or else has dropped to almost nothing.
+ *
+ * `along` lists the other series that changed at the same time. `isSevere` means that a level was reached that people
+ * notice.
  */
 
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
@@ -144,7 +150,7 @@ function stillHolds(observation: Observation, weekObservations: readonly Observa
     case 'end':
       return !day.some(isMeasured);
     case 'plateau':
-      // The day's history shows a later one, and knows better whether it still goes on.
+      // A plateau of the last half day is left to the day's history, which knows better whether it still goes on.
       return observation.from <= dayBegan + DAY / 2;
     case 'step': {
       const later = weekObservations.filter((other) => other.kind === 'step' && other.from > observation.from);
@@ -152,7 +158,7 @@ function stillHolds(observation: Observation, weekObservations: readonly Observa
     }
     case 'rhythm':
     case 'climb':
-      // A rhythm may pause for the weekend, and a climb needs time to show after its reset.
+      // Allow two days: a rhythm may pause for the weekend, and a climb needs time to show again after it fell back.
       return observation.to >= dayBegan - 2 * DAY;
     default:
       return false;

@@ -1,4 +1,9 @@
-/** Puts observations into words: the peaks, steps, plateaus, rhythms, climbs and gaps that observe.ts finds in metrics. */
+/**
+ * Puts observations into words: the peaks, steps, plateaus, rhythms, climbs and gaps that observe.ts finds in metrics.
+ *
+ * Only a gap has no `series`. A plateau is stuck at a limit (its `ceiling`), or else has dropped to almost nothing.
+ * `isFirst` means that the observation was already under way when the history begins.
+ */
 
 import {
   counted,

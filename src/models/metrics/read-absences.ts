@@ -60,7 +60,8 @@ async function readAbsence(call: Call, storage: string, node: string): Promise<R
   const nodeHistory = await attempt({ node }, async () =>
     hasEmptyPoints ? readMetrics(call, { kind: 'node', node }, 'month') : [],
   );
-  // Without the node's history, the node's own downtime would look like an absence of the storage.
+  // There is no verdict without the node's history, because the node's own downtime would look like an absence of the
+  // storage.
   const isUsual = nodeHistory.data && isUsualAbsence(points, nodeHistory.data);
   return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: secondsAbsent(points) }, nodeHistory);
 }

@@ -84,6 +84,7 @@ interface Week {
   readonly observations: readonly Observation[];
 }
 
+/** Adds the guests behind each observation: for a node those whose load rose, and for a storage those that wrote to it. */
 async function withGuests(
   call: Call,
   inventory: Inventory,
@@ -150,7 +151,7 @@ function chooseGuestHistory(nodeHistory: History, week: Week, lead: Explained) {
 function isVisibleInWeek(week: Week, { observation, recurs }: Explained): boolean {
   if (observation.from >= (week.points.at(-1)?.time ?? 0)) return false;
   const atItsTime = during(week.observations, widened(observation, observation.interval));
-  // A daily rhythm says nothing about one of minutes.
+  // The rhythms must have the same period, because a daily one says nothing about one of minutes.
   if (observation.kind === 'rhythm')
     return atItsTime.some((other) => other.kind === 'rhythm' && other.every === observation.every);
   return recurs !== undefined || atItsTime.some(({ kind }) => kind === observation.kind);

@@ -21,6 +21,7 @@ export async function readTasksAt(
   observations: readonly Observation[],
   lookbackSeconds = HOUR,
 ): Promise<Reading<TasksAt | undefined>> {
+  // Metrics are exact only to one interval, so each event may have begun that much earlier.
   const moments = observations.flatMap((observation) =>
     momentsOf(observation).map(({ from, to }) => ({ from: from - observation.interval, to })),
   );
@@ -43,6 +44,7 @@ export async function readTasksAt(
     `only the newest ${MAX_TASKS} tasks of ${node} were read`,
   );
   const seesAllTasks = gaps.hidden.length === 0 && gaps.problems.length === 0 && gaps.coverage !== 'unknown';
+  // If any task may be hidden, there is no time since which the list is complete.
   const completeSince = seesAllTasks ? listedSince : Number.POSITIVE_INFINITY;
   return withGaps({ tasks: data.tasks, completeSince }, gaps, limitGaps);
 }

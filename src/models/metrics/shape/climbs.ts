@@ -80,6 +80,7 @@ function trimLevelEnds(values: readonly number[], low: number, top: number): { r
   const margin = (top - low) * EDGE_SHARE;
   const start = values.findLastIndex((value) => value <= low + margin);
   const afterTop = values.findIndex((value, index) => index > start && value >= top - margin) + 1;
+  // A level end of up to two values, or an eighth of the rise, still counts as part of the rise.
   const isTailShort = values.length - afterTop <= Math.max(2, (afterTop - start) / 8);
   return { start, end: isTailShort ? values.length : afterTop };
 }

@@ -42,7 +42,7 @@ const CEILING_TOLERANCE = 0.1;
 /** A shorter dip doesn't end a plateau at a ceiling. */
 const MIN_DIP_SECONDS = 3 * MINUTE;
 
-/** Finds the end of an activity that was steady. */
+/** Finds a halt: the series was steadily active at first, and ends in a pause much longer than any before. */
 export function findHalt(samples: readonly Sample[], minActiveLevel: number): Plateau | undefined {
   const whole = periodOf(samples);
   const steadyAt = whole.from + Math.max(STEADY_SECONDS, lengthOf(whole) * STEADY_SHARE);
