@@ -21,7 +21,7 @@ export type Hide = (count?: number) => void;
  * How to treat the value of one known field. Returns the value to show (the same reference if nothing had to be hidden) or
  * {@link DROPPED}.
  */
-export type FieldRule = (value: unknown, hide: Hide) => unknown;
+export type FieldRule = (value: unknown, countHidden: Hide) => unknown;
 
 /** Omits a field that no answer needs, such as a certificate's PEM. */
 export const DROPPED: unique symbol = Symbol('dropped');
@@ -35,20 +35,20 @@ function isUnset(value: unknown): boolean {
 const MAX_DEPTH = 32;
 
 /** Hides a whole value at any depth; keeps its structure, empty values and boolean flags. */
-export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
+export function hideAll(value: unknown, countHidden: Hide, depth = 0): unknown {
   if (value === REDACTED || isUnset(value)) return value;
   if (depth < MAX_DEPTH) {
-    if (Array.isArray(value)) return value.map((item: unknown) => hideAll(item, hide, depth + 1));
+    if (Array.isArray(value)) return value.map((item: unknown) => hideAll(item, countHidden, depth + 1));
     if (typeof value === 'object' && value !== null) {
-      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hideAll(item, hide, depth + 1)]));
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hideAll(item, countHidden, depth + 1)]));
     }
   }
-  hide();
+  countHidden();
   return REDACTED;
 }
 
 /** The whole field is secret. */
-export const secret: FieldRule = (value, hide) => hideAll(value, hide);
+export const secret: FieldRule = (value, countHidden) => hideAll(value, countHidden);
 
 /** Like `map`, but returns the original array if no item changed. */
 function mapItems(list: readonly unknown[], change: (item: unknown) => unknown): unknown {
@@ -57,18 +57,18 @@ function mapItems(list: readonly unknown[], change: (item: unknown) => unknown):
 }
 
 /** Applies `rule` to a string or to each string of a list; hides anything else that isn't a boolean flag. */
-function perString(rule: (text: string, hide: Hide) => unknown): FieldRule {
-  const apply: FieldRule = (value, hide) => {
-    if (typeof value === 'string') return value === '' || value === REDACTED ? value : rule(value, hide);
-    return Array.isArray(value) ? mapItems(value, (item) => apply(item, hide)) : hideAll(value, hide);
+function perString(rule: (text: string, countHidden: Hide) => unknown): FieldRule {
+  const apply: FieldRule = (value, countHidden) => {
+    if (typeof value === 'string') return value === '' || value === REDACTED ? value : rule(value, countHidden);
+    return Array.isArray(value) ? mapItems(value, (item) => apply(item, countHidden)) : hideAll(value, countHidden);
   };
   return apply;
 }
 
 function scrubbedBy(scrub: (text: string) => Scrubbed): FieldRule {
-  return perString((text, hide) => {
+  return perString((text, countHidden) => {
     const result = scrub(text);
-    if (result.redacted > 0) hide(result.redacted);
+    if (result.redacted > 0) countHidden(result.redacted);
     return result.text;
   });
 }
@@ -82,62 +82,64 @@ export const qemuArgs: FieldRule = scrubbedBy(redactArgs);
 const VARIABLE_NAME = /^[A-Za-z_][\w.-]{0,127}$/;
 
 /** Turns `NAME=value` into `NAME=[redacted]`. Hides the name too if it doesn't look like a variable's. */
-function hideAssignment(assignment: string, hide: Hide): string {
+function hideAssignment(assignment: string, countHidden: Hide): string {
   const equals = assignment.indexOf('=');
   const name = (equals < 0 ? '' : assignment.slice(0, equals)).trim().replace(/^["']/, '');
-  hide();
+  countHidden();
   return VARIABLE_NAME.test(name) ? `${name}=${REDACTED}` : REDACTED;
 }
 
 /** Renders a container's environment (`K=V` pairs separated by NUL or a literal `%00`) as space-separated `K=[redacted]` pairs. */
-export const environment: FieldRule = perString((text, hide) =>
+export const environment: FieldRule = perString((text, countHidden) =>
   text
     .split(/\0|%00|\\u0000|\\0/i)
     .filter((entry) => entry !== '')
-    .map((entry) => hideAssignment(entry, hide))
+    .map((entry) => hideAssignment(entry, countHidden))
     .join(' '),
 );
 
 /**
  * Raw `lxc.*` lines as `[[key, value], ...]`: shows only the variable names for `lxc.environment*`, and scrubs all other values.
  */
-export const lxcPairs: FieldRule = (value, hide) =>
-  Array.isArray(value) ? mapItems(value, (pair) => redactLxcPair(pair, hide)) : configText(value, hide);
+export const lxcPairs: FieldRule = (value, countHidden) =>
+  Array.isArray(value) ? mapItems(value, (pair) => redactLxcPair(pair, countHidden)) : configText(value, countHidden);
 
-function redactLxcPair(pair: unknown, hide: Hide): unknown {
+function redactLxcPair(pair: unknown, countHidden: Hide): unknown {
   if (typeof pair === 'string') {
     // `lxc.environment = A=b` as one string
     const line = /^(lxc\.environment[\w.]*\s*=\s*)(.*)$/s.exec(pair);
-    return line === null ? configText(pair, hide) : `${line[1]}${hideAssignment(line[2] ?? '', hide)}`;
+    return line === null ? configText(pair, countHidden) : `${line[1]}${hideAssignment(line[2] ?? '', countHidden)}`;
   }
   if (!Array.isArray(pair)) return pair;
   const [key, text, ...rest]: unknown[] = pair;
   if (typeof key !== 'string' || typeof text !== 'string') return pair;
-  const next = redactLxcValue(key, text, hide);
+  const next = redactLxcValue(key, text, countHidden);
   return next === text ? pair : [key, next, ...rest];
 }
 
-function redactLxcValue(key: string, text: string, hide: Hide): unknown {
-  if (/^lxc\.environment/i.test(key)) return hideAssignment(text, hide);
-  if (isSecretName(key)) return hideAll(text, hide);
-  return containerSetting(key)(text, hide);
+function redactLxcValue(key: string, text: string, countHidden: Hide): unknown {
+  if (/^lxc\.environment/i.test(key)) return hideAssignment(text, countHidden);
+  if (isSecretName(key)) return hideAll(text, countHidden);
+  return containerSetting(key)(text, countHidden);
 }
 
 /** A container's setting that can be a command, such as `entrypoint`. */
 export function containerSetting(key: string): FieldRule {
   const command = scrubbedBy((value) => scrubLxcCommand(key, value));
-  return (value, hide) => configText(command(value, hide), hide);
+  return (value, countHidden) => configText(command(value, countHidden), countHidden);
 }
 
 /** `sshkeys`: replaces the percent-encoded public keys with a list of `{type, fingerprint, comment}`. */
-export const sshKeys: FieldRule = (value, hide) => {
+export const sshKeys: FieldRule = (value, countHidden) => {
   if (Array.isArray(value)) {
-    return value.flatMap((item: unknown) => (typeof item === 'string' ? sshKeys(item, hide) : [hideAll(item, hide)]));
+    return value.flatMap((item: unknown) =>
+      typeof item === 'string' ? sshKeys(item, countHidden) : [hideAll(item, countHidden)],
+    );
   }
-  if (typeof value !== 'string') return hideAll(value, hide);
+  if (typeof value !== 'string') return hideAll(value, countHidden);
   const summary = summarizeSshKeys(value, scrubFreeText);
   const hidden = summary.privateKeys + summary.scrubbed;
-  if (hidden > 0) hide(hidden);
+  if (hidden > 0) countHidden(hidden);
   return summary.keys;
 };
 
@@ -145,9 +147,9 @@ export const sshKeys: FieldRule = (value, hide) => {
 export const smbios: FieldRule = scrubbedBy(scrubSmbios);
 
 /** A realm's `tfa`: keeps type, digits and step; hides everything else, such as a Yubico API key. */
-export const realmTfa: FieldRule = perString((text, hide) => {
+export const realmTfa: FieldRule = perString((text, countHidden) => {
   const result = redactPropertyString(text, (name) => !['type', 'digits', 'step'].includes(name));
-  if (result.redacted > 0) hide(result.redacted);
+  if (result.redacted > 0) countHidden(result.redacted);
   return result.text;
 });
 
@@ -155,9 +157,9 @@ export const realmTfa: FieldRule = perString((text, hide) => {
  * Redacts a user's `keys` field, which may hold a legacy TOTP seed or Yubico key id. Keeps `x` and `x!oath`, which only indicate
  * that a second factor exists.
  */
-export const userKeys: FieldRule = perString((text, hide) => {
+export const userKeys: FieldRule = perString((text, countHidden) => {
   if (/^x(?:![\w-]*)?$/.test(text)) return text;
-  hide();
+  countHidden();
   return REDACTED;
 });
 
@@ -166,17 +168,17 @@ const FINGERPRINT = /^(?:[0-9a-f]{2}:)+[0-9a-f]{2}$/i;
 const MAX_FINGERPRINT_CHARS = 95;
 
 /** A PBS storage's `encryption-key`: keeps a fingerprint, `1` or `autogen`, but hides an actual key. */
-export const encryptionKey: FieldRule = (value, hide) => {
+export const encryptionKey: FieldRule = (value, countHidden) => {
   const isFingerprint = typeof value === 'string' && value.length <= MAX_FINGERPRINT_CHARS && FINGERPRINT.test(value);
-  return isFingerprint || value === 'autogen' ? value : hideAll(value, hide);
+  return isFingerprint || value === 'autogen' ? value : hideAll(value, countHidden);
 };
 
 /** Ceph's `keyring`: keeps a path but hides a key. */
-export const keyring: FieldRule = (value, hide) =>
-  typeof value === 'string' && /^\/[^\s=]*$/.test(value) ? value : hideAll(value, hide);
+export const keyring: FieldRule = (value, countHidden) =>
+  typeof value === 'string' && /^\/[^\s=]*$/.test(value) ? value : hideAll(value, countHidden);
 
 /** OpenTelemetry headers (a base64-encoded JSON object): shows only the header names. */
-export const otelHeaders: FieldRule = perString((text, hide) => {
+export const otelHeaders: FieldRule = perString((text, countHidden) => {
   const decoded = decodeBase64Text(text) ?? text;
   let names: string[] = [];
   try {
@@ -186,7 +188,7 @@ export const otelHeaders: FieldRule = perString((text, hide) => {
     // Not JSON, so there are no header names to show. Redact the whole value.
   }
   const shown = names.filter((name) => VARIABLE_NAME.test(name)).map((name) => `${name}=${REDACTED}`);
-  hide(Math.max(1, names.length));
+  countHidden(Math.max(1, names.length));
   return shown.length === 0 ? REDACTED : shown.join(' ');
 });
 
@@ -195,18 +197,20 @@ function nameOfHeader(text: string): string | undefined {
 }
 
 /** Webhook headers, `name=Authorization,value=<base64>` or `{name, value}`: shows only the names. */
-export const webhookHeader: FieldRule = (value, hide) => {
-  if (Array.isArray(value)) return mapItems(value, (item) => webhookHeader(item, hide));
+export const webhookHeader: FieldRule = (value, countHidden) => {
+  if (Array.isArray(value)) return mapItems(value, (item) => webhookHeader(item, countHidden));
   if (typeof value === 'string') {
     const name = nameOfHeader(value);
     if (value === `name=${name}`) return value; // A name without a value, as returned in the `secret` field.
-    hide();
+    countHidden();
     return name === undefined ? REDACTED : `name=${name},value=${REDACTED}`;
   }
   if (typeof value === 'object' && value !== null) {
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, key === 'name' ? item : hideAll(item, hide)]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, key === 'name' ? item : hideAll(item, countHidden)]),
+    );
   }
-  return hideAll(value, hide);
+  return hideAll(value, countHidden);
 };
 
 /** Captures a URL's scheme, its authority (`user@host:port`) and what follows. */
@@ -214,10 +218,10 @@ const URL_PARTS = /^([A-Za-z][\w+.-]*:\/\/)([^\s/?#]*)(.*)$/s;
 const HOST_AND_PORT = /^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i;
 
 /** A webhook's URL: shows only the scheme and host, because the path or query string may contain a credential. */
-export const webhookUrl: FieldRule = perString((text, hide) => {
+export const webhookUrl: FieldRule = perString((text, countHidden) => {
   const match = URL_PARTS.exec(text);
   if (match === null) {
-    hide();
+    countHidden();
     return REDACTED;
   }
   const [, scheme = '', authority = '', pathAndQuery = ''] = match;
@@ -225,16 +229,16 @@ export const webhookUrl: FieldRule = perString((text, hide) => {
   // In `http://user:pass/word@host`, what looks like the host actually includes part of the password.
   const isHostDoubtful = pathAndQuery.includes('@') || !HOST_AND_PORT.test(host);
   if (host === authority && !isHostDoubtful && (pathAndQuery === '' || pathAndQuery === '/')) return text;
-  hide();
+  countHidden();
   return isHostDoubtful ? `${scheme}${REDACTED}` : `${scheme}${host}/${REDACTED}`;
 });
 
 /** ACME DNS plugin data, `KEY=VALUE` lines, plain or base64: shows only the names. */
-export const acmeData: FieldRule = perString((text, hide) => {
+export const acmeData: FieldRule = perString((text, countHidden) => {
   return (decodeBase64Text(text) ?? text)
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '')
-    .map((line) => hideAssignment(line, hide))
+    .map((line) => hideAssignment(line, countHidden))
     .join(' ');
 });
 
@@ -242,36 +246,36 @@ export const acmeData: FieldRule = perString((text, hide) => {
  * A proxy's URL: hides the login. The URL has no path, so everything before its last `@` is the login, whatever characters
  * the password has.
  */
-export const proxyUrl: FieldRule = perString((text, hide) => {
+export const proxyUrl: FieldRule = perString((text, countHidden) => {
   const loginEnd = text.lastIndexOf('@');
   const scrubAsFreeText = scrubbedBy(scrubFreeText);
-  if (loginEnd === -1) return scrubAsFreeText(text, hide);
-  hide();
+  if (loginEnd === -1) return scrubAsFreeText(text, countHidden);
+  countHidden();
   const scheme = /^\w+:\/\//.exec(text)?.[0] ?? '';
-  return scrubAsFreeText(`${scheme}${REDACTED}${text.slice(loginEnd)}`, hide);
+  return scrubAsFreeText(`${scheme}${REDACTED}${text.slice(loginEnd)}`, countHidden);
 });
 
 /** A subscription key: shows only the product prefix (`pve2c-`). */
-export const subscriptionKey: FieldRule = perString((text, hide) => {
-  hide();
+export const subscriptionKey: FieldRule = perString((text, countHidden) => {
+  countHidden();
   return `${/^p(?:ve|bs|mg)\d?[a-z]?-/i.exec(text)?.[0] ?? ''}${REDACTED}`;
 });
 
 /** Scrubs base64-encoded free text (the consent banner). */
-export const base64FreeText: FieldRule = perString((text, hide) => {
+export const base64FreeText: FieldRule = perString((text, countHidden) => {
   const decoded = decodeBase64Text(text);
   const result = scrubFreeText(decoded ?? text);
   if (result.redacted === 0) return text;
-  hide(result.redacted);
+  countHidden(result.redacted);
   return decoded === undefined ? result.text : encodeBase64Text(result.text);
 });
 
 /** Mount options. Unlike most property strings, they may be percent-encoded. */
-export const mountOptions: FieldRule = perString((text, hide) => {
+export const mountOptions: FieldRule = perString((text, countHidden) => {
   for (const options of [text, decodePercent(text)]) {
     const result = redactPropertyString(options, (name) => isSecretName(name) || name === 'cred');
     if (result.redacted === 0) continue;
-    hide(result.redacted);
+    countHidden(result.redacted);
     return result.text;
   }
   return text;

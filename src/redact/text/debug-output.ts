@@ -57,15 +57,15 @@ function mayBeSecret({ value, rest }: Candidate): boolean {
  * realm`, or the system's reason for a failure.
  */
 function isPasswordOfAccount(candidate: Candidate): boolean {
-  const { value, before, lead } = candidate;
+  const { value, before: labelAndAccount, lead: textBeforeLabel } = candidate;
   if (!mayBeSecret(candidate)) return false;
   if (looksLikePassword(value)) return true;
-  if (/^login/i.test(before)) return false;
-  const isAccountHidden = before.includes(REDACTED);
+  if (/^login/i.test(labelAndAccount)) return false;
+  const isAccountHidden = labelAndAccount.includes(REDACTED);
   const isQuoted = /^['"]/.test(value);
   if (isAccountHidden || isQuoted) return true;
   // As in `using credentials bob x` and `credentials are bob x`.
-  return /\b(?:using|with) $/i.test(lead) || / are \S+ $/.test(before);
+  return /\b(?:using|with) $/i.test(textBeforeLabel) || / are \S+ $/.test(labelAndAccount);
 }
 
 const MENTION = new RegExp(CREDENTIAL_WORDS, 'i');

@@ -36,23 +36,23 @@ const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-
 /** From this length, what looks like both a reference and a token is treated as a token. */
 const MIN_PATH_LIKE_TOKEN_CHARS = 20;
 
-function mayBeSecret({ value, rest }: Candidate): boolean {
-  const readsFile = /^cat \//.test(rest);
-  if (readsFile || isHarmless(value, rest)) return false;
+function mayBeSecret({ value, rest: restOfLine }: Candidate): boolean {
+  const readsFile = /^cat \//.test(restOfLine);
+  if (readsFile || isHarmless(value, restOfLine)) return false;
   return !REFERENCE.test(value) || looksLikeToken(value, MIN_PATH_LIKE_TOKEN_CHARS);
 }
 
-function leadingName(before: string): string {
-  return /^[\w./-]+/.exec(before)?.[0] ?? '';
+function leadingName(nameAndSeparator: string): string {
+  return /^[\w./-]+/.exec(nameAndSeparator)?.[0] ?? '';
 }
 
 const USER_AND_PASSWORD = /^[\w.@-]+:[^:]+$/;
 
 function isSecretAssignment(candidate: Candidate): boolean {
-  const { before, rest, value } = candidate;
-  const name = leadingName(before);
+  const { before: nameAndSeparator, rest: restOfLine, value } = candidate;
+  const name = leadingName(nameAndSeparator);
   const meaning = classifyValueName(name);
-  if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(before + rest, 0);
+  if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(nameAndSeparator + restOfLine, 0);
   // In lower case, `key=` and `auth=` often name a setting or a method.
   const isVariable = /^[A-Z]/.test(name);
   return meaning === 'suspect' && mayBeSecret(candidate) && (isVariable || USER_AND_PASSWORD.test(value));

@@ -21,10 +21,10 @@ const PAIR = new RegExp(
 const KNOWN_ACCOUNT =
   /^(?:root|admin|administrator|adm|sysadmin|ubnt|ubuntu|debian|pi|vagrant|oracle|postgres|sa)(?:@[\w.-]+)?\W*$/i;
 
-const LOGIN = new RegExp(LOGIN_LABEL, 'i');
+const MENTIONS_LOGIN = new RegExp(LOGIN_LABEL, 'i');
 const ANY_LABEL = new RegExp(`${SECRET_LABEL}|${LOGIN_LABEL}`, 'i');
 /** Matches a login label that precedes an account name, allowing a few extra words before the `:` or `=`. */
-const LOGIN_BEFORE = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*$`, 'i');
+const ENDS_IN_LOGIN_LABEL = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*$`, 'i');
 
 /** Default passwords of devices and images. */
 const DEFAULT_PASSWORD =
@@ -36,19 +36,19 @@ const DEFAULT_PASSWORD =
  */
 const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i');
 
-function isPasswordInPair({ value, rest, before, lead }: Candidate): boolean {
-  if (isHarmless(value, rest) || NO_PASSWORD.test(value)) return false;
-  const isKnownAccount = KNOWN_ACCOUNT.test(before);
-  if (LOGIN_BEFORE.test(lead) || (isKnownAccount && LOGIN.test(lead)))
-    return looksLikePassword(value) || standsAlone(value, rest);
+function isPasswordInPair({ value, rest: restOfLine, before: account, lead: textBeforeAccount }: Candidate): boolean {
+  if (isHarmless(value, restOfLine) || NO_PASSWORD.test(value)) return false;
+  const isKnownAccount = KNOWN_ACCOUNT.test(account);
+  if (ENDS_IN_LOGIN_LABEL.test(textBeforeAccount) || (isKnownAccount && MENTIONS_LOGIN.test(textBeforeAccount)))
+    return looksLikePassword(value) || standsAlone(value, restOfLine);
   if (!isKnownAccount) return false;
-  const isInBrackets = lead.endsWith('(') && rest.startsWith(')', value.length);
+  const isInBrackets = textBeforeAccount.endsWith('(') && restOfLine.startsWith(')', value.length);
   return looksLikePassword(value) || DEFAULT_PASSWORD.test(value) || isInBrackets;
 }
 
 /** Whether the value ends its line, apart from closing punctuation or a trailing comment. */
-function standsAlone(value: string, rest: string): boolean {
-  return /^["'`*_)\]»”“]*(?:$|[.,;(<]|- )/.test(rest.slice(value.length).trimStart());
+function standsAlone(value: string, restOfLine: string): boolean {
+  return /^["'`*_)\]»”“]*(?:$|[.,;(<]|- )/.test(restOfLine.slice(value.length).trimStart());
 }
 
 /** Matches passwords in prose, such as `pw x`, `the password is x` or `iLO Administrator x`. */
@@ -74,9 +74,9 @@ const WEAK_PASSWORD = /\d.{3}|.{3}\d|^(?:root|test)$/i;
  * Whether a word in a sentence looks like a password. The test is looser after `is` or `set to`, where well-known passwords and
  * most words with a digit qualify.
  */
-function isProsePassword({ value, rest, before }: Candidate): boolean {
-  const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
-  if (isHarmless(value, rest)) return false;
+function isProsePassword({ value, rest: restOfLine, before: label }: Candidate): boolean {
+  const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(label);
+  if (isHarmless(value, restOfLine)) return false;
   if (looksLikePassword(value)) return true;
   return followsVerb && (WEAK_PASSWORD.test(value) || DEFAULT_PASSWORD.test(value));
 }
@@ -86,7 +86,12 @@ export function scrubLogins(text: string): Scrubbed {
   if (!ANY_LABEL.test(text)) return pairs;
   const prose = applyScrubbers(pairs.text, [
     (part) => hideAfterPrefix(part, QUOTED, ({ value }) => !isHarmless(value)),
-    (part) => hideAfterPrefix(part, WITH_USER, ({ value, rest }) => !isHarmless(value, rest) && standsAlone(value, rest)),
+    (part) =>
+      hideAfterPrefix(
+        part,
+        WITH_USER,
+        ({ value, rest: restOfLine }) => !isHarmless(value, restOfLine) && standsAlone(value, restOfLine),
+      ),
     (part) => hideAfterPrefix(part, PROSE_PASSWORD, isProsePassword),
   ]);
   return { text: prose.text, redacted: pairs.redacted + prose.redacted };

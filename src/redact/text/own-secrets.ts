@@ -87,8 +87,8 @@ export function ownSecretPatterns(secrets: readonly string[]): OwnSecretPatterns
     }
     const isUuid = UUID.test(secret);
     const characters = [...secret];
-    const atoms = characters.map((c) => (isUuid && c === '-' ? `${characterPattern(c)}?` : characterPattern(c)));
-    caseless.push(atoms.join(''));
+    const characterPatterns = characters.map((c) => (isUuid && c === '-' ? `${characterPattern(c)}?` : characterPattern(c)));
+    caseless.push(characterPatterns.join(''));
     if (secret.length < MIN_ENCODED_LENGTH) continue;
     caseless.push(characters.map((c) => (isUuid && c === '-' ? `${hexPattern(c)}?` : hexPattern(c))).join(''));
     const spellings = new Set([secret, secret.toLowerCase(), secret.toUpperCase()]);
