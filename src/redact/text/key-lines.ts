@@ -70,14 +70,15 @@ export function findPrivateKeyLines(lines: Lines): ReadonlySet<number> {
   // The last index that the latest BEGIN line can reach, or -1 if no key is open.
   let openUntil = -1;
   for (const [index, line] of lines.entries()) {
-    if (line === undefined || (index > openUntil && !mayShowKey(line))) continue;
+    const isInsideKey = index <= openUntil;
+    if (line === undefined || (!isInsideKey && !mayShowKey(line))) continue;
+    // Three things give a part away: an END line below it, a BEGIN line above it, or a full-width line just before it.
     if (closesPrivateKey(line) && !line.includes('-----BEGIN')) {
       for (const part of findPartsBeforeEnd(lines, previousEnd, index)) keyLines.add(part);
       keyLines.add(index);
       previousEnd = index;
       openUntil = -1;
-    }
-    if (index <= openUntil && onlyWordAt(lines, index).length >= MIN_KEY_PART_CHARS) keyLines.add(index);
+    } else if (isInsideKey && onlyWordAt(lines, index).length >= MIN_KEY_PART_CHARS) keyLines.add(index);
     if (opensPrivateKey(line)) openUntil = index + MAX_KEY_LINES;
     const isFullWidth = scrubKeyLine(line).redacted > 0;
     const lastPart = isFullWidth ? findLastPartAfter(lines, index) : undefined;

@@ -60,8 +60,10 @@ function indentedBlockEnd(text: string, nameAt: number, lineEnd: number): number
   let end = lineEnd;
   line.lastIndex = lineEnd;
   for (let match = line.exec(text); match !== null; match = line.exec(text)) {
-    if (match[1] === undefined) continue;
-    if (match[1].length <= indent) break;
+    const [, lineIndent] = match;
+    const isBlank = lineIndent === undefined;
+    if (isBlank) continue;
+    if (lineIndent.length <= indent) break;
     end = line.lastIndex;
   }
   return end;

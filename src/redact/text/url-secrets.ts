@@ -53,32 +53,39 @@ export function scrubUrls(text: string): Scrubbed {
     redacted += 1;
     return `${scheme}${REDACTED}@`;
   });
-  const out = withoutPasswords.replace(URL_PATTERN, (_url, scheme: string, rest: string) => {
-    let tail = rest;
-    let prefix = '';
-    const info = USER_INFO.exec(tail)?.[0];
-    if (info !== undefined && isSecretUserInfo(info, scheme)) {
-      // If the password contains an `@`, the previous step has already redacted part of it, so don't count it twice.
-      if (!info.startsWith(REDACTED)) redacted += 1;
-      prefix = `${REDACTED}@`;
-      tail = tail.slice(info.length);
-    }
-    for (const pattern of SECRET_PATHS) {
-      const hidden = tail.replace(pattern, `$1${REDACTED}`);
-      if (hidden !== tail) {
-        redacted += 1;
-        tail = hidden;
-        break;
-      }
-    }
-    tail = tail.replace(/[?#].*/, (parameters) => {
-      const query = scrubParameters(parameters);
-      redacted += query.redacted;
-      return query.text;
-    });
-    return scheme + prefix + tail;
+  const out = withoutPasswords.replace(URL_PATTERN, (_url, scheme: string, afterScheme: string) => {
+    const result = scrubAfterScheme(scheme, afterScheme);
+    redacted += result.redacted;
+    return scheme + result.text;
   });
   return { text: out, redacted };
+}
+
+function scrubAfterScheme(scheme: string, afterScheme: string): Scrubbed {
+  const userInfo = USER_INFO.exec(afterScheme)?.[0];
+  if (userInfo === undefined || !isSecretUserInfo(userInfo, scheme)) return scrubPathAndQuery(afterScheme);
+  const { text, redacted } = scrubPathAndQuery(afterScheme.slice(userInfo.length));
+  // If the password contains an `@`, `scrubUrls` has hidden and counted its first part already.
+  return { text: `${REDACTED}@${text}`, redacted: userInfo.startsWith(REDACTED) ? redacted : redacted + 1 };
+}
+
+function scrubPathAndQuery(address: string): Scrubbed {
+  const withoutWebhookPath = hideWebhookPath(address);
+  let redacted = withoutWebhookPath === address ? 0 : 1;
+  const text = withoutWebhookPath.replace(/[?#].*/, (parameters) => {
+    const query = scrubParameters(parameters);
+    redacted += query.redacted;
+    return query.text;
+  });
+  return { text, redacted };
+}
+
+function hideWebhookPath(address: string): string {
+  for (const pattern of SECRET_PATHS) {
+    const hidden = address.replace(pattern, `$1${REDACTED}`);
+    if (hidden !== address) return hidden;
+  }
+  return address;
 }
 
 /** Whether a URL's userinfo, with its `@`, has yet to be hidden. Over HTTP, even a bare user name can be a token. */
