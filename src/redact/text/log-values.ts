@@ -51,6 +51,7 @@ const USER_AND_PASSWORD = /^[\w.@-]+:[^:]+$/;
 function isSecretAssignment(candidate: Candidate): boolean {
   const { before: nameAndSeparator, rest: restOfLine, value } = candidate;
   const name = leadingName(nameAndSeparator);
+  // A name is `secret` (password), `suspect` (key, session), an `identifier` (digest, serial) or `unknown`.
   const meaning = classifyValueName(name);
   if (meaning === 'secret') return mayBeSecret(candidate) && !isWorkingDirectory(nameAndSeparator + restOfLine, 0);
   // In lower case, `key=` and `auth=` often name a setting or a method.
@@ -98,6 +99,7 @@ function isSecretWord(value: string, lead: string, isCommand: boolean): boolean 
   // What follows a percent sign or a path is the rest of an escape or of that path.
   if (isPath(value) || lead.endsWith('%') || ENDS_IN_PATH.test(lead)) return false;
   const word = value.replace(/={1,2}$/, '');
+  // There are two degrees of looking generated: a token is like base64, and a merely random word may be a digest or a UUID.
   const minTokenChars = isCommand ? 10 : 16;
   const isToken = looksLikeToken(word, minTokenChars);
   if (!isToken && !looksRandom(word, MIN_RANDOM_CHARS)) return false;

@@ -115,6 +115,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   VALUE_END.lastIndex = start;
   const value = text.slice(start, VALUE_END.exec(text)?.index);
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
+  // A secret can contain spaces, so the whole line is hidden for a passphrase, and after a `label:` that starts its line.
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
   // Exclude trailing brackets from the secret, on the assumption that they were opened before the value.
   const secret = isWholeLine ? line.replace(AFTER_CELL, '').trimEnd() : value.replace(TRAILING_BRACKETS, '');

@@ -44,6 +44,7 @@ function base64Patterns(text: string): string[] {
   const bytes = Buffer.from(text, 'utf8');
   return [0, 1, 2].map((offset) => {
     const encoded = Buffer.concat([Buffer.alloc(offset), bytes]).toString('base64');
+    // Each base64 character holds 6 bits. Keep those whose bits all come from the text, and none from the filler or padding.
     const first = offset === 0 ? 0 : offset + 1;
     const end = Math.floor(((offset + bytes.length) * 8) / 6);
     // Wrapped base64 has line breaks in it.

@@ -62,6 +62,7 @@ function argsSpan(text: string, start: number): Span {
     return { start: valueStart, end: valueStart + length };
   }
   for (const { index, 0: word } of text.slice(start, end).matchAll(SHELL_WORD)) {
+    // A value in single quotes is one shell word, so the first word ends it.
     if (quote === "'") return { start: valueStart, end: start + index + word.replace(CLOSING_SINGLE_QUOTE, '').length };
     if (NEXT_SETTING.test(word)) return { start: valueStart, end: start + index - 1 };
   }

@@ -68,6 +68,7 @@ export function scrubTables(text: string): Scrubbed {
   for (const [i, row] of rows.entries()) {
     const next = rows[i + 1];
     const cells = columns === undefined ? [] : splitCells(text, row, columns.separator);
+    // A row that isn't part of the current table may be the header of a new one.
     if (columns === undefined || cells.length !== columns.count) {
       columns = next === undefined ? undefined : parseHeader(text, row, next);
       continue;
