@@ -173,11 +173,11 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
     return isAccepted ? other !== 'accept' : other === 'accept';
   });
   const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
-  const doubts = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
+  const uncertainSteps = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
   const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
-  if (doubts.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: exceptions.length > 0 };
-  const why = doubts.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
-  const unless = `if ${doubts.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
+  if (uncertainSteps.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: exceptions.length > 0 };
+  const why = uncertainSteps.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
+  const unless = `if ${uncertainSteps.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
   return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(asUndecided) };
 }
 

@@ -128,8 +128,8 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   if (isOn === undefined)
     return singleStepResult(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
   if (!isOn) return singleStepResult(level, 'firewall option', 'unfiltered', "the node's firewall is off");
-  const implicit = applyBlacklist(level, facts);
-  if (implicit?.outcome === 'drop') return implicit;
+  const prefilter = applyBlacklist(level, facts);
+  if (prefilter?.outcome === 'drop') return prefilter;
   if (rules === undefined || options === undefined)
     return singleStepResult(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
   if (nic === undefined && rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined))
@@ -141,7 +141,7 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
     );
   const policy = policyOf(options, 'policy_in', 'DROP');
   const result = walkChain({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
-  return withBlacklistCaveat(afterImplicit(implicit, result), facts);
+  return withBlacklistCaveat(afterPrefilter(prefilter, result), facts);
 }
 
 function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
@@ -160,21 +160,21 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   if (side.nicFirewall === false)
     return singleStepResult(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
-  const implicit = direction === 'in' ? applyBlacklist(level, facts) : applyIpFilter(level, side);
+  const prefilter = direction === 'in' ? applyBlacklist(level, facts) : applyIpFilter(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
-  if (direction === 'in' && side.nicFirewall === true && implicit?.outcome === 'drop') return implicit;
+  if (direction === 'in' && side.nicFirewall === true && prefilter?.outcome === 'drop') return prefilter;
   if (options === undefined)
     return singleStepResult(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
-  if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, direction === 'in' ? implicit : undefined);
+  if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, direction === 'in' ? prefilter : undefined);
   if (side.nicFirewall === undefined)
     return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (isAllowedDhcp(options, direction, facts.packet))
     return singleStepResult(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
-  if (implicit !== undefined && implicit.outcome !== 'unknown') return implicit;
+  if (prefilter !== undefined && prefilter.outcome !== 'unknown') return prefilter;
   if (side.rules === undefined) return singleStepResult(level, 'rules', 'unknown', "the guest's rules can't be read");
   const policy = direction === 'in' ? policyOf(options, 'policy_in', 'DROP') : policyOf(options, 'policy_out', 'ACCEPT');
-  return afterImplicit(
-    implicit,
+  return afterPrefilter(
+    prefilter,
     walkChain({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts),
   );
 }
@@ -196,11 +196,11 @@ function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResu
  * Combines the result of the rules with that of the implicit filter before them (the blacklist or the IP filter), which may
  * or may not have dropped the packet.
  */
-function afterImplicit(implicit: LevelResult | undefined, result: LevelResult): LevelResult {
-  if (implicit === undefined || (blocks(result) && !result.hasExceptions))
-    return { ...result, steps: [...(implicit?.steps ?? []), ...result.steps] };
-  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${implicit.by}` : implicit.by;
-  return { ...implicit, by, steps: [...implicit.steps, ...result.steps].map(asUndecided) };
+function afterPrefilter(prefilter: LevelResult | undefined, result: LevelResult): LevelResult {
+  if (prefilter === undefined || (blocks(result) && !result.hasExceptions))
+    return { ...result, steps: [...(prefilter?.steps ?? []), ...result.steps] };
+  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${prefilter.by}` : prefilter.by;
+  return { ...prefilter, by, steps: [...prefilter.steps, ...result.steps].map(asUndecided) };
 }
 
 /**

@@ -81,9 +81,9 @@ function judgeGateway(
   const { nic } = end;
   if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isGuestsNode ? 'maybe' : 'no';
   const { interfaces } = network;
-  const isListed = interfaces.some(({ name }) => name === nic.bridge);
+  const isNodeBridge = interfaces.some(({ name }) => name === nic.bridge);
   const zone = zoneOf(nic.bridge, sdn);
-  if (isGuestsNode && !isListed && zone === undefined) return 'maybe';
+  if (isGuestsNode && !isNodeBridge && zone === undefined) return 'maybe';
   if (!isGuestsNode && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
   const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
   const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
@@ -96,8 +96,8 @@ function judgeGateway(
   if (verdict !== undefined) return verdict;
 
   // If the guest's network doesn't leave its node, that node may be the way out.
-  const isEnclosed = isListed ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
-  return isGuestsNode && isEnclosed ? 'maybe' : 'no';
+  const staysOnNode = isNodeBridge ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
+  return isGuestsNode && staysOnNode ? 'maybe' : 'no';
 }
 
 /** Compares a node's addresses with a guest's gateway and network. Undefined if they show nothing. */

@@ -59,14 +59,15 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
   const family = 'range' in question.source ? question.source.range.family : familyOf(target, firewalls.from?.firewall);
   const nics = nicsOf(target, question.nic).slice(0, MAX_NICS);
   const traces = nics.flatMap((nic) => {
-    const senders = firewalls.from === undefined ? [undefined] : sendersFor(nic, firewalls.from.firewall).slice(0, MAX_NICS);
-    return senders.map((sender): TracedNic => {
-      const facts = factsFor(question, firewalls, family, nic, sender);
+    const sendingNics =
+      firewalls.from === undefined ? [undefined] : sendingNicsFor(nic, firewalls.from.firewall).slice(0, MAX_NICS);
+    return sendingNics.map((sendingNic): TracedNic => {
+      const facts = factsFor(question, firewalls, family, nic, sendingNic);
       return {
         nic: nic?.key ?? '?',
         bridge: nic?.bridge,
         addresses: addressesOf(target, nic, family),
-        from: sender?.key,
+        from: sendingNic?.key,
         result: tracePath(facts),
       };
     });
@@ -87,13 +88,13 @@ export function traceToNode(connection: TracedConnection, firewalls: NodePathRea
   const { node, interfaces, own: nodeLevel, datacenter } = firewalls.to;
   const sender = firewalls.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
-  const senders = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
+  const sendingNics = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
   const traces = entrancesOf(firewalls.to, connection.nic, family).flatMap(({ nic, addresses }) =>
-    senders.map((from): TracedNic => {
-      const facts = factsBeforeTarget(connection, firewalls, family, from, addresses, undefined);
+    sendingNics.map((sendingNic): TracedNic => {
+      const facts = factsBeforeTarget(connection, firewalls, family, sendingNic, addresses, undefined);
       const isOn = nodeLevel && levelEnabled('node', nodeLevel.options);
       const to = { node, nic, isOn, rules: nodeRules(firewalls.to, firewalls.names, facts.packet), options: datacenter?.options };
-      return { nic: nic ?? '?', bridge: undefined, addresses, from: from?.key, result: tracePath({ ...facts, to }) };
+      return { nic: nic ?? '?', bridge: undefined, addresses, from: sendingNic?.key, result: tracePath({ ...facts, to }) };
     }),
   );
   return {
@@ -165,7 +166,7 @@ function unpluggedOf({ network }: GuestFirewall): readonly string[] {
 }
 
 /** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
-function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
+function sendingNicsFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
   const senderNics = nicsOf(sender, undefined);
   const sameNetwork = senderNics.filter(
     (candidate) => candidate !== undefined && nic !== undefined && candidate.bridge === nic.bridge && candidate.vlan === nic.vlan,
@@ -196,10 +197,10 @@ function factsFor(
   firewalls: PathReading,
   family: Family,
   nic: GuestNic | undefined,
-  sender: GuestNic | undefined,
+  sendingNic: GuestNic | undefined,
 ): PathFacts {
   const target = toGuestEnd(firewalls.to.firewall, nic, family);
-  const facts = factsBeforeTarget(question, firewalls, family, sender, target.cidrs.map(withoutPrefixLength), target);
+  const facts = factsBeforeTarget(question, firewalls, family, sendingNic, target.cidrs.map(withoutPrefixLength), target);
   return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, false) };
 }
 
@@ -212,14 +213,14 @@ function factsBeforeTarget(
   { source, proto, port }: TracedConnection,
   firewalls: Omit<PathReading, 'to'>,
   family: Family,
-  sender: GuestNic | undefined,
+  sendingNic: GuestNic | undefined,
   destination: readonly string[],
   target: GuestEnd | undefined,
 ): Omit<PathFacts, 'to'> {
   const ranges = (addresses: readonly string[]): readonly IpRange[] =>
     addresses.flatMap((address) => parseIpRange(address) ?? []);
   const { from, datacenterOn, groups, names } = firewalls;
-  const origin = from && toGuestEnd(from.firewall, sender, family);
+  const origin = from && toGuestEnd(from.firewall, sendingNic, family);
   const packet: Packet = {
     family,
     source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(withoutPrefixLength) ?? []),
@@ -230,7 +231,7 @@ function factsBeforeTarget(
   const crossedVnets = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(firewalls, end))));
   const vnets = [...crossedVnets].map((vnet) => ({ ...vnet, names }));
   const routers = routersOn({ packet, from: origin, to: target }, firewalls.routing);
-  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sender, packet, true), vnets, routers };
+  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sendingNic, packet, true), vnets, routers };
 }
 
 function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {

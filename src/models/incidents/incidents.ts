@@ -67,8 +67,8 @@ function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEven
   });
 }
 
-function isBoot({ after }: TimelineEvent): boolean {
-  return after !== undefined;
+function isBoot({ after: previousEnd }: TimelineEvent): boolean {
+  return previousEnd !== undefined;
 }
 
 function byRank(a: Incident, b: Incident): number {
@@ -114,8 +114,8 @@ export function isSerious({ grade, events }: Incident): boolean {
   return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
-function isOutage({ after, source, outage }: TimelineEvent): boolean {
-  return after === 'abrupt' || source === 'ha' || outage !== undefined;
+function isOutage({ after: previousEnd, source, outage }: TimelineEvent): boolean {
+  return previousEnd === 'abrupt' || source === 'ha' || outage !== undefined;
 }
 
 /** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
@@ -156,9 +156,9 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
 
 /** Returns the symptoms just before the node went down that can be the reason. */
 function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSymptom>[]): Symptoms<EventSymptom> | undefined {
-  const { after, wasQuiet, lastSeen } = boot;
+  const { after: previousEnd, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
-  if (after === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
+  if (previousEnd === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
   const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
     if (lines === undefined || !canEndNode(lines)) return false;
     // A fault only has to last until near the end; any other line must have begun then.

@@ -36,9 +36,9 @@ export async function readTakeovers(
 ): Promise<Reading<readonly Recovery[]>> {
   const fromTasks = takeoversIn(tasks);
   const fromOffline = await readTakeoversFromOffline(call, inventory, tasks);
-  const additional = fromOffline.data.filter(({ start }) => !fromTasks.some((other) => other.start === start));
+  const additional = fromOffline.data.filter(({ start: startTask }) => !fromTasks.some((other) => other.start === startTask));
   const takeovers = [...fromTasks, ...additional]
-    .filter(({ time, start }) => time >= since && mayBeRunByHa(start))
+    .filter(({ time, start: startTask }) => time >= since && mayBeRunByHa(startTask))
     .sort((a, b) => b.time - a.time);
   // Guests that left a node together form a batch, and one task log shows whether HA started them.
   const batches = [
@@ -48,10 +48,10 @@ export async function readTakeovers(
   ];
   const wasRunByHa = await readRunByHa(
     call,
-    batches.slice(0, MAX_TASK_LOGS).map(([{ start }]) => start),
+    batches.slice(0, MAX_TASK_LOGS).map(([{ start: startTask }]) => startTask),
   );
   // If somebody moved a configuration and then asked HA for the start, that was no recovery.
-  const haTakeovers = batches.filter(([{ start }]) => wasRunByHa.data.get(start.upid) === true).flat();
+  const haTakeovers = batches.filter(([{ start: startTask }]) => wasRunByHa.data.get(startTask.upid) === true).flat();
   return withGaps(
     haTakeovers.filter(({ start }) => !wasRequested(start, tasks)),
     fromOffline,
