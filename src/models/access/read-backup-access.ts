@@ -29,7 +29,8 @@ async function tryOneList(call: Call, isRefusalLikely: boolean): Promise<Reading
     // Likewise, ask about a guest for which the token lacks them.
     const listableVmids = await listedGuests(call, storage, inventory.guests);
     const guest = inventory.guests.find(({ vmid }) => !listableVmids.has(vmid));
-    if (guest === undefined && listableVmids.size > 0) continue;
+    const canListEveryGuest = guest === undefined && listableVmids.size > 0;
+    if (canListEveryGuest) continue;
     const list = await readStorageBackups(call, { node, storage, plugin, vmid: guest?.vmid });
     return list.problems.length > 0 ? { ...list, data: list.isRefused } : complete(list.isRefused === true);
   }

@@ -89,8 +89,12 @@ function mergeGrants(grants: readonly Grant[]): readonly Grant[] {
   for (const next of grants) {
     const key = next.lines.join('\n');
     const same = byCommands.get(key);
-    if (same === undefined || same.kind !== next.kind) {
-      byCommands.set(same === undefined ? key : `${key} ${next.kind}`, next);
+    if (same === undefined) {
+      byCommands.set(key, next);
+      continue;
+    }
+    if (same.kind !== next.kind) {
+      byCommands.set(`${key} ${next.kind}`, next);
       continue;
     }
     byCommands.set(key, {

@@ -33,7 +33,8 @@ export function useOfAcceptPolicy(
   const dropsForEveryone = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
   const isClosed = (entrance: readonly string[]): boolean =>
     coversEveryPort(dropsForEveryone.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
-  if (entrances.length === 0 ? isClosed([]) : entrances.every(isClosed)) return 'closed';
+  const unknownEntrance: readonly string[] = [];
+  if (entrances.length === 0 ? isClosed(unknownEntrance) : entrances.every(isClosed)) return 'closed';
   // An ACCEPT rule is pointless if no later rule would drop its traffic.
   const isPointless = (rule: FirewallRule, index: number): boolean => {
     const laterDrops = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');

@@ -166,12 +166,7 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
   const steps = [...earlier.map((evaluation) => evaluation.step), { ...step, decides: true }];
   const result = { level: step.level, outcome, by: decidedBy, steps };
   if (outcome === 'unknown') return { ...result, by: `${decidedBy} has an unknown action` };
-  const isAccepted = outcome === 'accept';
-  const opposed = earlier.filter(({ action = '' }) => {
-    const other = outcomeOf(action);
-    if (other === 'unknown') return true;
-    return isAccepted ? other !== 'accept' : other === 'accept';
-  });
+  const opposed = earlier.filter(({ action = '' }) => mayContradict(outcomeOf(action), outcome));
   const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
   const uncertainSteps = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
   const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
@@ -179,6 +174,12 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
   const why = uncertainSteps.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
   const unless = `if ${uncertainSteps.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
   return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(asUndecided) };
+}
+
+/** Whether one outcome may let a packet pass while the other stops it. */
+function mayContradict(other: Outcome, decided: Outcome): boolean {
+  if (other === 'unknown') return true;
+  return decided === 'accept' ? other !== 'accept' : other === 'accept';
 }
 
 function outcomeOf(action: string): Outcome {

@@ -92,11 +92,15 @@ export function ruleForStrangers(
   const packets = internetPackets({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
   return rules
     .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
-    .find((rule) =>
-      packets.some(
-        (packet) => matchRule({ ...rule, unknown: undefined }, { ...packet, dest }, names, 'in', undefined).result === 'match',
-      ),
-    );
+    .find((rule) => {
+      const withoutUnknownSettings = { ...rule, unknown: undefined };
+      return packets.some((packet) => matchesInbound(withoutUnknownSettings, { ...packet, dest }, names));
+    });
+}
+
+function matchesInbound(rule: FirewallRule, packet: Packet, names: FirewallNames): boolean {
+  const anyInterface = undefined;
+  return matchRule(rule, packet, names, 'in', anyInterface).result === 'match';
 }
 
 /** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
@@ -134,7 +138,7 @@ function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNa
   const anyTarget = { ...rule, dest: undefined };
   // Ports are much cheaper to compare than addresses.
   const packets = derive(service, internetPackets).filter((packet) => matchTraffic(rule, packet).result !== 'no-match');
-  return packets.some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
+  return packets.some((packet) => matchesInbound(anyTarget, packet, names));
 }
 
 function allPortsText({ proto }: FirewallRule): string {

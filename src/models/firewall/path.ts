@@ -83,11 +83,9 @@ export function tracePath(facts: PathFacts): PathResult {
     'node' in facts.to ? nodeLevel(facts.to, facts) : guestLevel(facts.to, 'in', facts),
   ];
   const verdict = verdictOf(levels);
-  if (
-    facts.datacenterOn === undefined &&
-    verdict.verdict !== 'unknown' &&
-    levels.some((level) => blocks(level) || level.hasExceptions)
-  ) {
+  const isDatacenterUnread = facts.datacenterOn === undefined;
+  const blocksAnySource = levels.some((level) => blocks(level) || level.hasExceptions);
+  if (isDatacenterUnread && blocksAnySource && verdict.verdict !== 'unknown') {
     const by = `can't tell whether the datacenter firewall is on; if it is: ${verdict.by}`;
     return { verdict: 'unknown', by, levels };
   }

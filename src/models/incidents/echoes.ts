@@ -16,16 +16,20 @@ const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started wi
  * it can show that the task hangs.
  */
 export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
-  const { grade, lines, node, vmid, time } = event;
+  const { grade, lines } = event;
   const line = lines?.example;
   if (line === undefined || lines?.count !== 1) return false;
   if (grade !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
-  if (!GUEST_STARTED.test(line)) {
-    const task = tasks.find(({ upid }) => line.includes(upid));
-    return [task?.start, task?.end].some(
-      (taskTime) => taskTime !== undefined && Math.abs(taskTime - lines.first) <= SAME_MOMENT_SECONDS,
-    );
-  }
+  return GUEST_STARTED.test(line) ? isDuringStartTask(event, tasks) : announcesTask(line, lines.first, tasks);
+}
+
+/** Whether a line names a task, and was logged as that task began or ended. */
+function announcesTask(line: string, loggedAt: number, tasks: readonly Task[]): boolean {
+  const task = tasks.find(({ upid }) => line.includes(upid));
+  return [task?.start, task?.end].some((time) => time !== undefined && Math.abs(time - loggedAt) <= SAME_MOMENT_SECONDS);
+}
+
+function isDuringStartTask({ node, vmid, time }: TimelineEvent, tasks: readonly Task[]): boolean {
   const starts = tasks.filter((task) => isTaskType(task, 'start') && task.node === node && taskVmid(task) === vmid);
   return starts.map(timeOfTask).some(({ from, to }) => from <= time && time <= to);
 }

@@ -35,7 +35,8 @@ type Sign = Pick<Fencing, 'node' | 'time' | 'isLogged' | 'recoveries'>;
  * @param takeovers the guests that HA started on another node without a migration, going by the tasks
  */
 export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
-  return [...groupByFencing(collectSigns(digests, takeovers))].map(([{ node, time }, signs]) => {
+  return groupByFencing(collectSigns(digests, takeovers)).map((signs) => {
+    const [{ node, time }] = signs;
     const nodeDigest = digests.find((digest) => digest.node === node);
     return {
       node,
@@ -64,16 +65,16 @@ function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recove
   ].sort((a, b) => a.time - b.time);
 }
 
-/** Groups the signs under the first sign of their fencing. */
-function groupByFencing(signs: readonly Sign[]): ReadonlyMap<Sign, readonly Sign[]> {
-  const firstSigns: Sign[] = [];
-  return groupBy(signs, (sign) => {
-    const first = firstSigns.findLast(({ node, time }) => node === sign.node && sign.time - time < MAX_FENCING_SECONDS);
-    // Only a guest's move joins an earlier sign. Each time that HA declares a node fenced is another fencing.
-    if (first !== undefined && sign.recoveries.length > 0) return first;
-    firstSigns.push(sign);
-    return sign;
-  });
+/** A guest's move joins a recent fencing of its node. Each time that HA declares a node fenced begins another. */
+function groupByFencing(signs: readonly Sign[]): readonly [Sign, ...Sign[]][] {
+  const groups: [Sign, ...Sign[]][] = [];
+  for (const sign of signs) {
+    const recent = groups.findLast(([first]) => first.node === sign.node && sign.time - first.time < MAX_FENCING_SECONDS);
+    const isGuestMove = sign.recoveries.length > 0;
+    if (recent !== undefined && isGuestMove) recent.push(sign);
+    else groups.push([sign]);
+  }
+  return groups;
 }
 
 /** Returns what the node itself logged in the minutes before it was fenced. */

@@ -50,9 +50,10 @@ const LAST_RANK = 100;
  */
 export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident[] {
   const fencings = events.filter(({ fencing }) => fencing !== undefined);
-  const traces = groupBy(events, (event) => findFencingBehind(event, fencings));
-  const nodeIncidents = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
-  const fencingIncidents = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
+  const byFencing = groupBy(events, (event) => findFencingBehind(event, fencings));
+  const withoutFencing = byFencing.get(undefined) ?? [];
+  const nodeIncidents = [...groupBy(withoutFencing, ({ node }) => node).values()].flatMap(incidentsOfNode);
+  const fencingIncidents = fencings.map((event) => incidentOfFencing(event, byFencing.get(event) ?? [], events));
   return groupBySharedPart([...fencingIncidents, ...nodeIncidents])
     .map(mergeIncidents)
     .sort(byRank);
@@ -69,6 +70,11 @@ function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEven
 
 function isBoot({ after: previousEnd }: TimelineEvent): boolean {
   return previousEnd !== undefined;
+}
+
+/** Whether an incident is a boot without a known cause. */
+function isBareBoot({ lead, boot }: Incident): boolean {
+  return lead === boot;
 }
 
 function byRank(a: Incident, b: Incident): number {
@@ -93,7 +99,7 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
 function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident {
   if (incidents.length === 1) return incidents[0];
   const ranked = incidents.toSorted(byRank);
-  const { lead } = ranked.find(({ lead, boot }) => lead !== boot) ?? incidents[0];
+  const { lead } = ranked.find((incident) => !isBareBoot(incident)) ?? incidents[0];
   const boot = incidents.find((candidate) => candidate.boot !== undefined)?.boot;
   const span = spanOf(incidents);
   return {
@@ -120,7 +126,9 @@ function isOutage({ after: previousEnd, source, outage }: TimelineEvent): boolea
 
 /** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
-  const problems = incidents.filter(({ lead, boot, grade }) => grade !== 'info' && (lead !== boot || boot.after === 'abrupt'));
+  const problems = incidents.filter(
+    (incident) => incident.grade !== 'info' && (!isBareBoot(incident) || incident.boot?.after === 'abrupt'),
+  );
   const [first] = problems;
   if (first === undefined || isSerious(first)) return first;
   return problems.find(({ grade, events }) => grade === 'error' && events.some(isOutage)) ?? first;
@@ -128,7 +136,7 @@ export function worstIncident(incidents: readonly Incident[]): Incident | undefi
 
 /** Returns the most important problem that isn't a boot. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
-  const problem = worstIncident(incidents.filter(({ lead, boot }) => lead !== boot));
+  const problem = worstIncident(incidents.filter((incident) => !isBareBoot(incident)));
   return problem && [problem.lead, ...problem.events].find(({ grade }) => grade !== 'info');
 }
 
@@ -140,10 +148,9 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   const groupsByNextBoot = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
   const causes = boots.map((boot) => findCauseOfBoot(boot, groupsByNextBoot.get(boot) ?? []));
   const others = [...groupsByNextBoot.values()].flat().filter((incident) => !causes.includes(incident));
-  return [
-    ...boots.map((boot, index) => incidentOfBoot(boot, causes[index])),
-    ...[...groupBy(others, ([{ event }]) => event).values()].map(toIncident),
-  ];
+  // Groups that the same event leads are recurrences of one incident.
+  const recurrences = [...groupBy(others, ([lead]) => lead.event).values()];
+  return [...boots.map((boot, index) => incidentOfBoot(boot, causes[index])), ...recurrences.map(toIncident)];
 }
 
 /** Returns a symptom for each time that an event came, because each can belong to another incident. */

@@ -40,23 +40,26 @@ export async function readTakeovers(
   const takeovers = [...fromTasks, ...additional]
     .filter(({ time, start: startTask }) => time >= since && mayBeRunByHa(startTask))
     .sort((a, b) => b.time - a.time);
-  // Guests that left a node together form a batch, and one task log shows whether HA started them.
-  const batches = [
-    ...groupBy(takeovers, ({ from, time }) =>
-      takeovers.find((other) => other.from === from && other.time - time < MAX_FENCING_SECONDS),
-    ).values(),
-  ];
+  // One task log for each batch shows whether HA started its guests.
+  const batches = groupLeavingTogether(takeovers);
   const wasRunByHa = await readRunByHa(
     call,
     batches.slice(0, MAX_TASK_LOGS).map(([{ start: startTask }]) => startTask),
   );
-  // If somebody moved a configuration and then asked HA for the start, that was no recovery.
   const haTakeovers = batches.filter(([{ start: startTask }]) => wasRunByHa.data.get(startTask.upid) === true).flat();
   return withGaps(
-    haTakeovers.filter(({ start }) => !wasRequested(start, tasks)),
+    // If somebody moved a configuration and then asked HA for the start, that was no recovery.
+    haTakeovers.filter(({ start: startTask }) => !wasRequested(startTask, tasks)),
     fromOffline,
     wasRunByHa,
   );
+}
+
+/** Groups the takeovers from one node at about one time, under the newest of them. */
+function groupLeavingTogether(newestFirst: readonly Takeover[]) {
+  const newestOfBatch = ({ from, time }: Takeover) =>
+    newestFirst.find((other) => other.from === from && other.time - time < MAX_FENCING_SECONDS);
+  return [...groupBy(newestFirst, newestOfBatch).values()];
 }
 
 function wasRequested({ id, start = 0 }: Task, tasks: readonly Task[]): boolean {

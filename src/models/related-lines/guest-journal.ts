@@ -44,19 +44,12 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
   const dependencyComplaints = complaintsIn(lines.below).filter(
     ({ category }) => category !== 'chronic' || past.problemTimes.length > 0,
   );
-  const stoppedAt = digest.guestStops.get(guest.vmid);
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
-  const errorOnsets = guestComplaints.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const problemTimes = [...past.problemTimes, ...unexpectedStopPeriods(stoppedAt, past), ...errorOnsets];
-  const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
+  const coincidingLines = findCoincidingLines(lines.ofNode, allProblemTimes(digest, guestComplaints, past), past);
   const bootLines = boot === undefined ? [] : linesOfBlockingBoot(digest, boot.time, past);
-  // The node's lines mustn't repeat those that are listed already.
-  const complaints = [...guestComplaints, ...dependencyComplaints];
-  const nodeLines = distinctLines([...complaints, ...bootLines, ...coincidingLines]).filter(
-    (group) => !complaints.includes(group),
-  );
+  const nodeLines = withoutRepeats([...bootLines, ...coincidingLines], [...guestComplaints, ...dependencyComplaints]);
   return {
     /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
     own: guestComplaints.filter((group) => !repeatsTaskStatus(group, tasks)),
@@ -74,6 +67,17 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
     /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.after === 'abrupt' ? boot : undefined,
   };
+}
+
+/** Adds the problems that the journal shows to those known already: an unexpected stop, and the start of each error. */
+function allProblemTimes(digest: Digest, complaints: readonly LineGroup[], past: GuestPast): readonly Period[] {
+  const errorOnsets = complaints.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
+  return [...past.problemTimes, ...unexpectedStopPeriods(digest.guestStops.get(past.guest.vmid), past), ...errorOnsets];
+}
+
+/** Drops the lines that repeat each other, or one that is listed already. */
+function withoutRepeats(lines: readonly LineGroup[], listed: readonly LineGroup[]): readonly LineGroup[] {
+  return distinctLines([...listed, ...lines]).filter((group) => !listed.includes(group));
 }
 
 /** Returns the node's problems at these times and, for a VM, the kernel's lines about an unidentified VM. */
@@ -101,9 +105,11 @@ function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: Gue
 
 /** Returns the problems of the node's boot if the guest should have started since, and hasn't. */
 function linesOfBlockingBoot(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
-  const starts = guest.status === 'stopped' ? failedStartsSince(boot, tasks) : undefined;
-  if (starts === undefined) return [];
-  return starts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, starts) : [];
+  if (guest.status !== 'stopped') return [];
+  const failedStarts = failedStartsSince(boot, tasks);
+  const hasStartedSince = failedStarts === undefined;
+  if (hasStartedSince) return [];
+  return failedStarts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, failedStarts) : [];
 }
 
 /** Whether the line reports a kill or a crash of the guest. Only a VM is one process; a container survives losing one. */
