@@ -1,3 +1,8 @@
+/**
+ * A `Read` is one kind of data that this program reads: it needs `any` of some privileges `on` an ACL path. Its `Reach`
+ * says where the token holds them: on `all` objects there, on all `except` some, on `some` or on `none`.
+ */
+
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';

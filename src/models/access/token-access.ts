@@ -1,3 +1,9 @@
+/**
+ * Compares a token's privileges with what this program reads. An area, such as backups, has several reads: kinds of data
+ * that each need a privilege. PVEAuditor covers the `core` reads. A privilege is `held` on `all` objects, on all `except`
+ * some, on `some` or on `none`.
+ */
+
 import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
 import { type Effect, effectOf, isAudit } from '../../pve/api/privileges.ts';

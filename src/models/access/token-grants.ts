@@ -1,3 +1,9 @@
+/**
+ * Builds the `pveum` commands that give a token what it lacks. A read is a kind of data that needs `any` of some privileges
+ * (the first is recommended) `on` an ACL path. Of an area's reads that the token can't fully make, `lacks` has those that
+ * PVEAuditor covers, and `couldSee` the others.
+ */
+
 import { isDeepStrictEqual } from 'node:util';
 import { holds } from '../../api/permissions.ts';
 import { allowsChanges, isAudit } from '../../pve/api/privileges.ts';
@@ -225,8 +231,8 @@ function aclLines(
 }
 
 /**
- * Returns the roles for a new ACL entry. An entry below `/` overrides inherited roles, so they must be granted again. PVEAuditor is
- * included too, so that the suggested commands can be run in any order.
+ * Returns the roles for a new ACL entry, and adds any caveats to `notes`. An entry below `/` overrides inherited roles, so
+ * they must be granted again. PVEAuditor is included too, so that the suggested commands can be run in any order.
  */
 function rolesToGrant(
   role: string,
@@ -240,6 +246,7 @@ function rolesToGrant(
     const current = effectiveRoles(facts.acl, principal, path);
     if (current.own && current.roles.includes('NoAccess'))
       notes.add(`NoAccess for ${principal.id} on ${path} must be removed first, because it overrides every other role.`);
+    // `own` means that the principal has an entry on this very path. The new roles then add to it, and override nothing.
     if (current.own) return wanted.filter((name) => name === role || !current.roles.includes(name));
     return [...new Set([...current.roles.filter((name) => name !== 'NoAccess'), ...wanted])];
   }

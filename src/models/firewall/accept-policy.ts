@@ -61,7 +61,8 @@ function coversEveryPort(rules: readonly FirewallRule[]): boolean {
 /** Whether `accept` is there to let some of the sources through that `drop` keeps out. */
 function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
   const [dropped, accepted] = [drop, accept].map(({ source }) => (source === undefined ? undefined : rangesOf(source, names)));
-  // An inner network may be limited to a few ports, but nobody opens a port for the members of a block list.
+  // An ACCEPT for everyone is an exception only to a drop of private addresses: an inner network may be limited to a few
+  // ports, but nobody opens a port for the members of a block list.
   if (accept.source === undefined) return dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
   if (dropped === undefined || accepted === undefined) return true;
   return accepted.some((range) => relationToAny(range, dropped) !== 'outside');

@@ -117,6 +117,7 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
   if (rules === undefined) return note('ignored', 'invalid rule: there is no such group');
   if (rules === 'hidden') return note('unknown', "the group's rules can't be read");
   if (rules.length === 0) return note('no-match', 'the group is empty');
+  // The interface has been checked above, and a group's rules see only the datacenter's aliases and IP sets.
   const groupChain = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
   return rules
     .flatMap((inner) =>

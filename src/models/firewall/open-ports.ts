@@ -136,7 +136,7 @@ function internetPackets(service: Service): readonly Packet[] {
 
 function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const anyTarget = { ...rule, dest: undefined };
-  // Ports are much cheaper to compare than addresses.
+  // Filter by port first, which is much cheaper than by address. `derive` caches each service's packets.
   const packets = derive(service, internetPackets).filter((packet) => matchTraffic(rule, packet).result !== 'no-match');
   return packets.some((packet) => matchesInbound(anyTarget, packet, names));
 }

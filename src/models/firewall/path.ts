@@ -1,4 +1,8 @@
-/** Decides whether a packet gets through. A level is one place that can filter it: a guest's interface, a VNet, or a node. */
+/**
+ * Decides whether a packet gets through. A level is one place that can filter it: a guest's interface, a VNet, or a node.
+ * Each level has an `outcome`, explained in `by`, and together they give the path's `verdict`. Before a level's rules, a
+ * prefilter can drop the packet: the datacenter's blacklist inbound, and the guest's IP filter outbound.
+ */
 
 import { boolOf } from '../../api/lenient.ts';
 import type { FirewallOptions, FirewallRule } from '../../pve/firewall/read-rules.ts';
@@ -191,8 +195,8 @@ function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResu
 }
 
 /**
- * Combines the result of the rules with that of the implicit filter before them (the blacklist or the IP filter), which may
- * or may not have dropped the packet.
+ * Combines the result of the rules with an inconclusive prefilter, if there is one. The outcome is then unknown, unless the
+ * rules block the packet anyway.
  */
 function afterPrefilter(prefilter: LevelResult | undefined, result: LevelResult): LevelResult {
   if (prefilter === undefined || (blocks(result) && !result.hasExceptions))

@@ -59,6 +59,7 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
   const family = 'range' in question.source ? question.source.range.family : familyOf(target, firewalls.from?.firewall);
   const nics = nicsOf(target, question.nic).slice(0, MAX_NICS);
   const traces = nics.flatMap((nic) => {
+    // An address range has no interfaces, so it is traced once, with `undefined`.
     const sendingNics =
       firewalls.from === undefined ? [undefined] : sendingNicsFor(nic, firewalls.from.firewall).slice(0, MAX_NICS);
     return sendingNics.map((sendingNic): TracedNic => {
@@ -273,6 +274,7 @@ function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names:
   const allowed = [...(set === 'missing' ? [] : set), ...configuredEntries];
   // An empty filter drops everything, whichever address the guest has.
   if (allowed.length === 0) return 'no';
+  // Look the address up in the completed set, in place of the configured one.
   const verdict = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
   return verdict === 'missing' ? undefined : verdict;
 }

@@ -144,6 +144,7 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   const boots = events.filter(isBoot);
   const notable = events.filter(({ grade, outage }) => grade !== 'info' || outage !== undefined);
   const symptoms = notable.filter((event) => !isBoot(event)).flatMap(symptomsOf);
+  // Symptoms are grouped only between two boots. The key `undefined` holds those since the last boot.
   const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
   const groupsByNextBoot = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
   const causes = boots.map((boot) => findCauseOfBoot(boot, groupsByNextBoot.get(boot) ?? []));
