@@ -45,15 +45,15 @@ function withoutBinPath(program: string): string {
  */
 function endOfKnownPart(command: string): number | undefined {
   let expectsProgram = true;
-  let end = 0;
+  let wordEnd = 0;
   for (const { 0: word, index } of command.matchAll(WORD)) {
-    if (COMMAND_SEPARATOR.test(command.slice(end, index))) expectsProgram = true;
-    end = index + word.length;
+    if (COMMAND_SEPARATOR.test(command.slice(wordEnd, index))) expectsProgram = true;
+    wordEnd = index + word.length;
     if (!expectsProgram || LAUNCHERS.has(withoutBinPath(word)) || LAUNCHER_ARGUMENT.test(word)) continue;
     const valueAt = word.indexOf('=') + 1;
     if (valueAt > 0 && HARMLESS.test(word.slice(valueAt))) continue;
     if (valueAt > 0) return index + valueAt;
-    if (!KNOWN_TOOLS.has(withoutBinPath(word)) && !LXC_OWN_HOOK.test(word)) return end;
+    if (!KNOWN_TOOLS.has(withoutBinPath(word)) && !LXC_OWN_HOOK.test(word)) return wordEnd;
     expectsProgram = false;
   }
   return undefined;

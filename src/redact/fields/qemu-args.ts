@@ -50,13 +50,13 @@ type IsPartShown = (option: string, part: string, isFirst: boolean) => boolean;
 /** Keeps the names of known options, passes their values through `redact`, and hides every other word. */
 function redactOptions(args: string, redact: (option: string, word: string) => string): Scrubbed {
   const shown: string[] = [];
-  let option: string | undefined;
+  let optionAwaitingValue: string | undefined;
   for (const [word] of args.matchAll(SHELL_WORD)) {
     const name = /^--?([A-Za-z][\w-]*)$/.exec(word)?.[1];
     const isOption = name !== undefined && QEMU_OPTIONS.has(name);
     if (isOption) shown.push(word);
-    else shown.push(option === undefined ? REDACTED : redact(option, word));
-    option = isOption && !SWITCHES.has(name) ? name : undefined;
+    else shown.push(optionAwaitingValue === undefined ? REDACTED : redact(optionAwaitingValue, word));
+    optionAwaitingValue = isOption && !SWITCHES.has(name) ? name : undefined;
   }
   const text = mergeMarkers(shown).join(' ');
   return { text, redacted: text.split(REDACTED).length - 1 };

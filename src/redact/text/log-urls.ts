@@ -59,7 +59,7 @@ const PATH_AND_PUNCTUATION = /^(.*?)([)\].,;:]{0,4})$/;
 
 function scrubPaths(line: string): Scrubbed {
   let redacted = 0;
-  const hide = (): string => {
+  const countAndHide = (): string => {
     redacted += 1;
     return REDACTED;
   };
@@ -67,15 +67,15 @@ function scrubPaths(line: string): Scrubbed {
     // The paths of Proxmox's API hold only names and ids.
     if (STORAGE_SCHEME.test(scheme) || afterOrigin.startsWith('/api2/')) return url;
     const minRandomChars = host.includes('.') ? 16 : 8;
-    const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, minRandomChars);
+    const isHostToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, minRandomChars);
     const [, path = '', punctuation = ''] = PATH_AND_PUNCTUATION.exec(afterOrigin) ?? [];
     // JSON can escape slashes.
     const separator = path.includes('\\/') ? '\\/' : '/';
     const segments = path.split(separator);
     const shown = segments.map((segment, index) =>
-      !segment.includes('[redacted') && isSecretSegment(segments, index) ? hide() : segment,
+      !segment.includes('[redacted') && isSecretSegment(segments, index) ? countAndHide() : segment,
     );
-    return (hasToken ? origin.replace(host, hide) : origin) + shown.join(separator) + punctuation;
+    return (isHostToken ? origin.replace(host, countAndHide) : origin) + shown.join(separator) + punctuation;
   });
   return { text, redacted };
 }
@@ -86,8 +86,8 @@ const PARAMETER = /((?:[?&]|&amp;|\\u0026)[\w.%-]{1,64}=|(?<=\w|\/)\?(?![\w.%-]{
 const HARMLESS_PARAMETER =
   /^(?:digest|csum|checksum|sha\d+|fingerprint|upid|volid|volume|file(?:name)?|file-name|node|iface|ref|commit)$/i;
 
-function isSecretValue({ value, before }: Candidate): boolean {
-  const name = /([\w.%-]{1,64})=$/.exec(before)?.[1] ?? '';
+function isSecretValue({ value, before: nameAndEquals }: Candidate): boolean {
+  const name = /([\w.%-]{1,64})=$/.exec(nameAndEquals)?.[1] ?? '';
   if (isSecretParameter(name)) return true;
   const decoded = decodePercent(value);
   if (HARMLESS_PARAMETER.test(name) || UPID_OR_LABELLED_DIGEST.test(decoded)) return false;
