@@ -51,8 +51,9 @@ function endOfKnownPart(command: string): number | undefined {
     wordEnd = index + word.length;
     if (!expectsProgram || LAUNCHERS.has(withoutBinPath(word)) || LAUNCHER_ARGUMENT.test(word)) continue;
     const valueAt = word.indexOf('=') + 1;
-    if (valueAt > 0 && HARMLESS.test(word.slice(valueAt))) continue;
-    if (valueAt > 0) return index + valueAt;
+    const isAssignment = valueAt > 0;
+    if (isAssignment && HARMLESS.test(word.slice(valueAt))) continue;
+    if (isAssignment) return index + valueAt;
     if (!KNOWN_TOOLS.has(withoutBinPath(word)) && !LXC_OWN_HOOK.test(word)) return wordEnd;
     expectsProgram = false;
   }

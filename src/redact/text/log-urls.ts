@@ -43,13 +43,16 @@ function isSecretSegment(segments: readonly string[], index: number): boolean {
   const before = segments.slice(Math.max(0, index - 3), index);
   if (UPID_OR_LABELLED_DIGEST.test(segment)) return false;
   if (FILE_NAME.test(segment)) return segment.split('.').some((part) => looksLikeToken(part, MIN_TOKEN_CHARS));
-  if (/^[\da-f-]+$/i.test(segment) && before.some((name) => TAKES_DIGEST.test(name))) return false;
-  if (DIGEST.test(segment) && FILE_NAME.test(segments.at(-1) ?? '')) return false;
+  const isLabelledDigest = /^[\da-f-]+$/i.test(segment) && before.some((name) => TAKES_DIGEST.test(name));
+  if (isLabelledDigest) return false;
+  const isDigestInFilePath = DIGEST.test(segment) && FILE_NAME.test(segments.at(-1) ?? '');
+  if (isDigestInFilePath) return false;
   // Home Assistant and others let people choose a webhook's id, and it is the only credential.
   if (before.at(-1) === 'webhook' && segment.length >= MIN_WEBHOOK_ID_CHARS) return true;
   if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
+  const followsHost = index === 1;
   // A short segment counts only where a key is likely, because an abbreviation looks just as random.
-  const isLikelyPlace = (index === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
+  const isLikelyPlace = (followsHost && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
   const minRandomChars = isLikelyPlace ? 6 : 8;
   return looksRandom(segment, minRandomChars) || looksLikeToken(segment, MIN_TOKEN_CHARS);
 }
