@@ -49,6 +49,7 @@ function endOfKnownPart(command: string): number | undefined {
   for (const { 0: word, index } of command.matchAll(WORD)) {
     if (COMMAND_SEPARATOR.test(command.slice(wordEnd, index))) expectsProgram = true;
     wordEnd = index + word.length;
+    // Only programs are examined. Skip a known tool's arguments, and launchers, after which the program is still to come.
     if (!expectsProgram || LAUNCHERS.has(withoutBinPath(word)) || LAUNCHER_ARGUMENT.test(word)) continue;
     const valueAt = word.indexOf('=') + 1;
     const isAssignment = valueAt > 0;

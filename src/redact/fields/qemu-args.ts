@@ -84,7 +84,7 @@ function redactValue(option: string, word: string, isShown: IsPartShown): string
   const shown: string[] = [];
   for (const [index, part] of value.split(',').entries()) {
     shown.push(isShown(option, part, index === 0) ? part : (NAMED_KEY.exec(part)?.[0] ?? '') + REDACTED);
-    // What follows a quote may still be inside it.
+    // Drop the remaining parts after a quote, because they may still be inside it.
     if (/["'\\]/.test(part)) break;
   }
   const text = mergeMarkers(shown).join();
