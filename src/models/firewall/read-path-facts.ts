@@ -239,12 +239,12 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
   ]);
   const { data, ...networkGaps } = network;
   // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
-  const failed = !data.nicsKnown || networkGaps.problems.length > 0;
+  const hasReadFailed = !data.nicsKnown || networkGaps.problems.length > 0;
   const addressGaps =
-    failed || networkGaps.why === undefined
+    hasReadFailed || networkGaps.why === undefined
       ? NO_GAPS
       : { ...networkGaps, why: networkGaps.why.map((why) => `guest ${vmid}: ${why}`) };
-  return withGaps({ guest, network: data, ...firewall.data, addressGaps }, failed ? networkGaps : NO_GAPS, firewall);
+  return withGaps({ guest, network: data, ...firewall.data, addressGaps }, hasReadFailed ? networkGaps : NO_GAPS, firewall);
 }
 
 async function readNamedSets(

@@ -60,7 +60,7 @@ export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pat
   return [
     ...storages.map(storagePattern),
     ...claimedDevices(config).flatMap((claim) =>
-      hostAddressesOf(claim, host).flatMap((place) => devicePatterns(claim.key, place, host)),
+      hostAddressesOf(claim, host).flatMap((hostAddress) => devicePatterns(claim.key, hostAddress, host)),
     ),
     ...hostPaths(config).flatMap(({ device }) => pathPatterns(device, host)),
   ];
@@ -81,11 +81,11 @@ function hostAddressesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: 
   return [properties.get('path') ?? properties.get('host') ?? ''];
 }
 
-function devicePatterns(key: string, place: string, host: HostNames): readonly Pattern[] {
-  if (place.startsWith('/')) return pathPatterns(place, host);
-  if (key.startsWith('hostpci')) return place.split(';').flatMap(pciPatterns);
+function devicePatterns(key: string, hostAddress: string, host: HostNames): readonly Pattern[] {
+  if (hostAddress.startsWith('/')) return pathPatterns(hostAddress, host);
+  if (key.startsWith('hostpci')) return hostAddress.split(';').flatMap(pciPatterns);
   if (!key.startsWith('usb')) return [];
-  const id = place.toLowerCase().replaceAll('0x', '');
+  const id = hostAddress.toLowerCase().replaceAll('0x', '');
   return usbPatterns(host.usbPorts.get(id) ?? id);
 }
 
@@ -106,7 +106,7 @@ function pciPatterns(address: string): readonly Pattern[] {
   const [, domain = '0000', bus, slot = '', func] = PCI_ADDRESS.exec(address) ?? [];
   if (bus === undefined) return [];
   const devicePattern = `${bus}:${slot}\\.${func ?? '\\d'}`;
-  const physical = physicalPatterns(bus, slot, Number(func ?? 0));
+  const physical = physicalFunctionPatterns(bus, slot, Number(func ?? 0));
   // The IOMMU leaves out the domain, and Nvidia's driver the function.
   return [`(?:${domain}:|\\[)(?:${[devicePattern, ...physical].join('|')})`, `PCI:${domain}:${bus}:${slot}\\)`];
 }
@@ -115,7 +115,7 @@ function pciPatterns(address: string): readonly Pattern[] {
 const MAX_PORTS = 4;
 
 /** Matches the physical function behind what may be a virtual one, since both stop together. It is the first on its card. */
-function physicalPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
+function physicalFunctionPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
   // The chipset's slots hold unrelated devices, except for the CPU's graphics.
   if (bus === '00') return slot === '02' ? ['00:02\\.0'] : [];
   const isPort = slot === '00' && func < MAX_PORTS;
