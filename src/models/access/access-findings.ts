@@ -415,10 +415,9 @@ export function administrators(facts: AccessFacts): readonly string[] {
   const resolution = resolutionOf(facts);
   return (facts.users ?? []).flatMap((user) => {
     if (whyUserIsBlocked(user, facts.now) !== undefined) return [];
-    // `undefined` stands for the user itself.
-    const userAndTokens = [undefined, ...user.tokens.filter((token) => whyTokenIsBlocked(token, facts.now) === undefined)];
-    return userAndTokens.flatMap((token) =>
-      highestLevel(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
-    );
+    const isAdministrator = (token?: AccessToken): boolean => highestLevel(facts, resolution, user, token) === 'has admin rights';
+    const activeTokens = user.tokens.filter((token) => whyTokenIsBlocked(token, facts.now) === undefined);
+    const tokenIds = activeTokens.filter(isAdministrator).map(({ id }) => id);
+    return isAdministrator() ? [user.user, ...tokenIds] : tokenIds;
   });
 }

@@ -59,7 +59,7 @@ export function createResolution(input: ResolutionInput): Resolution {
 
   function rolesWithoutPools(principal: string, path: string): readonly RoleGrant[] {
     let current: readonly RoleGrant[] = [];
-    const groups = principal.includes('!') ? [] : (input.groupsOf.get(principal) ?? []);
+    const groups = isToken(principal) ? [] : (input.groupsOf.get(principal) ?? []);
     for (const level of levelsOf(path)) {
       const rows = entries.get(level);
       if (rows === undefined) continue;
@@ -95,7 +95,7 @@ export function createResolution(input: ResolutionInput): Resolution {
   }
 
   function privileges(principal: string, path: string): HeldPrivileges {
-    if (!principal.includes('!')) return principal === ROOT ? rootPrivileges : fromRoles(principal, path);
+    if (!isToken(principal)) return principal === ROOT ? rootPrivileges : fromRoles(principal, path);
     const token = input.tokens.get(principal);
     if (token === undefined) return NOTHING;
     const userPrivileges = privileges(token.user, path);
@@ -103,6 +103,10 @@ export function createResolution(input: ResolutionInput): Resolution {
   }
 
   return { roles, privileges };
+}
+
+function isToken(principal: string): boolean {
+  return principal.includes('!');
 }
 
 /** Returns a path and all its ancestors: `/a/b` gives `/`, `/a`, `/a/b`. */
