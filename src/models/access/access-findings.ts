@@ -65,14 +65,15 @@ function relevantPrivileges(resolution: Resolution, id: string, path: string): r
 
 /**
  * Whether the user seems to exist only to own tokens, as the guides of Terraform and of monitoring tools recommend. The API
- * doesn't show whether a user has a password, so any sign of a login counts against it.
+ * doesn't show whether a user has a password, so any sign of a person counts against it: a name, an address or a second
+ * factor.
  */
 function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessUser): boolean {
   if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
   // The users of any other realm come from a directory or an identity provider, where they have a login.
   if (user.realm !== 'pve' && user.realm !== 'pam') return false;
   if (user.legacyKeys || facts.tfa?.some((entry) => entry.user === user.user && entry.enabled.length > 0)) return false;
-  // Privileges that no token has can only be used by logging in.
+  // Some token must be as powerful as the user, because privileges that no token has can only be used by logging in.
   const level = highestLevel(facts, resolution, user);
   return user.tokens.some((token) => highestLevel(facts, resolution, user, token) === level);
 }

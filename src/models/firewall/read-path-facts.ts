@@ -1,3 +1,8 @@
+/**
+ * Reads the firewall settings along a packet's path, in rounds that each depend on the one before: the two ends, the VNets
+ * and routing nodes between them, the security groups that their rules use, and then the IP sets that all those rules name.
+ */
+
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
 import {
   attempt,
@@ -238,7 +243,8 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
     }),
   ]);
   const { data, ...networkGaps } = network;
-  // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
+  // The gaps of a failed read are always reported. If the live addresses merely weren't queried, the reason goes into
+  // `addressGaps`, to be mentioned only if the verdict depends on them.
   const hasReadFailed = !data.nicsKnown || networkGaps.problems.length > 0;
   const addressGaps =
     hasReadFailed || networkGaps.why === undefined

@@ -52,10 +52,10 @@ export function partsOf({ event, from, to }: Period & { readonly event: Timeline
     ...(lines?.names.filter((name) => name.startsWith('osd.')) ?? []),
     ...(isOfCorosync(lines) ? ['corosync'] : []),
   ];
-  // A complaint that has gone on for days would absorb everything that happens meanwhile.
+  // Everyday lines (`isOld`) link nothing: a complaint that has gone on for days would absorb all that happens meanwhile.
   const daemonParts = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
   const guestParts = isLead && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
-  // Guests of one node that fail together, in the very same words, do so for one reason.
+  // The message counts as a part too: guests of one node that fail together, in the very same words, do so for one reason.
   const isOfGuestLine = guestParts.length > 0 && lines?.example !== undefined;
   const messageParts = isOfGuestLine ? [{ key: `line on ${node}: ${lines.example}`, from, to: from }] : [];
   return [...storageParts, ...daemonParts, ...guestParts, ...messageParts];

@@ -114,7 +114,10 @@ function pciPatterns(address: string): readonly Pattern[] {
 /** A card's first functions are its ports. */
 const MAX_PORTS = 4;
 
-/** Matches the physical function behind what may be a virtual one, since both stop together. It is the first on its card. */
+/**
+ * Matches the first function of a card, if the address may be one of its virtual functions (SR-IOV), since both stop
+ * together.
+ */
 function physicalFunctionPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
   // The chipset's slots hold unrelated devices, except for the CPU's graphics.
   if (bus === '00') return slot === '02' ? ['00:02\\.0'] : [];
@@ -149,7 +152,7 @@ function folderPatterns(path: string): readonly Pattern[] {
   if (parts.length === 0) return [];
   const units = parts.map((_, depth) => parts.slice(0, depth + 1).map((part) => part.replaceAll('-', '\\x2d')));
   const folder = `/${parts.join('/')}`;
-  // What lies below such a folder is mostly another mount, which a bind mount leaves out.
+  // For a folder such as `/mnt`, longer paths don't match: they are mostly other mounts, which a bind mount leaves out.
   const holdsMounts = parts.length === 1 || folder === '/mnt/pve';
   const end = holdsMounts ? String.raw`(?![\w-]|[./]\w)` : String.raw`(?![\w-]|\.\w)`;
   return [`(?<![\\w/])${escapedForPattern(folder)}${end}`, ...units.map((unit) => wholeNamePattern(`${unit.join('-')}.mount`))];
