@@ -31,10 +31,10 @@ export interface HiddenGroup {
   readonly paths: readonly string[];
 }
 
-const PLACES = ['node', 'storage', 'vmid'] as const;
+const PLACE_FIELDS = ['node', 'storage', 'vmid'] as const;
 
 /** Words a problem, with `<node>`, `<storage>` or `<vmid>` instead of its own name for each of the given parts of its location. */
-function wordWithPlaceholders({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACES)[number][]) {
+function wordWithPlaceholders({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACE_FIELDS)[number][]) {
   const names = new Map<Variable, string>(
     blanked.flatMap((part) => (where[part] === undefined ? [] : [[part, `${where[part]}`]])),
   );
@@ -53,14 +53,14 @@ function placeKey(where: Where): (string | number)[] {
 /** Merges identical problems from different locations. The result doesn't depend on the input order. */
 export function groupProblems(problems: readonly ReadProblem[]): ProblemGroup[] {
   const groups = groupBy(problems, (problem) => {
-    const { message, needs = '' } = wordWithPlaceholders(problem, PLACES);
+    const { message, needs = '' } = wordWithPlaceholders(problem, PLACE_FIELDS);
     return JSON.stringify([problem.kind, message, needs]);
   });
   return [...groups.entries()]
     .sort(([a], [b]) => byText(a, b))
     .map(([, members]) => {
       const [first] = members.sort((a, b) => compareSortKeys(placeKey(a.where), placeKey(b.where)));
-      const differing = PLACES.filter((part) => members.some(({ where }) => where[part] !== first.where[part]));
+      const differing = PLACE_FIELDS.filter((part) => members.some(({ where }) => where[part] !== first.where[part]));
       return { kind: first.kind, ...wordWithPlaceholders(first, differing), places: members.map(({ where }) => where) };
     });
 }
@@ -150,7 +150,7 @@ export function countKinds(groups: readonly ProblemGroup[]): string {
   const counts = new Map<string, number>();
   for (const group of groups) counts.set(group.kind, (counts.get(group.kind) ?? 0) + group.places.length);
   return [...counts.entries()]
-    .sort(([a, x], [b, y]) => y - x || byText(a, b))
+    .sort(([kindA, countA], [kindB, countB]) => countB - countA || byText(kindA, kindB))
     .map(([kind, count]) => `${kind} ${count}`)
     .join(', ');
 }

@@ -21,12 +21,12 @@ const MAX_REASON_CHARS = 100;
 /**
  * Puts outages before the headline, and their advice first in the next steps. Other unexpected gaps follow the headline.
  *
- * @param isLate true if the call has no time left
+ * @param isOutOfTime true if the call has no time left
  */
 export function addGapsToHeadline<O extends OutputSpec>(
   answer: Answer<O>,
   product: Pick<Product, 'filtersBy'>,
-  isLate = false,
+  isOutOfTime = false,
 ): Answer<O> {
   const unmentioned = subtractGaps(weighGaps(answer).unexpectedGaps, answer.gapsInHeadline ?? NO_GAPS);
   const outages = answer.outages ?? outagesBehind(unmentioned.problems);
@@ -34,7 +34,7 @@ export function addGapsToHeadline<O extends OutputSpec>(
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));
   // Rows that are left for the next page aren't among the gaps, so running out of time is mentioned separately.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
-  if (isLate && isUnfinished && answer.gapsInHeadline === undefined) gapSentences.add(OUT_OF_TIME);
+  if (isOutOfTime && isUnfinished && answer.gapsInHeadline === undefined) gapSentences.add(OUT_OF_TIME);
   const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...gapSentences];
   return {
     ...answer,
@@ -64,7 +64,8 @@ export function lagSentences(outages: readonly Outage[]): readonly string[] {
 /** Words the gaps, except for those that follow from `outages`, which the headline already has. */
 function describeGaps(gaps: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
   const unreachableNodes = nodesLostTo(outages);
-  const isCoveredByOutage = ({ broken, where }: ReadProblem): boolean => broken !== undefined || unreachableNodes.has(where.node);
+  const isCoveredByOutage = ({ broken: underlyingOutage, where }: ReadProblem): boolean =>
+    underlyingOutage !== undefined || unreachableNodes.has(where.node);
   const failed = gaps.problems.filter(
     (problem) => !isCoveredByOutage(problem) && !problem.hasFallback && !isNotApplicable(problem),
   );
@@ -83,9 +84,9 @@ function failureSentences(problems: readonly ReadProblem[]): readonly string[] {
   const nodesOf = (subset: readonly ReadProblem[]) => sortedNames(subset.flatMap(({ where }) => where.node ?? []));
   const offline = nodesOf(problems.filter(({ isOffline }) => isOffline));
   const others = problems.filter(({ where: { node = '' } }) => !offline.includes(node));
-  const isLate = others.every(({ kind }) => kind === 'timeout');
+  const areAllTimeouts = others.every(({ kind }) => kind === 'timeout');
   return [
     ...(offline.length === 0 ? [] : [`${namesOrCount(offline, 'node')} ${offline.length === 1 ? 'is' : 'are'} offline`]),
-    ...(others.length === 0 ? [] : [unreadSentence(unreadText(others), isLate ? 'timed out' : 'failed')]),
+    ...(others.length === 0 ? [] : [unreadSentence(unreadText(others), areAllTimeouts ? 'timed out' : 'failed')]),
   ];
 }

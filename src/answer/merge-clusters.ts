@@ -84,7 +84,7 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     };
   };
   const { notes, ...opening } = mergeOpening(answered, failed);
-  const gapsIn = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
+  const mergeGapsOfKind = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
     mergeGaps(...answered.map(({ cluster, answer }) => labelGaps(cluster, answer[key] ?? NO_GAPS)));
   return {
     ...opening,
@@ -94,9 +94,9 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     sections: Object.fromEntries(mergeSections(({ sections }) => sections)),
     inText: mergeOverrides('inText'),
     inExport: mergeOverrides('inExport'),
-    gaps: mergeGaps(gapsIn('gaps'), failureGaps(failed)),
-    essentialGaps: gapsIn('essentialGaps'),
-    incidentalGaps: gapsIn('incidentalGaps'),
+    gaps: mergeGaps(mergeGapsOfKind('gaps'), failureGaps(failed)),
+    essentialGaps: mergeGapsOfKind('essentialGaps'),
+    incidentalGaps: mergeGapsOfKind('incidentalGaps'),
     notes: [...notes, ...answered.flatMap(({ cluster, answer }) => (answer.notes ?? []).map((note) => `${cluster}: ${note}`))],
     next: answered.flatMap(({ cluster, answer }) =>
       (answer.next ?? []).map((step) => withClusterArgument(cluster, String(step))),
@@ -257,7 +257,7 @@ function labelRow(cluster: string, row: Row): Row {
 }
 
 /** Returns the sort key element for a cluster. The `@` prefix distinguishes it from the key's other elements. */
-function clusterPart(cluster: string): string {
+function clusterKeyPart(cluster: string): string {
   return `@${cluster}`;
 }
 
@@ -273,7 +273,7 @@ function mergePages(perCluster: readonly ClusterData<Paged<Row>>[], { after, lim
   const beyond = { before: 0, behind: 0 };
   const ends: SortKey[] = [];
   for (const { cluster, data } of perCluster) {
-    const page = pageOf<Row>({ ...data, key: (row) => [...data.key(row), clusterPart(cluster)] }, { after, limit });
+    const page = pageOf<Row>({ ...data, key: (row) => [...data.key(row), clusterKeyPart(cluster)] }, { after, limit });
     for (const { row, key } of page.rows) keys.set(labelRow(cluster, row), key);
     beyond.before += page.before;
     beyond.behind += page.available - page.rows.length;
@@ -286,27 +286,27 @@ function mergePages(perCluster: readonly ClusterData<Paged<Row>>[], { after, lim
 }
 
 function mergeUnfinished(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
-  const keys = new Map<Row, SortKey>();
+  const keyByRow = new Map<Row, SortKey>();
   let earliestEnd: { readonly after: SortKey; readonly why: string } | undefined;
   for (const { cluster, data } of perCluster) {
-    for (const row of data.rows) keys.set(labelRow(cluster, row), [...data.key(row), clusterPart(cluster)]);
-    const end = endOf(cluster, data);
+    for (const row of data.rows) keyByRow.set(labelRow(cluster, row), [...data.key(row), clusterKeyPart(cluster)]);
+    const end = findStopPosition(cluster, data);
     if (end !== undefined && (earliestEnd === undefined || compareSortKeys(end.after, earliestEnd.after) < 0)) earliestEnd = end;
   }
   return {
-    rows: [...keys.keys()],
-    key: (row) => keys.get(row) ?? [],
+    rows: [...keyByRow.keys()],
+    key: (row) => keyByRow.get(row) ?? [],
     // If a cluster was only partly read, end the page where its rows end. Otherwise the next page would skip its remaining rows.
     ...(earliestEnd === undefined ? {} : { unfinished: earliestEnd }),
   };
 }
 
 /** If a cluster was only partly read, returns the position where reading stopped, as a sort key for the merged table. */
-function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
+function findStopPosition(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
   const end = foldKey(unfinished.after);
   const endsOnRow = rows.some((row) => compareFolded(foldKey(key(row)), end) === 0);
-  return { after: endsOnRow ? [...end, clusterPart(cluster)] : end, why: `cluster ${cluster}: ${unfinished.why}` };
+  return { after: endsOnRow ? [...end, clusterKeyPart(cluster)] : end, why: `cluster ${cluster}: ${unfinished.why}` };
 }
 
 /**
@@ -322,7 +322,7 @@ export function resumeAt(after: SortKey | undefined, cluster: string): SortKey |
   const part = after[clusterIndex];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;
   const rowKey = after.slice(0, clusterIndex);
-  const order = byText(clusterPart(cluster), part);
+  const order = byText(clusterKeyPart(cluster), part);
   if (order === 0) return orNone([...rowKey, ...after.slice(clusterIndex + 1)]);
   // Ties are broken by cluster. If this cluster comes after the cursor's cluster, it may still have unshown rows with the same key,
   // so resume just before that key.

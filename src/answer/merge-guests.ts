@@ -33,9 +33,9 @@ function mergedSectionName(name: string, { form }: SectionSpec): string {
   return name === 'guest' ? 'guest_details' : `${name}_by_guest`;
 }
 
-export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): Answer {
-  const answered = parts.flatMap(({ vmid, data }) => (data === undefined ? [] : [{ vmid, answer: data }]));
-  const notFound = parts.filter(({ problems }) => problems.some(({ kind }) => kind === 'not-found'));
+export function mergeGuests(output: OutputSpec, guestAnswers: readonly GuestAnswer[]): Answer {
+  const answered = guestAnswers.flatMap(({ vmid, data }) => (data === undefined ? [] : [{ vmid, answer: data }]));
+  const notFound = guestAnswers.filter(({ problems }) => problems.some(({ kind }) => kind === 'not-found'));
   const sections = Object.entries(output).flatMap(([name, spec]) => {
     const perGuest = answered.flatMap(({ vmid, answer }) => {
       const data: unknown = answer.sections[name];
@@ -45,13 +45,13 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
   });
   return {
     output: multiGuestOutput(output),
-    headline: `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} guests${verdictsOf(answered)}.`,
+    headline: `${answered.length === guestAnswers.length ? '' : `${answered.length} of `}${guestAnswers.length} guests${verdictsOf(answered)}.`,
     sections: {
       guests: answered.map(({ vmid, answer }) => ({ vmid, guest: summaryOf(answer) })),
       ...Object.fromEntries(sections),
     },
-    gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
-    essentialGaps: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.essentialGaps ?? [])),
+    gaps: mergeGaps(...guestAnswers, ...answered.map(({ answer }) => answer.gaps)),
+    essentialGaps: mergeGaps(...guestAnswers, ...answered.flatMap(({ answer }) => answer.essentialGaps ?? [])),
     // Keeps unknown guests from being reported as missing data: the headline's count already shows that they are left out.
     gapsInHeadline: notFound.length === 0 ? undefined : mergeGaps(...notFound),
     incidentalGaps: mergeGaps(...answered.flatMap(({ answer }) => answer.incidentalGaps ?? [])),
@@ -71,21 +71,26 @@ function verdictsOf(answered: readonly { readonly vmid: number; readonly answer:
 /**
  * Like `mergeGuests`, but a page holds as many whole guests as fit, and the rest follow behind a cursor.
  *
- * @param before how many of the requested guests precede `parts`; the cursor holds this number
+ * @param earlierCount how many of the requested guests precede `parts`; the cursor holds this number
  */
-export function pageOfGuests(output: OutputSpec, parts: readonly GuestAnswer[], before: number): Answer {
-  const rows = parts.flatMap(({ data }, i) => (data === undefined ? [] : [{ guest: summaryOf(data), position: before + i + 1 }]));
+export function pageOfGuests(output: OutputSpec, guestAnswers: readonly GuestAnswer[], earlierCount: number): Answer {
+  const rows = guestAnswers.flatMap(({ data }, i) =>
+    data === undefined ? [] : [{ guest: summaryOf(data), position: earlierCount + i + 1 }],
+  );
   const firstGuests = (count: number): Pick<Answer, 'sections' | 'notes'> => {
     const shown = rows.slice(0, count);
-    const { sections, notes } = mergeGuests(output, parts.slice(0, (shown.at(-1)?.position ?? before) - before));
+    const { sections, notes } = mergeGuests(
+      output,
+      guestAnswers.slice(0, (shown.at(-1)?.position ?? earlierCount) - earlierCount),
+    );
     const key = (row: Readonly<Record<string, unknown>>) => [Number(row['position'])];
     return { sections: { ...sections, guests: { rows: shown, key, beyond: { before: 0, behind: rows.length - count } } }, notes };
   };
-  const merged = mergeGuests(output, parts);
+  const merged = mergeGuests(output, guestAnswers);
   return {
     ...merged,
     ...firstGuests(rows.length),
-    headline: before === 0 ? merged.headline : `${before + parts.length} guests.`,
+    headline: earlierCount === 0 ? merged.headline : `${earlierCount + guestAnswers.length} guests.`,
     *shorter() {
       for (let count = rows.length - 1; count > 0; count -= 1) yield firstGuests(count);
     },

@@ -57,21 +57,21 @@ export function pageOf<R>(
 ): Page<R> {
   const { after } = options;
   if (paged.ordered === true && paged.unfinished === undefined) return pageOfOrdered(paged, options);
-  const end = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
+  const lastReadKey = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
   // If reading stopped early, save any rows beyond that point for the next page. Otherwise the cursor would skip the unread rows.
-  const all = numberDuplicates(sortByKey(paged.rows, (row) => paged.key(row))).filter(
-    ({ key }) => end === undefined || compareFolded(key, end) <= 0,
+  const sortedRows = numberDuplicates(sortByKey(paged.rows, (row) => paged.key(row))).filter(
+    ({ key }) => lastReadKey === undefined || compareFolded(key, lastReadKey) <= 0,
   );
-  const afterCursor = after === undefined ? all : all.filter(({ key }) => compareFolded(key, after) > 0);
+  const afterCursor = after === undefined ? sortedRows : sortedRows.filter(({ key }) => compareFolded(key, after) > 0);
   const beyond = paged.beyond ?? { before: 0, behind: 0 };
-  const before = Math.max(beyond.before + all.length - afterCursor.length, options.before ?? 0);
+  const before = Math.max(beyond.before + sortedRows.length - afterCursor.length, options.before ?? 0);
   const available = afterCursor.length + beyond.behind;
   return {
     rows: afterCursor.slice(0, Math.max(1, options.limit ?? afterCursor.length)),
     available,
     before,
     of: before + available,
-    unfinished: end === undefined ? undefined : { after: end, why: paged.unfinished?.why ?? '' },
+    unfinished: lastReadKey === undefined ? undefined : { after: lastReadKey, why: paged.unfinished?.why ?? '' },
   };
 }
 
@@ -83,14 +83,17 @@ function pageOfOrdered<R>(
   const { rows } = paged;
   const pageSize = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
-  const first = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
+  const firstAfterCursor = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
   // Rows with equal keys are numbered to make them unique. Start at the first of these rows, so that they get the same numbers on
   // every page.
-  const last = rows[first - 1];
-  const from = last === undefined ? first : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(last)) >= 0);
-  const candidates = numberDuplicates(rows.slice(from, first + pageSize).map((row) => ({ row, key: keyOf(row) })));
+  const cursorRow = rows[firstAfterCursor - 1];
+  const firstDuplicate =
+    cursorRow === undefined ? firstAfterCursor : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(cursorRow)) >= 0);
+  const candidates = numberDuplicates(
+    rows.slice(firstDuplicate, firstAfterCursor + pageSize).map((row) => ({ row, key: keyOf(row) })),
+  );
   const afterCursor = after === undefined ? candidates : candidates.filter(({ key }) => compareFolded(key, after) > 0);
-  const before = from + candidates.length - afterCursor.length;
+  const before = firstDuplicate + candidates.length - afterCursor.length;
   return {
     rows: afterCursor.slice(0, pageSize),
     available: rows.length - before,

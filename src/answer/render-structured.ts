@@ -46,8 +46,8 @@ function convertNumber(kind: Kind, value: number): number | string | undefined {
 /** Truncates a list and limits each item to `cap` characters. Omitted items are counted in a final `+N more`. */
 function listValue(items: readonly string[], cap: number): string[] {
   const maxItems = Math.max(3, Math.floor(cap / 10));
-  const shown = items.slice(0, maxItems).map((item) => oneLine(item, cap));
-  return items.length > maxItems ? [...shown, `+${items.length - maxItems} more`] : shown;
+  const keptItems = items.slice(0, maxItems).map((item) => oneLine(item, cap));
+  return items.length > maxItems ? [...keptItems, `+${items.length - maxItems} more`] : keptItems;
 }
 
 /** Converts a cell to its column's type. A value of the wrong type is omitted, so that the data always matches its schema. */
@@ -95,7 +95,7 @@ function jsonSize(value: unknown): number {
 /** One top-level property of the answer. `value(shown)` returns its content, truncated to `shown` rows or lines. */
 interface Block extends Part {
   readonly key: string;
-  value(shown: number): unknown;
+  value(count: number): unknown;
 }
 
 /** @param sizes JSON length of each row, line or entry, including separators; those that could never fit are omitted */
@@ -103,7 +103,7 @@ function block(
   key: string,
   weight: number,
   sizes: readonly number[],
-  value: (shown: number) => unknown,
+  value: (count: number) => unknown,
   { units = sizes.length, minUnits = 0 }: { readonly units?: number; readonly minUnits?: number } = {},
 ): Block {
   // `fixedChars` is the length of the key and brackets (`"key":[],`). `noticeChars` is the space to reserve in the answer's `shown` field in
@@ -115,12 +115,12 @@ function listBlock<T>(
   key: string,
   weight: number,
   items: readonly T[],
-  total: number,
+  maxChars: number,
   build: (item: T) => unknown,
   minUnits = 0,
 ): Block {
   const size = (value: unknown): number => jsonSize(value) + 1;
-  const values = buildUpTo(total, items, build, size);
+  const values = buildUpTo(maxChars, items, build, size);
   return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length, minUnits });
 }
 
@@ -129,14 +129,14 @@ function pairBlock(key: string, pairs: readonly Pair[]): Block {
   return block(key, WEIGHT.section, sizes, (count) => Object.fromEntries(pairs.slice(0, count)));
 }
 
-function sectionBlock(section: Section, total: number, rowMax: number): Block {
+function sectionBlock(section: Section, maxChars: number, rowMax: number): Block {
   const key = sectionKey(section.name);
   switch (section.form) {
     case 'table': {
       const build = (row: Row) => rowObject(section.columns, row, rowMax);
       // A table that spans pages shows at least one row, so that paging advances.
-      if (section.page !== undefined) return listBlock(key, WEIGHT.pagedTable, section.rows, total, build, 1);
-      return listBlock(key, WEIGHT.section, section.rows, total, build, section.skipped === undefined ? 0 : 1);
+      if (section.page !== undefined) return listBlock(key, WEIGHT.pagedTable, section.rows, maxChars, build, 1);
+      return listBlock(key, WEIGHT.section, section.rows, maxChars, build, section.skipped === undefined ? 0 : 1);
     }
     case 'record':
       return pairBlock(key, rowPairs(section.columns, section.row, Math.min(rowMax, 1000)));

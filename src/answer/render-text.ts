@@ -50,10 +50,10 @@ function limitsOf(options: RenderOptions) {
 
 /** A section of text that can be truncated. `lines(n)` renders it with only its first n rows or lines. */
 interface Block extends Part {
-  lines(shown: number): readonly string[];
+  lines(count: number): readonly string[];
 }
 
-interface ListParts {
+interface BlockContent {
   readonly weight: number;
   readonly head?: readonly string[];
   /** The lines of the list. The caller may leave out trailing lines that could never fit in the character budget. */
@@ -63,7 +63,7 @@ interface ListParts {
   /** Number of lines that are always shown. */
   readonly minUnits?: number;
   /** Returns the truncation notice that follows the first `shown` lines. */
-  readonly more?: (shown: number) => string;
+  readonly more?: (count: number) => string;
   /** Wraps the lines in a header and footer, whose combined length is `wrapping`. */
   readonly wrap?: (lines: readonly string[]) => readonly string[];
   readonly wrapping?: number;
@@ -74,16 +74,16 @@ function lineSize(line: string): number {
   return line.length + 1;
 }
 
-function block(parts: ListParts): Block {
-  const { weight, head = [], lines, units = lines.length, minUnits = 0, more, wrap = (all) => all, wrapping = 0 } = parts;
+function block(content: BlockContent): Block {
+  const { weight, head = [], lines, units = lines.length, minUnits = 0, more, wrap = (all) => all, wrapping = 0 } = content;
   return {
     weight,
     fixedChars: head.reduce((sum, line) => sum + lineSize(line), wrapping),
     sizes: lines.map(lineSize),
     units,
     minUnits,
-    noticeChars: (shown) => (more === undefined ? 0 : lineSize(more(shown))),
-    lines: (shown) => [...head, ...wrap(lines.slice(0, shown)), ...(more === undefined || shown === units ? [] : [more(shown)])],
+    noticeChars: (count) => (more === undefined ? 0 : lineSize(more(count))),
+    lines: (count) => [...head, ...wrap(lines.slice(0, count)), ...(more === undefined || count === units ? [] : [more(count)])],
   };
 }
 
@@ -118,11 +118,11 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
     );
   const header = rows.length === 0 ? [] : [columns.map(([key]) => key).join('\t')];
   const lines = buildUpTo(limits.total, rows, rowLine, lineSize);
-  const parts = { head: [...title, ...header], lines, units: rows.length };
+  const content = { head: [...title, ...header], lines, units: rows.length };
   // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
   // paging advances.
-  if (page !== undefined) return block({ ...parts, weight: WEIGHT.pagedTable, minUnits: 1 });
-  return block({ ...parts, weight: WEIGHT.section, more: truncationLine(rows.length) });
+  if (page !== undefined) return block({ ...content, weight: WEIGHT.pagedTable, minUnits: 1 });
+  return block({ ...content, weight: WEIGHT.section, more: truncationLine(rows.length) });
 }
 
 function pairBlock(pairs: readonly (readonly [string, string | undefined])[], title: readonly string[]): Block {
@@ -145,8 +145,8 @@ function recordBlock(section: RecordSection, title: readonly string[], limits: L
 
 /** Quotes a key from the cluster if, with its colon, it would look like one of the answer's own labels, such as `Next:`. */
 function safeEntryKey(key: string): string {
-  const shown = oneLine(key, 100);
-  return beginsLikeOurs(`${shown}:`) ? `"${shown}"` : shown;
+  const cleanKey = oneLine(key, 100);
+  return beginsLikeOurs(`${cleanKey}:`) ? `"${cleanKey}"` : cleanKey;
 }
 
 function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): Block {
@@ -167,8 +167,8 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
     head: title,
     lines,
     units: all.length,
-    more: (shown) => `... ${shown} of ${all.length} lines shown`,
-    wrap: (shown) => (shown.length === 0 ? [] : [fenceText(shown.join('\n'))]),
+    more: (count) => `... ${count} of ${all.length} lines shown`,
+    wrap: (keptLines) => (keptLines.length === 0 ? [] : [fenceText(keptLines.join('\n'))]),
     wrapping: fenceText('x').length - 1,
   });
 }
@@ -199,8 +199,8 @@ function problemsBlock(gaps: Gaps, limits: Limits): Block {
   const groups = groupProblems(gaps.problems);
   const hasSeveralClusters = manyClusters(gaps.problems);
   const lines = groups.map((group) => problemLine(group, limits.footer, hasSeveralClusters));
-  const more = (shown: number) => {
-    const rest = groups.slice(shown);
+  const more = (groupCount: number) => {
+    const rest = groups.slice(groupCount);
     const count = rest.reduce((sum, group) => sum + group.places.length, 0);
     return shorten(`${LABELS.problem}: ${count} more, not shown (${countKinds(rest)})`, Math.min(limits.footer, 160));
   };
@@ -209,12 +209,12 @@ function problemsBlock(gaps: Gaps, limits: Limits): Block {
 
 function hiddenBlock(gaps: Gaps, limits: Limits): Block {
   const lines = hiddenLines(gaps.hidden, limits.footer);
-  return block({ weight: WEIGHT.gaps, lines, more: (shown) => `${LABELS.hidden}: ${lines.length - shown} more, not shown` });
+  return block({ weight: WEIGHT.gaps, lines, more: (count) => `${LABELS.hidden}: ${lines.length - count} more, not shown` });
 }
 
 function labelledBlock(label: string, texts: readonly string[], limits: Limits): Block {
   const lines = texts.map((text) => `${label}: ${oneLine(text, limits.footer)}`);
-  return block({ weight: WEIGHT.notes, lines, more: (shown) => `${label}: ${lines.length - shown} more, not shown` });
+  return block({ weight: WEIGHT.notes, lines, more: (count) => `${label}: ${lines.length - count} more, not shown` });
 }
 
 function openingLines(answer: OutsideSections, limits: Limits, progress: string | undefined, name: string | undefined): string[] {

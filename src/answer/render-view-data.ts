@@ -65,7 +65,7 @@ export function renderViewData<O extends OutputSpec>(
   // reader.
   const { unexpectedGaps } = weighGaps({ gaps: answer.gaps });
   const isByDesign = why !== undefined && coverageReason(unexpectedGaps) === undefined && progress?.after === undefined;
-  const unexpectedlyMissing = new Set(groupHidden(unexpectedGaps.hidden).map(({ privilege }) => privilege));
+  const unexpectedlyMissingPrivileges = new Set(groupHidden(unexpectedGaps.hidden).map(({ privilege }) => privilege));
   return {
     as_of: isoTime(now / 1000),
     summary: oneLine(summaryOf(answer), MAX_TEXT_CHARS),
@@ -80,7 +80,7 @@ export function renderViewData<O extends OutputSpec>(
     hidden: groupHidden(answer.gaps.hidden).map((group) => ({
       ...hiddenObject(group, MAX_TEXT_CHARS),
       ...(group.allowsChanges && { allows_changes: true }),
-      ...(!unexpectedlyMissing.has(group.privilege) && { by_design: true }),
+      ...(!unexpectedlyMissingPrivileges.has(group.privilege) && { by_design: true }),
     })),
     notes: (answer.notes ?? []).map((note) => oneLine(note, MAX_TEXT_CHARS)),
     ...(progress?.after === undefined ? {} : { cursor: cursorFor(progress.after, progress.reached) }),

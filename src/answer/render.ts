@@ -29,14 +29,14 @@ export function shortenedTo<O extends OutputSpec>(maxChars: number, output: O, a
 
 /** Returns the answer if it fits, or else the first of its `shorter` versions that does, or else the shortest. */
 function firstThatFits<O extends OutputSpec>(output: O, answer: Answer<O>, options: RenderOptions): Answer<O> {
-  let page = answer;
+  let candidate = answer;
   for (const shorter of answer.shorter?.() ?? []) {
     // Render with room to spare, since the real limit would truncate the text until it fits.
-    const uncut = renderPage(output, page, { ...options, maxChars: 2 * options.maxChars });
+    const uncut = renderPage(output, candidate, { ...options, maxChars: 2 * options.maxChars });
     if (uncut.text.length <= options.maxChars) break;
-    page = { ...answer, ...shorter };
+    candidate = { ...answer, ...shorter };
   }
-  return page;
+  return candidate;
 }
 
 function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: RenderOptions): Rendered {

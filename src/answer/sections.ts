@@ -48,11 +48,14 @@ export interface SectionOptions extends Pick<RenderOptions, 'fields' | 'limit' |
   readonly form?: RenderOptions['form'] | undefined;
 }
 
-function isShown({ extra, detail, deprecated }: Column, { whole, form }: SectionOptions): boolean {
-  if (extra && whole) return true;
+function isShown(
+  { extra: isOnlyOnRequest, detail: isLeftOutOfText, deprecated }: Column,
+  { whole: wantsEverything, form }: SectionOptions,
+): boolean {
+  if (isOnlyOnRequest && wantsEverything) return true;
   if (deprecated) return form === 'structured';
-  if (detail) return form !== 'text';
-  return !extra;
+  if (isLeftOutOfText) return form !== 'text';
+  return !isOnlyOnRequest;
 }
 
 function shownColumns(columns: Columns, options: SectionOptions): NamedColumn[] {

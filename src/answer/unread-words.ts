@@ -97,13 +97,13 @@ export function namesOrCount(names: readonly string[], noun: string): string {
 /** Says what the token can't see. Without a privilege by which the API filters lists, it may still see a part. */
 export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
   const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
-  const [partly, wholly] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
-  const all = unique([...partly, ...wholly].map(({ what }) => what));
+  const [partlyHidden, whollyHidden] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
+  const all = unique([...partlyHidden, ...whollyHidden].map(({ what }) => what));
   // Two privileges can hide the same data, as `backups` and as `backups on nas`.
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
-  if (hidden.some(({ isTotal }) => isTotal))
+  if (hidden.some(({ isTotal: hasNoPermissions }) => hasNoPermissions))
     return [`This token has no permissions, so it can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
-  if (partly.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
+  if (partlyHidden.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
   return [`This token has a limited view of ${inSentence(names, 'and', MAX_DATA_NAMES)}`];
 }

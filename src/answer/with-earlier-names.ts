@@ -10,21 +10,27 @@ export function withEarlierNames(tool: string, output: OutputSpec): OutputSpec {
     name,
     'columns' in section ? { ...section, columns: withEarlierColumns(earlier, name, section.columns) } : section,
   ]);
-  const aliases = Object.entries(earlier.sections ?? {}).flatMap(([oldName, from]) =>
+  const aliases = Object.entries(earlier.sections ?? {}).flatMap(([oldName, currentName]) =>
     current.flatMap(([name, section]): [string, SectionSpec][] =>
-      name === from ? [[oldName, { ...section, deprecated: true, from }]] : [],
+      name === currentName ? [[oldName, { ...section, deprecated: true, from: currentName }]] : [],
     ),
   );
   return Object.fromEntries(firstOfEachName([...current, ...aliases]));
 }
 
-function withEarlierColumns({ keys, kept }: EarlierNames, section: string, columns: Columns): Columns {
+function withEarlierColumns(
+  { keys: renamedKeys, kept: formerDefaultColumns }: EarlierNames,
+  section: string,
+  columns: Columns,
+): Columns {
   const current = Object.entries(columns).map(([name, column]): [string, Column] => [
     name,
-    column.extra === true && kept?.[section]?.includes(name) ? { ...column, deprecated: true } : column,
+    column.extra === true && formerDefaultColumns?.[section]?.includes(name) ? { ...column, deprecated: true } : column,
   ]);
-  const aliases = Object.entries(keys?.[section] ?? {}).flatMap(([oldName, key]) =>
-    current.flatMap(([from, { kind }]) => (columnKey(from, kind) === key ? [aliasColumn(oldName, from, kind)] : [])),
+  const aliases = Object.entries(renamedKeys?.[section] ?? {}).flatMap(([oldKey, currentKey]) =>
+    current.flatMap(([currentName, { kind }]) =>
+      columnKey(currentName, kind) === currentKey ? [aliasColumn(oldKey, currentName, kind)] : [],
+    ),
   );
   return Object.fromEntries(firstOfEachName([...current, ...aliases]));
 }
@@ -33,10 +39,10 @@ function withEarlierColumns({ keys, kept }: EarlierNames, section: string, colum
  * Declares the column for an old key, such as `disk` for `disk_bytes`. A key without its unit's suffix becomes a plain
  * number.
  */
-function aliasColumn(oldKey: string, from: string, kind: Column['kind']): [string, Column] {
-  const unit = columnKey('', kind);
-  if (!oldKey.endsWith(unit)) return [oldKey, { kind: 'number', deprecated: true, from }];
-  return [oldKey.slice(0, oldKey.length - unit.length), { kind, deprecated: true, from }];
+function aliasColumn(oldKey: string, currentName: string, kind: Column['kind']): [string, Column] {
+  const unitSuffix = columnKey('', kind);
+  if (!oldKey.endsWith(unitSuffix)) return [oldKey, { kind: 'number', deprecated: true, from: currentName }];
+  return [oldKey.slice(0, oldKey.length - unitSuffix.length), { kind, deprecated: true, from: currentName }];
 }
 
 /** If an old name is now used for something else, the current meaning wins, because it comes first. */

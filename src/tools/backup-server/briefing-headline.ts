@@ -26,13 +26,14 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
   // A server that stopped responding partway may already have listed some datastores.
   const isPartlyRead = (name: string): boolean =>
     reports.some((report) => report.survey.server === name && report.datastores.length > 0);
-  const unreadTexts = unread.map(
+  const failedServerTexts = unread.map(
     ({ server, reason }) => `${server} could not be read${isPartlyRead(server) ? ' in full' : ''} (${asClause(reason)})`,
   );
-  const isUnread = ({ survey: { server } }: ServerReport): boolean =>
+  const hasFailedEntirely = ({ survey: { server } }: ServerReport): boolean =>
     !isPartlyRead(server) && unread.some((failure) => failure.server === server);
-  if (reports.every(isUnread)) return { headline: `Backup server ${inSentence(unreadTexts)}, so no backup was checked.` };
-  const gapClauses = [...unreadTexts.map((text) => `backup server ${text}`), ...missingClauses(serverData)];
+  if (reports.every(hasFailedEntirely))
+    return { headline: `Backup server ${inSentence(failedServerTexts)}, so no backup was checked.` };
+  const gapClauses = [...failedServerTexts.map((text) => `backup server ${text}`), ...missingClauses(serverData)];
   const datastoreCount = reports.flatMap(({ datastores }) => datastores).length;
   const uncheckedParts = listUncheckedParts(serverData);
   const seesNoDatastore = datastoreCount === 0 && gaps.datastores.coverage !== 'complete';

@@ -84,8 +84,8 @@ export const checkBackupCoverage = defineTool({
     const selection = await selectGuests(call, inventory, matching, args);
     if (args.state === 'no-job') return guestsWithoutJob(call, selection.nonTemplates, selection.gaps, args);
 
-    const report = await readReport(call, selection, maxAge, page);
-    return buildAnswer(call, selection, report, page.asked);
+    const coverageData = await readCoverageData(call, selection, maxAge, page);
+    return buildAnswer(call, selection, coverageData, page.asked);
   },
 });
 
@@ -112,7 +112,7 @@ async function selectGuests(
   return { args, inventory, matching, nonTemplates, guestsToCheck, gaps };
 }
 
-interface CoverageReport extends CoveragePage {
+interface CoverageData extends CoveragePage {
   readonly maxAge: number | undefined;
   /** True if one of `BY_DAY_FIELDS` was requested. */
   readonly byDay: boolean;
@@ -123,12 +123,12 @@ interface CoverageReport extends CoveragePage {
   readonly gaps: Gaps;
 }
 
-async function readReport(
+async function readCoverageData(
   call: Call,
   { args, inventory, guestsToCheck }: Selection,
   maxAge: number | undefined,
   page: PageRequest,
-): Promise<CoverageReport> {
+): Promise<CoverageData> {
   const byDay = BY_DAY_FIELDS.some((field) => page.fields?.includes(field));
   const [{ data, ...gaps }, guestGaps] = await Promise.all([
     readCoveragePage(call, inventory, { guests: guestsToCheck, maxAge, byDay }, page),
@@ -145,59 +145,59 @@ async function readReport(
 async function buildAnswer(
   call: Call,
   selection: Selection,
-  report: CoverageReport,
+  coverageData: CoverageData,
   now: number,
 ): Promise<Answer<typeof output>> {
   const { args, inventory, matching } = selection;
-  const { covered, scan, part, keys, orphans } = report;
+  const { covered: verdicts, scan, part: snapshotBatch, keys: sortKeys, orphans } = coverageData;
   // If this page read the snapshots of only some guests (`part`), the others get their rows on other pages.
-  const pageGuests = part && new Set(part.guests);
-  const shown = covered
+  const batchGuests = snapshotBatch && new Set(snapshotBatch.guests);
+  const listedVerdicts = verdicts
     .filter(({ state }) => args.state === undefined || state === args.state)
-    .filter(({ guest }) => pageGuests === undefined || pageGuests.has(guest));
-  const singleGuest = args.vmid === undefined ? undefined : covered[0];
+    .filter(({ guest }) => batchGuests === undefined || batchGuests.has(guest));
+  const singleGuest = args.vmid === undefined ? undefined : verdicts[0];
   const excerpt =
     singleGuest?.lastRun?.ok === false ? await readRunExcerpt(call, singleGuest.guest.vmid, singleGuest.lastRun.task) : NOT_ASKED;
   const toRow = (coverage: GuestCoverage) => {
-    const row = guestRow(coverage, report.definitions, now, report.byDay ? report.history : undefined);
+    const row = guestRow(coverage, coverageData.definitions, now, coverageData.byDay ? coverageData.history : undefined);
     // The headline about one guest names its best copy.
     const betterCopy = singleGuest ? undefined : betterCopyText(coverage, now);
     return betterCopy === undefined ? row : { ...row, issues: [...(row.issues ?? []), betterCopy] };
   };
-  const partialReason = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
+  const partialReason = `verification was read for ${snapshotBatch?.guests.length} of ${verdicts.length} guests; of the others, only the age of the newest backup is known`;
   return {
-    ...(singleGuest ? restorabilityLines(singleGuest, now) : summaryLines(selection, report)),
+    ...(singleGuest ? restorabilityLines(singleGuest, now) : summaryLines(selection, coverageData)),
     sections: {
       guests: {
-        rows: shown.map(toRow),
-        key: (row) => keys.get(row.vmid ?? 0) ?? [],
-        unfinished: scan.unfinished ?? part?.unfinished,
+        rows: listedVerdicts.map(toRow),
+        key: (row) => sortKeys.get(row.vmid ?? 0) ?? [],
+        unfinished: scan.unfinished ?? snapshotBatch?.unfinished,
       },
       orphans: orphans.length === 0 ? undefined : orphans.map(orphanRow),
       log_excerpt: excerpt.data,
     },
     gaps: mergeGaps(
-      report.gaps,
+      coverageData.gaps,
       selection.gaps,
       excerpt,
-      singleGuest ? NO_GAPS : report.guestGaps,
+      singleGuest ? NO_GAPS : coverageData.guestGaps,
       offlineGaps(inventory, new Set(matching.map((guest) => guest.node))),
-      truncationGaps(part !== undefined, partialReason, 'verification of the guests on later pages'),
+      truncationGaps(snapshotBatch !== undefined, partialReason, 'verification of the guests on later pages'),
     ),
-    notes: buildNotes(report, orphans),
-    next: await stepsToFailure(call, shown),
+    notes: buildNotes(coverageData, orphans),
+    next: await stepsToFailure(call, listedVerdicts),
   };
 }
 
-function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection, report: CoverageReport): FirstLines {
-  const { covered, scan, maxAge, orphans, guestGaps } = report;
+function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection, coverageData: CoverageData): FirstLines {
+  const { covered: verdicts, scan, maxAge, orphans, guestGaps } = coverageData;
   const noun = `${visiblePrefix(guestGaps)}guest`;
   const isOnePage = scan.unfinished === undefined && !scan.continued;
-  const [verdict, ...problems] = coverageSentences(covered, noun, args.state);
+  const [summary, ...problems] = coverageSentences(verdicts, noun, args.state);
   const templates = matching.length - guestsToCheck.length;
   return firstLines(
-    [isOnePage ? verdict : `On this page: ${verdict}`, ...problems],
-    !isOnePage && totalsText(counted(nonTemplates.length, noun), report.withoutJob),
+    [isOnePage ? summary : `On this page: ${summary}`, ...problems],
+    !isOnePage && totalsText(counted(nonTemplates.length, noun), coverageData.withoutJob),
     maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
     orphansText(orphans),
     templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
@@ -213,8 +213,8 @@ function outsidePoolAnswer({ vmid, pool }: Filters) {
   };
 }
 
-async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
-  const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
+async function stepsToFailure(call: Call, listedVerdicts: readonly GuestCoverage[]): Promise<readonly Words[]> {
+  const failed = listedVerdicts.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
   const logSteps = failed.slice(0, 1).map(({ upid }) => suggestCall('get_task', `upid=${upid} shows the log of a failed run.`));
   return [...(await readServerSideSteps(call, failed)), ...logSteps];
 }
@@ -240,16 +240,19 @@ function totalsText(guests: string, withoutJob: number | undefined): string {
   return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
 }
 
-function buildNotes({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
+function buildNotes(
+  { everywhere, covered: verdicts, scan }: CoveragePage,
+  orphans: readonly LabelledOrphan[],
+): readonly string[] {
   const notes: string[] = [];
   const perGuestStorages = everywhere.byGuest.map((server) => server.storage).join(', ');
-  if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
-  if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
+  if (verdicts.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
+  if (verdicts.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
   const switchedOff = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
   if (switchedOff.length > 0)
     notes.push(`${inSentence(switchedOff)} ${switchedOff.length === 1 ? 'is' : 'are'} off now, as usual.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
-  if (perGuestStorages !== '' && !scan.continued && covered.length > 1)
+  if (perGuestStorages !== '' && !scan.continued && verdicts.length > 1)
     notes.push(`On ${perGuestStorages}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const hasSharedOrphans = orphans.some((orphan) =>
     everywhere.places.some((place) => place.storage === orphan.storage && place.node === undefined),

@@ -35,11 +35,11 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 
 /** Returns the first lines about one guest, which answer "Can I restore it?". */
 export function restorabilityLines(coverage: GuestCoverage, now: number) {
-  const copy = coverage.best && bestCopyText(coverage.best, now);
+  const bestBackup = coverage.best && bestCopyText(coverage.best, now);
   const concerns = listConcerns(coverage).slice(0, 2).join(', and ');
   if (coverage.restorable === 'fresh' && coverage.isRecent && concerns === '')
-    return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${copy}.` };
-  return { headline: sentences([verdictText(coverage, concerns)]), subline: copy && sentences([capitalise(copy)]) };
+    return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${bestBackup}.` };
+  return { headline: sentences([verdictText(coverage, concerns)]), subline: bestBackup && sentences([capitalise(bestBackup)]) };
 }
 
 /**
@@ -118,16 +118,16 @@ function listConcerns(coverage: GuestCoverage): readonly string[] {
 /**
  * Sums up the backups of several guests, worst first.
  *
- * @param covered the verdict on each guest, whatever its state
+ * @param verdicts the verdict on each guest, whatever its state
  * @param noun such as `visible guest`
  */
 export function coverageSentences(
-  covered: readonly GuestCoverage[],
+  verdicts: readonly GuestCoverage[],
   noun: string,
   requestedState: CoverageState | undefined,
 ): Sentence[] {
-  if (requestedState === 'template') return templateSentences(covered.filter(({ state }) => state === 'template'));
-  const nonTemplates = covered.filter(({ state }) => state !== 'template');
+  if (requestedState === 'template') return templateSentences(verdicts.filter(({ state }) => state === 'template'));
+  const nonTemplates = verdicts.filter(({ state }) => state !== 'template');
   if (nonTemplates.length === 0) return [`There are no ${noun}s to check`];
   const rows = nonTemplates.map(({ guest, state, restorable, source }) => ({
     vmid: guest.vmid,
@@ -136,9 +136,9 @@ export function coverageSentences(
     source,
   }));
   const freshness = freshnessText(rows, noun);
-  if (requestedState === undefined) return [freshness, ...problemSentences(covered)];
+  if (requestedState === undefined) return [freshness, ...problemSentences(verdicts)];
 
-  const matching = guestsWhere(covered, ({ state }) => state === requestedState);
+  const matching = guestsWhere(verdicts, ({ state }) => state === requestedState);
   if (requestedState === 'covered' && matching.length > 1) return [coveredText(nonTemplates, noun)];
   const stateWords = STATE_WORDS[requestedState];
   return [guestsHave(matching, stateWords) || `Found no guest with ${stateWords}`, freshness];

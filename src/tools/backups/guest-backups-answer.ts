@@ -91,31 +91,31 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
   const place = backups.storages.find(({ newest }) => newest?.time !== undefined);
   if (place?.newest?.time === undefined) return describeMissingBackup(backups);
 
-  const good = backups.flaws.length > 0 ? 'good ' : '';
+  const goodQualifier = backups.flaws.length > 0 ? 'good ' : '';
   // The storages that were not read may hold a newer backup.
   const uncheckedCount = backups.notAsked.length + backups.unread;
   const age = formatDuration(Math.max(0, nowMs / 1000 - place.newest.time));
   const caveat = uncheckedCount === 0 ? '' : `; ${counted(uncheckedCount, 'storage')} not checked for newer backups`;
-  return `its newest ${place.isByLogs ? 'logged ' : good}backup is ${age} old, on ${storageText(place.newest)}${caveat}`;
+  return `its newest ${place.isByLogs ? 'logged ' : goodQualifier}backup is ${age} old, on ${storageText(place.newest)}${caveat}`;
 }
 
 const MAX_NAMED_STORAGES = 3;
 
 /** Says that no usable backup of known age was found, and how certain that is. */
-function describeMissingBackup({ storages, flaws, unread, hidden }: GuestBackups): string {
+function describeMissingBackup({ storages, flaws, unread: unreadCount, hidden: mayHideStorages }: GuestBackups): string {
   if (storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   const hasFlawedBackups = flaws.length > 0;
   // The storages that couldn't be read may hold a good backup.
-  if (unread > 0 && (hasFlawedBackups || storages.every(({ count }) => count === 0))) {
+  if (unreadCount > 0 && (hasFlawedBackups || storages.every(({ count }) => count === 0))) {
     const where =
       storages.length > MAX_NAMED_STORAGES
         ? `the ${storages.length} storages checked`
         : inSentence(storages.map(placeLabel), 'or');
-    return `no ${hasFlawedBackups ? 'good ' : ''}backup found on ${where} (${counted(unread, 'other storage')} couldn't be read)`;
+    return `no ${hasFlawedBackups ? 'good ' : ''}backup found on ${where} (${counted(unreadCount, 'other storage')} couldn't be read)`;
   }
   if (hasFlawedBackups) return 'it has no good backup on the storages checked';
   if (storages.some((place) => place.count > 0)) return 'its backups are of unknown age';
-  return hidden ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
+  return mayHideStorages ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
 }
 
 function placeLabel({ storage, node }: StorageBackups): string {
@@ -131,13 +131,13 @@ export function backupSourceNotes(backups: GuestBackups | undefined): readonly s
 export function backupNotes(backups: GuestBackups | undefined, areAllStoragesAsked: boolean): readonly string[] {
   const emptyStorages = backups?.storages.filter((place) => place.count === 0 && !place.isByLogs).map(placeLabel) ?? [];
   const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
-  const flaws = [
+  const notes = [
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];
-  if (backups === undefined || emptyStorages.length === 0) return flaws;
-  if (areAllStoragesAsked) return [...flaws, `No backups of this guest on ${inSentence(emptyStorages, 'or', 8)}.`];
-  return hasNoBackup(backups) && backups.notAsked.length > 0 ? [...flaws, 'sections=backups checks all storages.'] : flaws;
+  if (backups === undefined || emptyStorages.length === 0) return notes;
+  if (areAllStoragesAsked) return [...notes, `No backups of this guest on ${inSentence(emptyStorages, 'or', 8)}.`];
+  return hasNoBackup(backups) && backups.notAsked.length > 0 ? [...notes, 'sections=backups checks all storages.'] : notes;
 }
 
 /** Whether neither the listings nor the logs show a backup on any storage that was read. */

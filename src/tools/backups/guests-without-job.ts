@@ -15,21 +15,21 @@ export interface Filters {
 
 /** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
 export async function guestsWithoutJob(call: Call, guests: readonly Guest[], earlierGaps: Gaps, filters: Filters) {
-  const coverage = guestCoverage(call);
-  const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage, earlierGaps });
-  const { uncovered } = jobCoverage(data.jobs, guests);
-  const undecided = selectionGaps(data.jobs, guests);
+  const guestGapsRead = guestCoverage(call);
+  const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage: guestGapsRead, earlierGaps });
+  const { uncovered: withoutJob } = jobCoverage(data.jobs, guests);
+  const jobGaps = selectionGaps(data.jobs, guests);
   return {
-    headline: withoutJobText(uncovered, guests.length, await coverage, undecided, filters),
+    headline: withoutJobText(withoutJob, guests.length, await guestGapsRead, jobGaps, filters),
     sections: {
       guests: {
-        rows: uncovered.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),
+        rows: withoutJob.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),
         key: ({ vmid = 0 }: { readonly vmid?: number }) => [vmid],
       },
     },
-    gaps: mergeGaps(gaps, undecided),
-    gapsInHeadline: undecided,
-    next: uncovered
+    gaps: mergeGaps(gaps, jobGaps),
+    gapsInHeadline: jobGaps,
+    next: withoutJob
       .slice(0, 1)
       .map(({ vmid }) => suggestCall('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),
   };
@@ -38,27 +38,27 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], ear
 /**
  * Says which guests are in no enabled backup job.
  *
- * @param coverage says whether guests may be hidden from the token
- * @param undecided incomplete if it isn't known for every guest whether a job selects it
+ * @param guestGaps says whether guests may be hidden from the token
+ * @param jobGaps incomplete if it isn't known for every guest whether a job selects it
  */
 export function withoutJobText(
-  uncovered: readonly Guest[],
+  withoutJob: readonly Guest[],
   total: number,
-  coverage: Gaps,
-  undecided: Gaps,
+  guestGaps: Gaps,
+  jobGaps: Gaps,
   { node, pool, vmid }: Filters = {},
 ): string {
-  const noun = `${visiblePrefix(coverage)}guest`;
-  const isDecided = undecided.coverage === 'complete';
+  const noun = `${visiblePrefix(guestGaps)}guest`;
+  const isDecided = jobGaps.coverage === 'complete';
   if (vmid !== undefined) {
     if (total === 0) return `Guest ${vmid} is a template, so its jobs weren't checked.`;
-    if (uncovered.length > 0) return `Guest ${vmid} is in no enabled backup job.`;
+    if (withoutJob.length > 0) return `Guest ${vmid} is in no enabled backup job.`;
     return `${isDecided ? 'Guest' : "Can't tell whether guest"} ${vmid} is in an enabled backup job.`;
   }
   const scope = [pool && ` of pool ${pool}`, node && ` on ${node}`].join('');
   if (total === 0) return `There are no ${noun}s${scope} to back up.`;
-  if (uncovered.length === 0)
+  if (withoutJob.length === 0)
     return `${isDecided ? 'Every' : "Can't tell whether every"} ${noun}${scope} is in an enabled backup job.`;
-  const share = `${isDecided ? '' : 'At least '}${uncovered.length} of ${counted(total, noun)}${scope}`;
-  return `${share} ${uncovered.length === 1 ? 'is' : 'are'} in no enabled backup job: ${vmidsText(uncovered)}.`;
+  const share = `${isDecided ? '' : 'At least '}${withoutJob.length} of ${counted(total, noun)}${scope}`;
+  return `${share} ${withoutJob.length === 1 ? 'is' : 'are'} in no enabled backup job: ${vmidsText(withoutJob)}.`;
 }

@@ -108,8 +108,8 @@ function buildAnswer(
 ): Answer<typeof output> {
   const { inventory, guestGaps, jobs, notifications, definitions = [] } = settings.data;
   const { byJob, failures } = results.data;
-  const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
-  const undecided = selectionGaps(jobs, inventory.guests);
+  const { uncovered, templates, missing: unknownVmidsByJob } = jobCoverage(jobs, inventory.guests);
+  const jobSelectionGaps = selectionGaps(jobs, inventory.guests);
   const enabled = jobs.filter((job) => job.enabled);
   const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
   const total = inventory.guests.filter((guest) => !guest.template).length;
@@ -119,7 +119,7 @@ function buildAnswer(
         describeFailures(failures),
         ...misconfigured,
         ...outages.data,
-        withoutJobText(uncovered, total, guestGaps, undecided),
+        withoutJobText(uncovered, total, guestGaps, jobSelectionGaps),
         ...describeUnproven(jobs, results.data),
       ],
       `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
@@ -137,10 +137,10 @@ function buildAnswer(
       },
       uncovered: uncoveredSection(uncovered, templates),
     },
-    gaps: mergeGaps(settings, undecided, outages, results),
+    gaps: mergeGaps(settings, jobSelectionGaps, outages, results),
     incidentalGaps: outages,
-    gapsInHeadline: undecided,
-    notes: [...missing].map(
+    gapsInHeadline: jobSelectionGaps,
+    notes: [...unknownVmidsByJob].map(
       ([job, vmids]) =>
         `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
     ),
@@ -230,8 +230,8 @@ async function readTargetOutages(
   const targets = mergeStorages(inventory, definitions).filter((target) => jobsWritingTo(target).length > 0);
   const nearlyFull = targets.filter((target) => (shareOf(target.used, target.total) ?? 0) >= NEARLY_FULL);
   const space = await readFreeSpace(call, nearlyFull, inventory);
-  const stops = await readWriteStops(call, inventory, { storages: targets, ...space.data });
-  const absences = await readAbsences(
+  const writeFailures = await readWriteStops(call, inventory, { storages: targets, ...space.data });
+  const pastDowntime = await readAbsences(
     call,
     targets.filter(({ state }) => state === 'inactive'),
     inventory,
@@ -240,12 +240,14 @@ async function readTargetOutages(
     const titles = jobsWritingTo(target).map(backupJobTitle);
     const jobNames = `${titles.length === 1 ? 'Job' : 'Jobs'} ${inSentence(titles)}`;
     const where = target.shared ? target.storage : `${target.storage} on ${target.nodes[0]}`;
-    if (isOftenAway(absences.data, target.storage, target.nodes)) return [`Storage ${where} is off now, as it often is`];
+    if (isOftenAway(pastDowntime.data, target.storage, target.nodes)) return [`Storage ${where} is off now, as it often is`];
     if (target.state === 'inactive') return [`${jobNames} will fail: ${where} can't be reached`];
-    const stop = worstWriteStop(target, stops.data);
-    return stop === undefined ? [] : [`${jobNames} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
+    const failure = worstWriteStop(target, writeFailures.data);
+    return failure === undefined
+      ? []
+      : [`${jobNames} ${failure.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(failure)}`];
   });
-  return withGaps(messages, space, stops, absences);
+  return withGaps(messages, space, writeFailures, pastDowntime);
 }
 
 function guestList(guests: readonly Guest[]): string {

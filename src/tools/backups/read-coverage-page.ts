@@ -73,22 +73,25 @@ export async function readCoveragePage(
   const options = { now: page.asked, maxAge: query.maxAge };
 
   const snapshots = await readSnapshots(call, evidence, page, options);
-  const { everywhere, part } = snapshots.data;
-  const allBackups = [...everywhere.backups, ...scan.server.backups];
-  const creationTimes = await readCreationTimes(call, inventory, pageGuests, allBackups, everywhere.listing);
+  const { everywhere: clusterBackups, part: snapshotBatch } = snapshots.data;
+  const allBackups = [...clusterBackups.backups, ...scan.server.backups];
+  const creationTimes = await readCreationTimes(call, inventory, pageGuests, allBackups, clusterBackups.listing);
 
-  const undated = undatedAmong(pageGuests, creationTimes);
-  const judgeGuest = createBackupJudge({ ...facts, everywhere, creationTimes: creationTimes.data, undated }, options);
-  const covered = pageGuests.map(judgeGuest);
+  const guestsOfUnknownAge = undatedAmong(pageGuests, creationTimes);
+  const judgeGuest = createBackupJudge(
+    { ...facts, everywhere: clusterBackups, creationTimes: creationTimes.data, undated: guestsOfUnknownAge },
+    options,
+  );
+  const verdicts = pageGuests.map(judgeGuest);
 
   const coveragePage = {
-    covered,
-    part,
+    covered: verdicts,
+    part: snapshotBatch,
     scan,
-    everywhere,
+    everywhere: clusterBackups,
     allBackups,
     history: logs.data.history,
-    keys: part?.keys ?? buildSortKeys(covered, scan),
+    keys: snapshotBatch?.keys ?? buildSortKeys(verdicts, scan),
     withoutJob: facts.jobs && jobCoverage(facts.jobs, query.guests).uncovered.length,
     creationTimes: creationTimes.data,
     definitions: facts.definitions,
@@ -194,11 +197,14 @@ function recentRunsSearch(guests: readonly Guest[]): Search {
 }
 
 /** Maps each VMID to its row's sort key. The worst guest comes first, or the lowest VMID if the scan spans several pages. */
-function buildSortKeys(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {
+function buildSortKeys(
+  verdicts: readonly GuestCoverage[],
+  { byNumber: isSortedByVmid }: ServerScan,
+): ReadonlyMap<number, SortKey> {
   return new Map(
-    covered.map((coverage) => [
+    verdicts.map((coverage) => [
       coverage.guest.vmid,
-      byNumber
+      isSortedByVmid
         ? [SCAN_KEY_PREFIX, coverage.guest.vmid]
         : [coverageRank(coverage), coverage.good[0]?.time ?? 0, coverage.guest.vmid],
     ]),

@@ -54,18 +54,18 @@ function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>
 function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly FailedRuns[]): LastResult {
   const failure = failures.find((candidate) => candidate.job === job);
   if (failure !== undefined) return { last_run: failure.last.start, last_result: 'failed' };
-  const tasks = lastRunsOf(history, job).map(({ task }) => task);
-  const last_run = tasks[0]?.start;
+  const lastRuns = lastRunsOf(history, job).map(({ task }) => task);
+  const last_run = lastRuns[0]?.start;
   const guests = history.guests.filter((guest) => !awaitsFirstRun(history, job, guest));
-  const nodesWithoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => tasks.every((task) => task.node !== node));
+  const nodesWithoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => lastRuns.every((task) => task.node !== node));
   const mayHaveUnreadRun = (node: string): boolean =>
     (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
     runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, history.now - allowedAge(job)));
-  if (!tasks.every(hasSucceeded) || nodesWithoutRun.some(mayHaveUnreadRun)) return { last_run, last_result: 'unknown' };
-  if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
+  if (!lastRuns.every(hasSucceeded) || nodesWithoutRun.some(mayHaveUnreadRun)) return { last_run, last_result: 'unknown' };
+  if (lastRuns.length === 0) return { last_run, last_result: 'no recent run' };
   // The job may have stopped running on that node, or a guest may just have moved there.
   if (nodesWithoutRun.length > 0) return { last_run, last_result: 'unknown' };
-  return { last_run, last_result: tasks.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
+  return { last_run, last_result: lastRuns.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
 }
 
 /** Such as `Job nightly is failing on pve1`. */

@@ -28,7 +28,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
     const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${gapSentence}`;
     throw new ApiError('not-found', message, { hint: suggestCall('list_guests', 'shows every guest this token can see.') });
   }
-  const { copies, isByLogs } = guest;
+  const { copies, isByLogs: reliesOnLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({
     ...orphanRow({ ...group, absence: 'gone' }),
     // Only some of the logs are read, so they give no count.
@@ -39,7 +39,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
     subline: asSentences(listCaveats(guest)),
     sections: { guests: { rows: [], key: () => [] }, orphans },
     gaps,
-    notes: isByLogs ? [BY_LOGS_NOTE] : [],
+    notes: reliesOnLogs ? [BY_LOGS_NOTE] : [],
   };
 }
 
@@ -59,22 +59,33 @@ function describeRemoval(vmid: number, { name, removal }: RemovedGuest, nowMs: n
   return `Guest ${label} was removed ${formatAge(removal.start, nowMs)} by ${removal.user ?? 'an unknown user'}`;
 }
 
-function describeBackup({ best, excluded, outOfReach, isByLogs }: RemovedGuest, gaps: Gaps, nowMs: number): string {
-  const exclusionClause = excluded.length === 0 ? '' : `, but it lacks ${inSentence(excluded)}`;
-  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000)) + exclusionClause;
-  if (outOfReach !== undefined) return `${capitalise(bestCopyText(outOfReach, nowMs / 1000))}, which can't be reached now`;
-  if (isByLogs)
+function describeBackup(
+  { best: bestBackup, excluded: excludedVolumes, outOfReach: unreachableBackup, isByLogs: reliesOnLogs }: RemovedGuest,
+  gaps: Gaps,
+  nowMs: number,
+): string {
+  const exclusionClause = excludedVolumes.length === 0 ? '' : `, but it lacks ${inSentence(excludedVolumes)}`;
+  if (bestBackup !== undefined) return capitalise(bestCopyText(bestBackup, nowMs / 1000)) + exclusionClause;
+  if (unreachableBackup !== undefined)
+    return `${capitalise(bestCopyText(unreachableBackup, nowMs / 1000))}, which can't be reached now`;
+  if (reliesOnLogs)
     return "The logs that were read show no backup that is left, but this token can't list them all, so one may exist";
   return `No usable backup of it was found${hasUnexpectedGaps(gaps) ? ' in what could be read' : ''}`;
 }
 
-function listCaveats({ best, removal, outOfReach, flaws, others }: RemovedGuest): readonly (string | undefined)[] {
-  if (best === undefined) return [...flaws, othersText(others)];
-  const mayBeForeign = removal === undefined && best.source !== 'log';
+function listCaveats({
+  best: bestBackup,
+  removal,
+  outOfReach: unreachableBackup,
+  flaws,
+  others: otherGuestsBackups,
+}: RemovedGuest): readonly (string | undefined)[] {
+  if (bestBackup === undefined) return [...flaws, othersText(otherGuestsBackups)];
+  const mayBeForeign = removal === undefined && bestBackup.source !== 'log';
   return [
-    outOfReach && `a newer one was made on ${outOfReach.storage}, which can't be reached now`,
+    unreachableBackup && `a newer one was made on ${unreachableBackup.storage}, which can't be reached now`,
     ...flaws,
-    ...doubtsOn(best),
+    ...doubtsOn(bestBackup),
     mayBeForeign ? "no listed task has removed it, so its backups may be another cluster's" : undefined,
   ];
 }

@@ -39,7 +39,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
   definition: ClusterToolDefinition<S, O>,
 ): Tool {
   const { severalGuests = false, params } = definition;
-  const oneGuestSchema = z.strictObject(params);
+  const singleGuestArgsSchema = z.strictObject(params);
   const filtersByVmid = 'vmid' in params && !('name' in params);
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
@@ -52,7 +52,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
 
       const runOnce = (rawArgs: unknown): Promise<Answer> => {
-        const toolArgs = oneGuestSchema.parse(rawArgs);
+        const toolArgs = singleGuestArgsSchema.parse(rawArgs);
         const run = () => definition.run(toolArgs, call, { ...page, isMultiGuest: guests.length > 1 });
         return runReachingNode(call, definition.nodeOf?.(toolArgs), run);
       };

@@ -105,8 +105,8 @@ function dependencyRows({ dependencies, findings, subject }: Examined) {
 }
 
 /** Lists the busy dependencies, or all if something is wrong. Leaves out what the table of findings already says. */
-function dependencyRowsForText({ dependencies, findings, subject, isWrong }: Examined) {
-  const relevantDependencies = dependencies.filter(({ isBusy }) => isWrong || isBusy === true);
+function dependencyRowsForText({ dependencies, findings, subject, isWrong: hasSymptoms }: Examined) {
+  const relevantDependencies = dependencies.filter(({ isBusy }) => hasSymptoms || isBusy === true);
   const rows = relevantDependencies.map((dependency) => {
     const showsFigures = notableFindingsAbout(dependency, findings).length === 0 || dependency.isBusy;
     return dependencyRow(dependency, subject.needs.node, showsFigures ? dependency.figures : undefined);
@@ -124,12 +124,12 @@ function findingRowsForText(examined: Examined) {
   const shownFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
   const ownFindings = shownFindings.filter((ranked) => isOwn(ranked, subject));
   const dependencyFindings = shownFindings.filter((ranked) => !ownFindings.includes(ranked));
-  const relevantFindings = dependencyFindings.filter((ranked) => !isIncidental(ranked, examined));
-  const incidentalFindings = dependencyFindings.filter((ranked) => isIncidental(ranked, examined));
+  const affectingSubject = dependencyFindings.filter((ranked) => !leavesSubjectUnaffected(ranked, examined));
+  const notAffectingSubject = dependencyFindings.filter((ranked) => leavesSubjectUnaffected(ranked, examined));
   return nonEmpty([
     ...mergedFindingRows(ownFindings, examined),
-    ...mergedFindingRows(relevantFindings, examined),
-    ...summariseInOneRow(incidentalFindings, examined),
+    ...mergedFindingRows(affectingSubject, examined),
+    ...summariseInOneRow(notAffectingSubject, examined),
   ]);
 }
 
@@ -137,7 +137,7 @@ function findingRowsForText(examined: Examined) {
  * Whether a finding about a dependency leaves the subject unaffected. Apart from background findings, that is assumed only
  * for a healthy guest: otherwise any warning may be the cause of its problem.
  */
-function isIncidental(ranked: RankedFinding, { subject, symptoms = [] }: Examined): boolean {
+function leavesSubjectUnaffected(ranked: RankedFinding, { subject, symptoms = [] }: Examined): boolean {
   if (isBackground(ranked, subject)) return true;
   const isHealthyGuest = subject.guest !== undefined && !symptoms.includes('unexplained') && !symptoms.includes('infrastructure');
   return isHealthyGuest && ranked.severity === 'warning' && !isPressing(ranked, subject);
@@ -252,16 +252,16 @@ function restates({ finding, causes }: RankedFinding, other: RankedFinding | und
 export function otherProblems({ findings, subject }: Findings, headlineFindings: readonly (RankedFinding | undefined)[]): string {
   const isInHeadline = (ranked: RankedFinding): boolean =>
     headlineFindings.some((mentioned) => mentioned === ranked || restates(ranked, mentioned));
-  const problems = findings.filter((ranked) => ranked.severity !== 'info' && !isInHeadline(ranked));
-  const ownFindings = problems.filter((ranked) => isOwn(ranked, subject));
-  const dependencyFindings = problems.filter((ranked) => !ownFindings.includes(ranked));
-  const mostRelevant =
+  const otherAlarms = findings.filter((ranked) => ranked.severity !== 'info' && !isInHeadline(ranked));
+  const ownFindings = otherAlarms.filter((ranked) => isOwn(ranked, subject));
+  const dependencyFindings = otherAlarms.filter((ranked) => !ownFindings.includes(ranked));
+  const mainDependencyFinding =
     dependencyFindings.find(hinders) ??
     dependencyFindings.find((ranked) => !isBackground(ranked, subject)) ??
     dependencyFindings[0];
   const shortestWording = (ranked: RankedFinding | undefined) => findingClauses(ranked, { subject }).slice(-1);
-  const clauses = [...shortestWording(ownFindings[0]), ...shortestWording(mostRelevant)];
-  const remainingCount = problems.length - clauses.length;
+  const clauses = [...shortestWording(ownFindings[0]), ...shortestWording(mainDependencyFinding)];
+  const remainingCount = otherAlarms.length - clauses.length;
   return sentences([...clauses, remainingCount > 0 && counted(remainingCount, 'more finding follows', 'more findings follow')]);
 }
 
