@@ -64,15 +64,15 @@ function signatureOf(content: string, { identity }: Pick<CursorScope, 'identity'
   return createHmac('sha256', identity).update(`cursor ${VERSION} ${content}`).digest('base64url').slice(0, SIGNATURE_CHARS);
 }
 
-/** A cursor's content: `[tool, args, asked, before, after, beside?, fields?]`. */
+/** A cursor's content. It is a tuple, to keep the cursor short. */
 const Content = z.tuple([
-  z.string(),
-  z.string(),
-  z.number(),
-  z.number(),
-  z.array(z.union([z.string(), z.number()])),
-  z.number().nullish(),
-  z.array(z.string()).optional(),
+  z.string(), // the tool
+  z.string(), // the arguments, from `boundArgs`
+  z.number(), // Position.asked
+  z.number(), // Position.before
+  z.array(z.union([z.string(), z.number()])), // Position.after
+  z.number().nullish(), // Position.beside; null only holds its place if fields follow
+  z.array(z.string()).optional(), // the requested fields
 ]);
 
 /** Encodes a cursor that resumes after a row. Long keys are shortened with `foldKey` to keep the cursor small. */
@@ -86,10 +86,13 @@ export function encodeCursor(cursor: CursorScope & Position, fields: readonly st
 }
 
 /** Returns a cursor's content, or undefined unless this server created the cursor for this identity. */
-function contentOf(text: string, scope: Pick<CursorScope, 'identity'>): z.infer<typeof Content> | undefined {
-  const content = text.slice(SIGNATURE_CHARS);
-  if (text.slice(0, SIGNATURE_CHARS) !== signatureOf(content, scope)) return undefined;
-  return Content.parse(JSON.parse(Buffer.from(content, 'base64url').toString()));
+function contentOf(text: string, scope: Pick<CursorScope, 'identity'>) {
+  const encoded = text.slice(SIGNATURE_CHARS);
+  if (text.slice(0, SIGNATURE_CHARS) !== signatureOf(encoded, scope)) return undefined;
+  const [tool, args, asked, before, after, beside, fields] = Content.parse(
+    JSON.parse(Buffer.from(encoded, 'base64url').toString()),
+  );
+  return { tool, args, fields, position: { after, before, beside: beside ?? undefined, asked } };
 }
 
 export function isCursorOf(cursor: string, identity: string): boolean {
@@ -101,7 +104,7 @@ export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | '
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   const content = typeof given['cursor'] === 'string' ? contentOf(given['cursor'], scope) : undefined;
   if (content === undefined) return raw;
-  const [tool, args, , , , , fields] = content;
+  const { tool, args, fields } = content;
   const areArgsHashed = !args.startsWith('{');
   if (tool !== scope.tool || areArgsHashed) return raw;
   const hasFields = 'fields' in given || 'columns' in given;
@@ -120,9 +123,9 @@ function cursorError(why: string): ApiError {
 export function decodeCursor(text: string, scope: CursorScope): Position {
   const content = contentOf(text, scope);
   if (content === undefined) throw cursorError('it was not created for this cluster and token');
-  const [tool, args, asked, before, after, beside] = content;
+  const { tool, args, position } = content;
   if (tool !== scope.tool) throw cursorError(`it belongs to ${tool}, not to ${scope.tool}`);
   if (args !== boundArgs(scope.args))
     throw cursorError('it was created with different arguments; only limit and fields can change between pages');
-  return { after, before, beside: beside ?? undefined, asked };
+  return position;
 }

@@ -12,6 +12,8 @@ import { LABELS } from './text-lines.ts';
 
 /** Names, paths and privileges are shortened to this many characters. */
 const MAX_NAME_CHARS = 80;
+/** A problem's message keeps this many characters, however long the rest of its line is. */
+const MIN_MESSAGE_CHARS = 40;
 
 export interface ProblemGroup {
   readonly kind: ErrorKind;
@@ -33,16 +35,23 @@ export interface HiddenGroup {
 
 const PLACE_FIELDS = ['node', 'storage', 'vmid'] as const;
 
-/** Words a problem, with `<node>`, `<storage>` or `<vmid>` instead of its own name for each of the given parts of its location. */
-function wordWithPlaceholders({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACE_FIELDS)[number][]) {
-  const names = new Map<Variable, string>(
-    blanked.flatMap((part) => (where[part] === undefined ? [] : [[part, `${where[part]}`]])),
-  );
-  const blanks = new Map([...names].map(([part, name]) => [name, `<${part}>`]));
-  const inPath = (segment: string): string => blanks.get(segment) ?? segment;
+/**
+ * Words a problem and its missing privilege with placeholders for some fields of its location. With `node`, for example,
+ * `/nodes/pve2` becomes `/nodes/<node>`. Problems that differ only in those fields then have the same wording.
+ */
+function wordWithPlaceholders({ message, needs, where }: ReadProblem, fields: readonly (typeof PLACE_FIELDS)[number][]) {
+  const nameByField = new Map<Variable, string>();
+  const placeholderByName = new Map<string, string>();
+  for (const field of fields) {
+    if (where[field] === undefined) continue;
+    const name = String(where[field]);
+    nameByField.set(field, name);
+    placeholderByName.set(name, `<${field}>`);
+  }
+  const replaceSegment = (segment: string): string => placeholderByName.get(segment) ?? segment;
   return {
-    message: withBlanks(message, (kind, value) => names.get(kind) === value),
-    needs: needs && requirementText({ ...needs, path: needs.path.split('/').map(inPath).join('/') }),
+    message: withBlanks(message, (field, name) => nameByField.get(field) === name),
+    needs: needs && requirementText({ ...needs, path: needs.path.split('/').map(replaceSegment).join('/') }),
   };
 }
 
@@ -117,7 +126,7 @@ export function problemLine(group: ProblemGroup, max: number, withCluster: boole
   const places = truncatedList(names, Math.floor(max / 3));
   const needs = group.needs === undefined ? '' : `; needs ${oneLine(group.needs, Math.floor(max / 3))}`;
   const head = places === '' ? `(${group.kind}): ` : `${places} (${group.kind}): `;
-  const message = asClause(oneLine(group.message, Math.max(40, max - head.length - needs.length)));
+  const message = asClause(oneLine(group.message, Math.max(MIN_MESSAGE_CHARS, max - head.length - needs.length)));
   return `${LABELS.problem}${places === '' ? '' : ':'} ${head}${message}${needs}`;
 }
 

@@ -34,7 +34,8 @@ export function addGapsToHeadline<O extends OutputSpec>(
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));
   // Rows that are left for the next page aren't among the gaps, so running out of time is mentioned separately.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
-  if (isOutOfTime && isUnfinished && answer.gapsInHeadline === undefined) gapSentences.add(OUT_OF_TIME);
+  const toolWordsItsGaps = answer.gapsInHeadline !== undefined;
+  if (isOutOfTime && isUnfinished && !toolWordsItsGaps) gapSentences.add(OUT_OF_TIME);
   const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...gapSentences];
   return {
     ...answer,

@@ -68,21 +68,6 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
   const failed = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
   const { output: answerOutput, leadingFields = [], keepsFields } = answered[0]?.answer ?? {};
-  const mergeSections = (sectionsOf: (answer: Answer) => Answer['sections']) =>
-    Object.entries(output).flatMap(([name, spec]) => {
-      const perCluster = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
-        const data: unknown = sectionsOf(answer)[name];
-        return data === undefined || data === null ? [] : [{ cluster, data }];
-      });
-      return perCluster.length === 0 ? [] : [[name, mergeSection(spec, perCluster, pageWindow)] as const];
-    });
-  const mergeOverrides = (form: 'inText' | 'inExport'): Answer['inText'] => {
-    if (answered.every(({ answer }) => answer[form] === undefined)) return undefined;
-    return {
-      ...Object.fromEntries(Object.keys(output).map((name) => [name, undefined])),
-      ...Object.fromEntries(mergeSections((answer) => ({ ...answer.sections, ...answer[form] }))),
-    };
-  };
   const { notes, ...opening } = mergeOpening(answered, failed);
   const mergeGapsOfKind = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
     mergeGaps(...answered.map(({ cluster, answer }) => labelGaps(cluster, answer[key] ?? NO_GAPS)));
@@ -91,9 +76,9 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     output: multiClusterOutput(withFurtherColumns(output, answerOutput)),
     keepsFields,
     leadingFields: leadingFields.length === 0 ? [] : ['cluster', ...leadingFields],
-    sections: Object.fromEntries(mergeSections(({ sections }) => sections)),
-    inText: mergeOverrides('inText'),
-    inExport: mergeOverrides('inExport'),
+    sections: mergeSections(output, answered, pageWindow),
+    inText: mergeOverrides('inText', output, answered, pageWindow),
+    inExport: mergeOverrides('inExport', output, answered, pageWindow),
     gaps: mergeGaps(mergeGapsOfKind('gaps'), failureGaps(failed)),
     essentialGaps: mergeGapsOfKind('essentialGaps'),
     incidentalGaps: mergeGapsOfKind('incidentalGaps'),
@@ -113,6 +98,35 @@ interface Failure {
 interface Success {
   readonly cluster: string;
   readonly answer: Answer;
+}
+
+/** Merges each section that at least one cluster has. */
+function mergeSections(output: OutputSpec, answered: readonly Success[], pageWindow: PageWindow): Answer['sections'] {
+  const sections = Object.entries(output).flatMap(([name, spec]) => {
+    const perCluster = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
+      const data: unknown = answer.sections[name];
+      return data === undefined || data === null ? [] : [{ cluster, data }];
+    });
+    return perCluster.length === 0 ? [] : [[name, mergeSection(spec, perCluster, pageWindow)] as const];
+  });
+  return Object.fromEntries(sections);
+}
+
+/** Merges the sections as the text or the export shows them. Undefined if no answer overrides any for that form. */
+function mergeOverrides(
+  form: 'inText' | 'inExport',
+  output: OutputSpec,
+  answered: readonly Success[],
+  pageWindow: PageWindow,
+): Answer['inText'] {
+  if (answered.every(({ answer }) => answer[form] === undefined)) return undefined;
+  const overridden = answered.map(({ cluster, answer }) => ({
+    cluster,
+    answer: { ...answer, sections: { ...answer.sections, ...answer[form] } },
+  }));
+  // An explicit `undefined` hides a section. Start with all hidden, so that one that every cluster hides stays so.
+  const allHidden = Object.fromEntries(Object.keys(output).map((name) => [name, undefined]));
+  return { ...allHidden, ...mergeSections(output, overridden, pageWindow) };
 }
 
 type Opening = Pick<Answer, 'headline' | 'subline'> & { readonly notes: readonly string[] };
@@ -189,9 +203,12 @@ function withFurtherColumns(output: OutputSpec, answerOutput: OutputSpec = {}): 
   const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] => {
     const answerSection = answerOutput[name];
     if (section.form !== 'table' || answerSection?.form !== 'table') return [name, section];
-    const added = Object.entries(answerSection.columns).filter(([key, { extra }]) =>
-      extra ? !Object.hasOwn(section.columns, key) : section.columns[key]?.extra,
-    );
+    // An `extra` column is hidden by default.
+    const added = Object.entries(answerSection.columns).filter(([key, { extra }]) => {
+      const isCreatedForFields = extra && !Object.hasOwn(section.columns, key);
+      const isUnhidden = !extra && section.columns[key]?.extra;
+      return isCreatedForFields || isUnhidden;
+    });
     return [name, { ...section, columns: { ...section.columns, ...Object.fromEntries(added) } }];
   });
   return Object.fromEntries(sections);
@@ -269,20 +286,23 @@ function mergePaged(perCluster: readonly ClusterData<Paged<Row>>[], pageWindow: 
 
 /** Takes at most a page of rows from each cluster, because copying all rows of large clusters would be slow. */
 function mergePages(perCluster: readonly ClusterData<Paged<Row>>[], { after, limit = MAX_ROWS }: PageWindow): Paged<Row> {
-  const keys = new Map<Row, SortKey>();
-  const beyond = { before: 0, behind: 0 };
-  const ends: SortKey[] = [];
+  const keyByRow = new Map<Row, SortKey>();
+  let earlierRowCount = 0;
+  let laterRowCount = 0;
+  // The key of the last row taken from each cluster that has more.
+  const cutOffKeys: SortKey[] = [];
   for (const { cluster, data } of perCluster) {
     const page = pageOf<Row>({ ...data, key: (row) => [...data.key(row), clusterKeyPart(cluster)] }, { after, limit });
-    for (const { row, key } of page.rows) keys.set(labelRow(cluster, row), key);
-    beyond.before += page.before;
-    beyond.behind += page.available - page.rows.length;
-    if (page.available > page.rows.length) ends.push(...page.rows.slice(-1).map(({ key }) => key));
+    for (const { row, key } of page.rows) keyByRow.set(labelRow(cluster, row), key);
+    earlierRowCount += page.before;
+    laterRowCount += page.available - page.rows.length;
+    if (page.available > page.rows.length) cutOffKeys.push(...page.rows.slice(-1).map(({ key }) => key));
   }
-  // A cursor beyond the last row taken from one cluster would skip that cluster's next rows.
-  const [end] = ends.sort(compareFolded);
-  const rows = [...keys].flatMap(([row, key]) => (end === undefined || compareFolded(key, end) <= 0 ? [row] : []));
-  return { rows, key: (row) => keys.get(row) ?? [], beyond: { ...beyond, behind: beyond.behind + keys.size - rows.length } };
+  // End the page at the earliest cut-off, because a cursor beyond it would skip that cluster's next rows.
+  const [end] = cutOffKeys.sort(compareFolded);
+  const rows = [...keyByRow].flatMap(([row, key]) => (end === undefined || compareFolded(key, end) <= 0 ? [row] : []));
+  laterRowCount += keyByRow.size - rows.length;
+  return { rows, key: (row) => keyByRow.get(row) ?? [], beyond: { before: earlierRowCount, behind: laterRowCount } };
 }
 
 function mergeUnfinished(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {

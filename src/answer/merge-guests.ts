@@ -78,13 +78,13 @@ export function pageOfGuests(output: OutputSpec, guestAnswers: readonly GuestAns
     data === undefined ? [] : [{ guest: summaryOf(data), position: earlierCount + i + 1 }],
   );
   const firstGuests = (count: number): Pick<Answer, 'sections' | 'notes'> => {
-    const shown = rows.slice(0, count);
-    const { sections, notes } = mergeGuests(
-      output,
-      guestAnswers.slice(0, (shown.at(-1)?.position ?? earlierCount) - earlierCount),
-    );
+    const pageRows = rows.slice(0, count);
+    // A guest that couldn't be read has no row, so cut the answers by position, and not by `count`.
+    const lastPosition = pageRows.at(-1)?.position ?? earlierCount;
+    const { sections, notes } = mergeGuests(output, guestAnswers.slice(0, lastPosition - earlierCount));
     const key = (row: Readonly<Record<string, unknown>>) => [Number(row['position'])];
-    return { sections: { ...sections, guests: { rows: shown, key, beyond: { before: 0, behind: rows.length - count } } }, notes };
+    const rowsOutsidePage = { before: 0, behind: rows.length - count };
+    return { sections: { ...sections, guests: { rows: pageRows, key, beyond: rowsOutsidePage } }, notes };
   };
   const merged = mergeGuests(output, guestAnswers);
   return {

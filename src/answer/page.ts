@@ -63,9 +63,11 @@ export function pageOf<R>(
     ({ key }) => lastReadKey === undefined || compareFolded(key, lastReadKey) <= 0,
   );
   const afterCursor = after === undefined ? sortedRows : sortedRows.filter(({ key }) => compareFolded(key, after) > 0);
-  const beyond = paged.beyond ?? { before: 0, behind: 0 };
-  const before = Math.max(beyond.before + sortedRows.length - afterCursor.length, options.before ?? 0);
-  const available = afterCursor.length + beyond.behind;
+  // The tool may have passed only a slice of its list, with the numbers of rows on either side.
+  const outsideSlice = paged.beyond ?? { before: 0, behind: 0 };
+  const skippedCount = sortedRows.length - afterCursor.length;
+  const before = Math.max(outsideSlice.before + skippedCount, options.before ?? 0);
+  const available = afterCursor.length + outsideSlice.behind;
   return {
     rows: afterCursor.slice(0, Math.max(1, options.limit ?? afterCursor.length)),
     available,

@@ -18,6 +18,15 @@ import { isAbsent, isoTime, textItems } from './units.ts';
 const TEXT_CAPS = [1000, 300, 100, 40, 16, 6] as const;
 /** Maximum number of locations listed per problem, and of paths per `hidden` entry. */
 const MAX_PLACES = 10;
+const MAX_NAME_CHARS = 80;
+/** Limits for the keys and values of a section that isn't a table. */
+const MAX_KEY_CHARS = 100;
+const MAX_VALUE_CHARS = 1000;
+/** A list keeps one item for every so many characters of its limit, but no fewer than `MIN_LIST_ITEMS`. */
+const CHARS_PER_LIST_ITEM = 10;
+const MIN_LIST_ITEMS = 3;
+/** The room, apart from its key, that a truncated block's entry takes in the answer's `shown` field. */
+const SHOWN_ENTRY_CHARS = 30;
 
 export type Value = string | number | boolean | readonly string[];
 
@@ -45,7 +54,7 @@ function convertNumber(kind: Kind, value: number): number | string | undefined {
 
 /** Truncates a list and limits each item to `cap` characters. Omitted items are counted in a final `+N more`. */
 function listValue(items: readonly string[], cap: number): string[] {
-  const maxItems = Math.max(3, Math.floor(cap / 10));
+  const maxItems = Math.max(MIN_LIST_ITEMS, Math.floor(cap / CHARS_PER_LIST_ITEM));
   const keptItems = items.slice(0, maxItems).map((item) => oneLine(item, cap));
   return items.length > maxItems ? [...keptItems, `+${items.length - maxItems} more`] : keptItems;
 }
@@ -106,9 +115,8 @@ function block(
   value: (count: number) => unknown,
   { units = sizes.length, minUnits = 0 }: { readonly units?: number; readonly minUnits?: number } = {},
 ): Block {
-  // `fixedChars` is the length of the key and brackets (`"key":[],`). `noticeChars` is the space to reserve in the answer's `shown` field in
-  // case the block is truncated.
-  return { key, weight, fixedChars: key.length + 6, sizes, units, minUnits, noticeChars: () => key.length + 30, value };
+  const fixedChars = `"${key}":[],`.length;
+  return { key, weight, fixedChars, sizes, units, minUnits, noticeChars: () => key.length + SHOWN_ENTRY_CHARS, value };
 }
 
 function listBlock<T>(
@@ -119,13 +127,13 @@ function listBlock<T>(
   build: (item: T) => unknown,
   minUnits = 0,
 ): Block {
-  const size = (value: unknown): number => jsonSize(value) + 1;
+  const size = (value: unknown): number => jsonSize(value) + ','.length;
   const values = buildUpTo(maxChars, items, build, size);
   return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length, minUnits });
 }
 
 function pairBlock(key: string, pairs: readonly Pair[]): Block {
-  const sizes = pairs.map(([name, value]) => jsonSize(name) + jsonSize(value) + 2);
+  const sizes = pairs.map(([name, value]) => jsonSize(name) + jsonSize(value) + ':,'.length);
   return block(key, WEIGHT.section, sizes, (count) => Object.fromEntries(pairs.slice(0, count)));
 }
 
@@ -134,16 +142,18 @@ function sectionBlock(section: Section, maxChars: number, rowMax: number): Block
   switch (section.form) {
     case 'table': {
       const build = (row: Row) => rowObject(section.columns, row, rowMax);
+      const isPaged = section.page !== undefined;
+      const isContinued = section.skipped !== undefined;
       // A table that spans pages shows at least one row, so that paging advances.
-      if (section.page !== undefined) return listBlock(key, WEIGHT.pagedTable, section.rows, maxChars, build, 1);
-      return listBlock(key, WEIGHT.section, section.rows, maxChars, build, section.skipped === undefined ? 0 : 1);
+      const minRows = isPaged || isContinued ? 1 : 0;
+      return listBlock(key, isPaged ? WEIGHT.pagedTable : WEIGHT.section, section.rows, maxChars, build, minRows);
     }
     case 'record':
-      return pairBlock(key, rowPairs(section.columns, section.row, Math.min(rowMax, 1000)));
+      return pairBlock(key, rowPairs(section.columns, section.row, Math.min(rowMax, MAX_VALUE_CHARS)));
     case 'entries': {
       const pairs = section.entries.flatMap(([name, value]) => {
-        const loose = looseValue(value, Math.min(rowMax, 1000));
-        return loose === undefined ? [] : [[oneLine(name, 100), loose] as const];
+        const loose = looseValue(value, Math.min(rowMax, MAX_VALUE_CHARS));
+        return loose === undefined ? [] : [[oneLine(name, MAX_KEY_CHARS), loose] as const];
       });
       return pairBlock(key, pairs);
     }
@@ -159,7 +169,7 @@ function sectionBlock(section: Section, maxChars: number, rowMax: number): Block
 }
 
 function cleanPlace(where: Where): Where {
-  const name = (text: string) => oneLine(text, 80);
+  const name = (text: string) => oneLine(text, MAX_NAME_CHARS);
   return {
     ...(where.cluster === undefined ? {} : { cluster: name(where.cluster) }),
     ...(where.node === undefined ? {} : { node: name(where.node) }),
@@ -185,9 +195,9 @@ export function hiddenObject(group: HiddenGroup, max: number): Record<string, un
   const more = group.paths.length - MAX_PLACES;
   return {
     what: oneLine(group.what, max),
-    privilege: oneLine(group.privilege, 80),
-    ...(group.cluster === undefined ? {} : { cluster: oneLine(group.cluster, 80) }),
-    paths: group.paths.slice(0, MAX_PLACES).map((path) => oneLine(path, 80)),
+    privilege: oneLine(group.privilege, MAX_NAME_CHARS),
+    ...(group.cluster === undefined ? {} : { cluster: oneLine(group.cluster, MAX_NAME_CHARS) }),
+    paths: group.paths.slice(0, MAX_PLACES).map((path) => oneLine(path, MAX_NAME_CHARS)),
     ...(more > 0 ? { more_paths: more } : {}),
   };
 }
@@ -212,7 +222,7 @@ interface Truncation {
   /** How much of the paged table is shown. */
   progress?: Progress;
   /** The row at which the `continued` table resumes, if it has more. */
-  beside?: number;
+  continuedOffset?: number;
   /** True if something is left out that no later page will show. */
   isCut: boolean;
 }
@@ -228,9 +238,10 @@ function measureTruncation(sections: readonly Section[], blocks: readonly Block[
       result.progress = progressOf(paged.page, count);
       if (describeProgress(result.progress) !== undefined) result.shown[key] = shownEntry(result.progress);
     } else if (continued?.skipped !== undefined && key === sectionKey(continued.name)) {
-      const { skipped } = continued;
-      if (count < units) result.beside = skipped + count;
-      if (count < skipped + units) result.shown[key] = { rows: count, of: skipped + units };
+      const { skipped: earlierRowCount } = continued;
+      const totalRowCount = earlierRowCount + units;
+      if (count < units) result.continuedOffset = earlierRowCount + count;
+      if (count < totalRowCount) result.shown[key] = { rows: count, of: totalRowCount };
     } else if (count < units) {
       result.shown[key] = { rows: count, of: units };
       result.isCut = true;
@@ -240,11 +251,15 @@ function measureTruncation(sections: readonly Section[], blocks: readonly Block[
 }
 
 /** Returns the cursor for the next page, or undefined if there is none. */
-function nextCursor({ progress, beside }: Truncation, page: Page<Row> | undefined, options: RenderOptions): string | undefined {
+function nextCursor(
+  { progress, continuedOffset }: Truncation,
+  page: Page<Row> | undefined,
+  options: RenderOptions,
+): string | undefined {
   let after = progress?.after;
-  // The paged table can end before the continued one does.
-  if (after === undefined && beside !== undefined) after = page?.rows.at(-1)?.key ?? options.after;
-  return after === undefined ? undefined : options.cursorFor(after, progress?.reached ?? 0, beside);
+  // If only the continued table has rows left, the cursor still needs a sort key, so it stays at the paged table's last row.
+  if (after === undefined && continuedOffset !== undefined) after = page?.rows.at(-1)?.key ?? options.after;
+  return after === undefined ? undefined : options.cursorFor(after, progress?.reached ?? 0, continuedOffset);
 }
 
 /** Builds the blocks that follow the sections. `textMax` limits each text in them. */
@@ -262,47 +277,68 @@ function footerBlocks({ gaps, notes, next }: OutsideSections, maxChars: number, 
  * JSON can't be truncated at an arbitrary point.
  */
 export function renderStructured(sections: readonly Section[], answer: OutsideSections, options: RenderOptions): Rendered {
-  const { maxChars } = options;
+  const layout = buildLayout(sections, answer, options.maxChars);
+  const draft = fitToBudget(layout.blocks, options.maxChars, (counts) => composeDraft(layout, counts, options));
+  return draft.text.length <= options.maxChars ? draft : minimalAnswer(layout.headline, answer, options);
+}
+
+/** Everything that the answer is made of, before it is truncated. */
+interface Layout {
+  readonly headline: string;
+  readonly sections: readonly Section[];
+  /** The blocks of the sections and of the footer. */
+  readonly blocks: readonly Block[];
+  readonly page: Page<Row> | undefined;
+  readonly unfinishedNotes: readonly string[];
+  readonly coverageFields: JsonObject;
+}
+
+function buildLayout(sections: readonly Section[], answer: OutsideSections, maxChars: number): Layout {
+  // Each `portion` is a share of the whole budget, kept between a minimum and a maximum.
   const rowMax = portion(maxChars, 0.2, 60, 4000);
   const footerMax = portion(maxChars, 0.12, 60, 400);
-  const headline = oneLine(summaryOf(answer), portion(maxChars, 0.15, 60, 900));
+  const headlineMax = portion(maxChars, 0.15, 60, 900);
   const page = pagedTable(sections)?.page;
-  const unfinishedNotes = page?.unfinished === undefined ? [] : [unfinishedNotice(page.unfinished.why, footerMax)];
   const why = coverageReason(answer.gaps);
-  const bodies = sections.map((section) => sectionBlock(section, maxChars, rowMax));
-  const blocks = [...bodies, ...footerBlocks(answer, maxChars, footerMax)];
-
-  const compose = (counts: readonly number[]): { text: string; structured: JsonObject } => {
-    const values = new Map(blocks.map(({ key, value }, index) => [key, value(counts[index] ?? 0)]));
-    const truncation = measureTruncation(sections, blocks, counts);
-    const { shown, progress, isCut } = truncation;
-    const toolNotes = values.get('notes');
-    const allNotes: unknown[] = [
-      ...unfinishedNotes,
-      ...(Array.isArray(toolNotes) ? toolNotes : []),
-      ...(isCut ? [truncationNotice(maxChars)] : []),
-    ];
-    const steps = values.get('next');
-    const cursor = nextCursor(truncation, page, options);
-    const structured = {
-      summary: withProgress(headline, progress && describeProgress(progress)),
-      ...(Object.keys(shown).length === 0 ? {} : { shown }),
-      ...Object.fromEntries(bodies.map(({ key }) => [key, values.get(key)])),
-      coverage: answer.gaps.coverage,
-      ...(why === undefined ? {} : { coverage_why: oneLine(why, footerMax) }),
-      problems: values.get('problems'),
-      hidden: values.get('hidden'),
-      redacted: options.redacted,
-      ...(allNotes.length === 0 ? {} : { notes: allNotes }),
-      ...(Array.isArray(steps) && steps.length > 0 ? { next: steps } : {}),
-      ...(cursor === undefined ? {} : { cursor }),
-    };
-    structured.redacted += redactionsIn(JSON.stringify(structured));
-    return { text: JSON.stringify(structured), structured };
+  return {
+    headline: oneLine(summaryOf(answer), headlineMax),
+    sections,
+    blocks: [...sections.map((section) => sectionBlock(section, maxChars, rowMax)), ...footerBlocks(answer, maxChars, footerMax)],
+    page,
+    unfinishedNotes: page?.unfinished === undefined ? [] : [unfinishedNotice(page.unfinished.why, footerMax)],
+    coverageFields: { coverage: answer.gaps.coverage, ...(why === undefined ? {} : { coverage_why: oneLine(why, footerMax) }) },
   };
+}
 
-  const draft = fitToBudget(blocks, maxChars, compose);
-  return draft.text.length <= maxChars ? draft : minimalAnswer(headline, answer, options);
+/** @param counts how many rows, lines or entries to keep of each of the layout's blocks */
+function composeDraft(layout: Layout, counts: readonly number[], options: RenderOptions): Rendered {
+  const { sections, blocks } = layout;
+  const values = new Map(blocks.map(({ key, value }, index) => [key, value(counts[index] ?? 0)]));
+  const truncation = measureTruncation(sections, blocks, counts);
+  const { shown, progress, isCut } = truncation;
+  const toolNotes = values.get('notes');
+  const allNotes: unknown[] = [
+    ...layout.unfinishedNotes,
+    ...(Array.isArray(toolNotes) ? toolNotes : []),
+    ...(isCut ? [truncationNotice(options.maxChars)] : []),
+  ];
+  const steps = values.get('next');
+  const cursor = nextCursor(truncation, layout.page, options);
+  const sectionKeys = sections.map(({ name }) => sectionKey(name));
+  const structured = {
+    summary: withProgress(layout.headline, progress && describeProgress(progress)),
+    ...(Object.keys(shown).length === 0 ? {} : { shown }),
+    ...Object.fromEntries(sectionKeys.map((key) => [key, values.get(key)])),
+    ...layout.coverageFields,
+    problems: values.get('problems'),
+    hidden: values.get('hidden'),
+    redacted: options.redacted,
+    ...(allNotes.length === 0 ? {} : { notes: allNotes }),
+    ...(Array.isArray(steps) && steps.length > 0 ? { next: steps } : {}),
+    ...(cursor === undefined ? {} : { cursor }),
+  };
+  structured.redacted += redactionsIn(JSON.stringify(structured));
+  return { text: JSON.stringify(structured), structured };
 }
 
 /** Builds the minimal answer, used if nothing else fits. It has no cursor, because no rows are shown. */

@@ -30,6 +30,14 @@ export const MAX_CELL_CHARS = 200;
 const CELL_CAPS = [MAX_CELL_CHARS, 100, 50, 25, 12, 6] as const;
 /** Length limits for a single-column table, which is effectively a list of lines. */
 const LINE_CAPS = [600, ...CELL_CAPS] as const;
+/** The cells of a `long` column may be this many times as long as others. */
+const LONG_CELL_FACTOR = 3;
+/** Limits for the `key: value` lines of a section that isn't a table. */
+const MAX_KEY_CHARS = 100;
+const MAX_VALUE_CHARS = 1000;
+const MAX_PROBLEM_NOTICE_CHARS = 160;
+/** The cursor is dropped if it would leave less room than this for the rest of the answer. */
+const MIN_BODY_CHARS = 40;
 
 /** Maximum lengths in characters, calculated from the budget. */
 type Limits = Readonly<ReturnType<typeof limitsOf>>;
@@ -87,19 +95,25 @@ function block(content: BlockContent): Block {
   };
 }
 
-const truncationLine = (units: number) => (shown: number) => `... ${shown} of ${units} shown`;
+const truncationLine = (total: number) => (count: number) => `... ${count} of ${total} shown`;
 
 /** Empty lists and strings count as blank too, so a column that contains nothing else is omitted. */
 function isBlank(value: unknown): boolean {
   return isAbsent(value) || value === '' || (Array.isArray(value) && value.length === 0);
 }
 
-function cellText(row: Row, column: NamedColumn, max: number, { now, row: rowMax }: Limits): string {
+function cellText(row: Row, column: NamedColumn, cellMax: number, { now, row: rowMax }: Limits): string {
   const [, { kind, long, whole, forecast }] = column;
   const value = cellOf(row, column);
   if (forecast === true && typeof value === 'number' && !isAbsent(value)) return formatForecast(value);
-  if (whole !== true) return formatCell(kind, value, { now, max: long === true ? 3 * max : max }) ?? '';
-  return wholeWithin(formatCell(kind, value, { now, max: 2 * rowMax }) ?? '', rowMax);
+  if (whole === true) {
+    // This cell must never be cut. Format it with room to spare, so that one that is too long still exceeds `rowMax`, and
+    // `wholeWithin` replaces it with a placeholder.
+    const generousMax = 2 * rowMax;
+    return wholeWithin(formatCell(kind, value, { now, max: generousMax }) ?? '', rowMax);
+  }
+  const max = long === true ? LONG_CELL_FACTOR * cellMax : cellMax;
+  return formatCell(kind, value, { now, max }) ?? '';
 }
 
 /** Joins cells with tabs, and quotes the first if it could pass for one of the answer's own labels. */
@@ -136,7 +150,7 @@ function pairBlock(pairs: readonly (readonly [string, string | undefined])[], ti
 }
 
 function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): Block {
-  const options = { now: limits.now, max: Math.min(limits.row, 1000) };
+  const options = { now: limits.now, max: Math.min(limits.row, MAX_VALUE_CHARS) };
   return pairBlock(
     section.columns.map(([key, { kind }]) => [key, formatCell(kind, section.row[key], options)] as const),
     title,
@@ -145,12 +159,12 @@ function recordBlock(section: RecordSection, title: readonly string[], limits: L
 
 /** Quotes a key from the cluster if, with its colon, it would look like one of the answer's own labels, such as `Next:`. */
 function safeEntryKey(key: string): string {
-  const cleanKey = oneLine(key, 100);
+  const cleanKey = oneLine(key, MAX_KEY_CHARS);
   return beginsLikeOurs(`${cleanKey}:`) ? `"${cleanKey}"` : cleanKey;
 }
 
 function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): Block {
-  const options = { now: limits.now, max: Math.min(limits.row, 1000) };
+  const options = { now: limits.now, max: Math.min(limits.row, MAX_VALUE_CHARS) };
   return pairBlock(
     section.entries.map(([key, value]) => [safeEntryKey(key), formatCell(undefined, value, options)] as const),
     title,
@@ -169,7 +183,8 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
     units: all.length,
     more: (count) => `... ${count} of ${all.length} lines shown`,
     wrap: (keptLines) => (keptLines.length === 0 ? [] : [fenceText(keptLines.join('\n'))]),
-    wrapping: fenceText('x').length - 1,
+    // Measure the delimiters that `fenceText` puts around a text.
+    wrapping: fenceText('x').length - 'x'.length,
   });
 }
 
@@ -202,7 +217,8 @@ function problemsBlock(gaps: Gaps, limits: Limits): Block {
   const more = (groupCount: number) => {
     const rest = groups.slice(groupCount);
     const count = rest.reduce((sum, group) => sum + group.places.length, 0);
-    return shorten(`${LABELS.problem}: ${count} more, not shown (${countKinds(rest)})`, Math.min(limits.footer, 160));
+    const notice = `${LABELS.problem}: ${count} more, not shown (${countKinds(rest)})`;
+    return shorten(notice, Math.min(limits.footer, MAX_PROBLEM_NOTICE_CHARS));
   };
   return block({ weight: WEIGHT.gaps, lines, more });
 }
@@ -217,30 +233,118 @@ function labelledBlock(label: string, texts: readonly string[], limits: Limits):
   return block({ weight: WEIGHT.notes, lines, more: (count) => `${label}: ${lines.length - count} more, not shown` });
 }
 
-function openingLines(answer: OutsideSections, limits: Limits, progress: string | undefined, name: string | undefined): string[] {
-  const lineOf = (words: string): string => quoteIfLikeOurs(oneLine(words, limits.headline));
-  const shown = progress !== undefined && name !== undefined ? `${name}: ${progress}` : progress;
-  const first = lineOf(answer.headline);
-  return answer.subline ? [first, withProgress(lineOf(answer.subline), shown)] : [withProgress(first, shown)];
+/** The `Not checked:` line lists all expected gaps, so it gets twice the usual length. */
+function notCheckedBlock(line: string | undefined, limits: Limits): Block {
+  const lines = line === undefined ? [] : [oneLine(line, 2 * limits.footer)];
+  return block({ weight: WEIGHT.notes, lines, more: () => `${LABELS.notChecked}: 1 more, not shown` });
 }
 
-function cursorLines(
-  progress: Progress | undefined,
-  page: Page<Row> | undefined,
-  cursorFor: RenderOptions['cursorFor'],
-): string[] {
+/** The answer's sections as blocks. */
+interface Body {
+  readonly blocks: readonly Block[];
+  /** The table that a cursor continues, if there is one. Its block is among `blocks`. */
+  readonly paged: { readonly name: string; readonly page: Page<Row>; readonly block: Block } | undefined;
+}
+
+function buildBody(sections: readonly Section[], { coverage }: Gaps, limits: Limits): Body {
+  const isIncomplete = coverage !== 'complete';
+  const needsTitles = sections.length > 1;
+  const blocks = sections.map((section) => sectionBlock(section, needsTitles ? [titleOf(section, isIncomplete)] : [], limits));
+  const table = pagedTable(sections);
+  const pagedBlock = blocks[sections.findIndex(({ name }) => name === table?.name)];
+  return { blocks, paged: table && pagedBlock && { ...table, block: pagedBlock } };
+}
+
+/** What follows the sections. Its blocks can be truncated, but its plain lines are always kept. */
+interface Footer {
+  readonly blocks: Readonly<Record<'problems' | 'hidden' | 'notes' | 'next' | 'notChecked', Block>>;
+  readonly unfinishedLines: readonly string[];
+  readonly coverageLines: readonly string[];
+}
+
+function buildFooter(answer: OutsideSections, page: Page<Row> | undefined, limits: Limits): Footer {
+  const { unexpectedGaps, notCheckedLine } = weighGaps(answer);
+  const why = coverageReason(unexpectedGaps);
+  const unfinished = page?.unfinished;
+  return {
+    blocks: {
+      problems: problemsBlock(unexpectedGaps, limits),
+      hidden: hiddenBlock(unexpectedGaps, limits),
+      notes: labelledBlock(LABELS.note, answer.notes ?? [], limits),
+      next: labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits),
+      notChecked: notCheckedBlock(notCheckedLine, limits),
+    },
+    unfinishedLines: unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`],
+    coverageLines: why === undefined ? [] : [`${LABELS.coverage}: ${answer.gaps.coverage} - ${oneLine(why, limits.footer)}`],
+  };
+}
+
+/** Everything that the text is made of, before it is truncated. */
+interface Layout {
+  readonly answer: OutsideSections;
+  readonly body: Body;
+  readonly footer: Footer;
+  readonly limits: Limits;
+}
+
+/** Returns the headline and the subline. The last of them says how many rows of the paged table follow. */
+function openingLines({ answer, body, limits }: Layout, progress: Progress | undefined): string[] {
+  const lineOf = (words: string): string => quoteIfLikeOurs(oneLine(words, limits.headline));
+  const rowCounts = progress && describeProgress(progress);
+  const needsTableName = rowCounts !== undefined && body.blocks.length > 1;
+  const progressText = needsTableName ? `${body.paged?.name}: ${rowCounts}` : rowCounts;
+  const headline = lineOf(answer.headline);
+  return answer.subline ? [headline, withProgress(lineOf(answer.subline), progressText)] : [withProgress(headline, progressText)];
+}
+
+function nextPageLines(progress: Progress | undefined, page: Page<Row> | undefined, { cursorFor }: RenderOptions): string[] {
   if (progress?.after === undefined || page === undefined) return [];
-  const left = page.available - progress.shown;
-  const rest = left > 0 ? `${left}${progress.soFar ? '+' : ''} more` : 'the rest';
+  const rowsLeft = page.available - progress.shown;
+  const rest = rowsLeft > 0 ? `${rowsLeft}${progress.soFar ? '+' : ''} more` : 'the rest';
   return [cursorLine(rest, cursorFor(progress.after, progress.reached))];
 }
 
-/** Truncates the text as a last resort. Keeps the cursor line (`end`), unless that would leave too little room for `body`. */
-function clamp(body: readonly string[], end: readonly string[], maxChars: number): string {
-  const last = end.join('\n');
-  const text = body.join('\n');
-  const room = maxChars - last.length - 1;
-  return room < 40 ? shorten(text, maxChars) : `${shorten(text, room)}\n${last}`;
+/** One attempt at the text: `contentLines`, followed by `cursorLines`. */
+interface Draft {
+  readonly text: string;
+  readonly contentLines: readonly string[];
+  readonly cursorLines: readonly string[];
+}
+
+/** @param keptCount returns how many rows or lines of a block this draft keeps */
+function composeDraft(layout: Layout, keptCount: (part: Block) => number, options: RenderOptions): Draft {
+  const { body, footer } = layout;
+  const { paged } = body;
+  const keptLines = (part: Block) => part.lines(keptCount(part));
+  const progress = paged && progressOf(paged.page, keptCount(paged.block));
+  // The paged table doesn't count as cut, because its other rows follow on the next page.
+  const isSectionCut = body.blocks.some((part) => part !== paged?.block && keptCount(part) < part.units);
+  const contentLines = [
+    ...openingLines(layout, progress),
+    ...body.blocks.flatMap(keptLines),
+    ...footer.unfinishedLines,
+    ...keptLines(footer.blocks.problems),
+    ...keptLines(footer.blocks.hidden),
+    ...footer.coverageLines,
+    ...keptLines(footer.blocks.notes),
+  ];
+  if (isSectionCut) contentLines.push(`${LABELS.note}: ${truncationNotice(options.maxChars)}`);
+
+  const nextSteps = keptLines(footer.blocks.next);
+  const redactedCount = options.redacted + redactionsIn([...contentLines, ...nextSteps].join('\n'));
+  if (redactedCount > 0) contentLines.push(`${LABELS.redacted}: ${redactionNotice(redactedCount)}`);
+  contentLines.push(...nextSteps, ...keptLines(footer.blocks.notChecked));
+
+  const cursorLines = nextPageLines(progress, paged?.page, options);
+  return { text: [...contentLines, ...cursorLines].join('\n'), contentLines, cursorLines };
+}
+
+/** Truncates the text as a last resort. Keeps the cursor, unless that would leave too little room for the content. */
+function clamp({ contentLines, cursorLines }: Draft, maxChars: number): string {
+  const cursor = cursorLines.join('\n');
+  const content = contentLines.join('\n');
+  const room = maxChars - lineSize(cursor);
+  return room < MIN_BODY_CHARS ? shorten(content, maxChars) : `${shorten(content, room)}\n${cursor}`;
 }
 
 /**
@@ -250,57 +354,14 @@ function clamp(body: readonly string[], end: readonly string[], maxChars: number
  */
 export function renderText(sections: readonly Section[], answer: OutsideSections, options: RenderOptions): string {
   const limits = limitsOf(options);
-  const { maxChars } = options;
-  const hasSeveralSections = sections.length > 1;
-  const isIncomplete = answer.gaps.coverage !== 'complete';
-  const paged = pagedTable(sections);
-  const unfinished = paged?.page.unfinished;
-  const { unexpectedGaps, notCheckedLine } = weighGaps(answer);
-  const why = coverageReason(unexpectedGaps);
+  const body = buildBody(sections, answer.gaps, limits);
+  const footer = buildFooter(answer, body.paged?.page, limits);
+  const layout = { answer, body, footer, limits };
 
-  const bodies = sections.map((section) =>
-    sectionBlock(section, hasSeveralSections ? [titleOf(section, isIncomplete)] : [], limits),
-  );
-  const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
-  const problems = problemsBlock(unexpectedGaps, limits);
-  const hidden = hiddenBlock(unexpectedGaps, limits);
-  const notes = labelledBlock(LABELS.note, answer.notes ?? [], limits);
-  const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
-  // The `Not checked:` line lists all expected gaps, so it gets twice the usual length.
-  const lastLine = notCheckedLine === undefined ? [] : [oneLine(notCheckedLine, 2 * limits.footer)];
-  const notChecked = block({ weight: WEIGHT.notes, lines: lastLine, more: () => `${LABELS.notChecked}: 1 more, not shown` });
-  const blocks = [...bodies, problems, hidden, notes, next, notChecked];
-
-  const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];
-  const coverageLine = why === undefined ? [] : [`${LABELS.coverage}: ${answer.gaps.coverage} - ${oneLine(why, limits.footer)}`];
-
-  const compose = (shown: readonly number[]) => {
-    const lines = new Map(blocks.map((each, index) => [each, each.lines(shown[index] ?? 0)]));
-    const linesOf = (each: Block) => lines.get(each) ?? [];
-    let progress: Progress | undefined;
-    let isCut = false;
-    for (const [index, each] of bodies.entries()) {
-      const count = shown[index] ?? 0;
-      if (each === pagedBody && paged !== undefined) progress = progressOf(paged.page, count);
-      else if (count < each.units) isCut = true;
-    }
-    const outputLines = [
-      ...openingLines(answer, limits, progress && describeProgress(progress), hasSeveralSections ? paged?.name : undefined),
-      ...bodies.flatMap(linesOf),
-      ...unfinishedLine,
-      ...linesOf(problems),
-      ...linesOf(hidden),
-      ...coverageLine,
-      ...linesOf(notes),
-      ...(isCut ? [`${LABELS.note}: ${truncationNotice(maxChars)}`] : []),
-    ];
-    const redacted = options.redacted + redactionsIn([...outputLines, ...linesOf(next)].join('\n'));
-    const redactedLine = redacted > 0 ? [`${LABELS.redacted}: ${redactionNotice(redacted)}`] : [];
-    const body = [...outputLines, ...redactedLine, ...linesOf(next), ...linesOf(notChecked)];
-    const end = cursorLines(progress, paged?.page, options.cursorFor);
-    return { text: [...body, ...end].join('\n'), body, end };
-  };
-
-  const { text, body, end } = fitToBudget(blocks, maxChars, compose);
-  return text.length <= maxChars ? text : clamp(body, end, maxChars);
+  const blocks = [...body.blocks, ...Object.values(footer.blocks)];
+  const draft = fitToBudget(blocks, options.maxChars, (countPerBlock) => {
+    const keptCount = (part: Block): number => countPerBlock[blocks.indexOf(part)] ?? 0;
+    return composeDraft(layout, keptCount, options);
+  });
+  return draft.text.length <= options.maxChars ? draft.text : clamp(draft, options.maxChars);
 }

@@ -61,10 +61,12 @@ export function renderViewData<O extends OutputSpec>(
   // No rows are dropped here, so there is a cursor only if the tool stopped before reading all the data.
   const progress = page === undefined ? undefined : progressOf(page, page.rows.length);
   const why = coverageReason(answer.gaps);
-  // `essentialGaps` is ignored: the view combines many answers, so what one of them was asked for means nothing to its
-  // reader.
+  // Expected gaps are marked `by_design`. The text would call one unexpected if it hides the very data that was asked for.
+  // The view combines many answers, so here the gaps are weighed without regard to the question.
   const { unexpectedGaps } = weighGaps({ gaps: answer.gaps });
-  const isByDesign = why !== undefined && coverageReason(unexpectedGaps) === undefined && progress?.after === undefined;
+  const hasOnlyExpectedReasons = why !== undefined && coverageReason(unexpectedGaps) === undefined;
+  const isLastPage = progress?.after === undefined;
+  const isByDesign = hasOnlyExpectedReasons && isLastPage;
   const unexpectedlyMissingPrivileges = new Set(groupHidden(unexpectedGaps.hidden).map(({ privilege }) => privilege));
   return {
     as_of: isoTime(now / 1000),

@@ -39,13 +39,22 @@ function firstThatFits<O extends OutputSpec>(output: O, answer: Answer<O>, optio
   return candidate;
 }
 
-function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: RenderOptions): Rendered {
-  const answer = page.switchedOff === undefined ? page : { ...page, notes: [...(page.notes ?? []), page.switchedOff] };
-  const shown = options.form === 'text' ? { ...answer, sections: { ...answer.sections, ...answer.inText } } : answer;
-  const sections = resolveSections(output, shown, options);
-  if (options.form === 'text') return { text: renderText(sections, answer, options) };
-  // An expected gap without a `why` doesn't show in `coverage_why`, so it becomes a note.
-  const unlisted = (answer.gaps.expectedGaps ?? []).filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
-  const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.notChecked}: ${unlisted.join(', ')}.`];
-  return renderStructured(sections, { ...answer, notes }, options);
+function renderPage<O extends OutputSpec>(output: O, original: Answer<O>, options: RenderOptions): Rendered {
+  const { switchedOff: noteOnDisabledTool } = original;
+  const answer = withNote(original, noteOnDisabledTool);
+  if (options.form === 'text') {
+    const withTextSections = { ...answer, sections: { ...answer.sections, ...answer.inText } };
+    return { text: renderText(resolveSections(output, withTextSections, options), answer, options) };
+  }
+  return renderStructured(resolveSections(output, answer, options), withNote(answer, notCheckedNote(answer.gaps)), options);
+}
+
+function withNote<O extends OutputSpec>(answer: Answer<O>, note: string | undefined): Answer<O> {
+  return note === undefined ? answer : { ...answer, notes: [...(answer.notes ?? []), note] };
+}
+
+/** Names the expected gaps that have no `why`. Structured output lists only the reasons, so it would otherwise omit these. */
+function notCheckedNote({ expectedGaps = [] }: Answer['gaps']): string | undefined {
+  const names = expectedGaps.filter(({ why }) => why === undefined).flatMap(({ what }) => what ?? []);
+  return names.length === 0 ? undefined : `${LABELS.notChecked}: ${names.join(', ')}.`;
 }

@@ -114,9 +114,11 @@ function tableSection(
 }
 
 /** Returns what earlier pages haven't shown of a `continued` table: nothing, if the cursor holds no position for it. */
-function remainingRows(section: TableSection, { after, beside }: SectionOptions): readonly TableSection[] {
-  if (after === undefined) return [{ ...section, skipped: 0 }];
-  return beside === undefined ? [] : [{ ...section, rows: section.rows.slice(beside), skipped: beside }];
+function remainingRows(section: TableSection, { after, beside: earlierRowCount }: SectionOptions): readonly TableSection[] {
+  const isFirstPage = after === undefined;
+  if (isFirstPage) return [{ ...section, skipped: 0 }];
+  if (earlierRowCount === undefined) return [];
+  return [{ ...section, rows: section.rows.slice(earlierRowCount), skipped: earlierRowCount }];
 }
 
 /** Repeats a section under its name from an earlier release. The cursor follows only the current one. */

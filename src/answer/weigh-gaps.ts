@@ -20,22 +20,34 @@ interface WeighedGaps {
 }
 
 export function weighGaps({ gaps, essentialGaps = NO_GAPS, incidentalGaps = NO_GAPS, subject }: AnswerGaps): WeighedGaps {
-  const { why = [], expectedGaps = [] } = gaps;
+  const expected = selectExpected(gaps, essentialGaps);
+  return {
+    unexpectedGaps: subtractGaps(gaps, expected),
+    notCheckedLine: buildNotCheckedLine(listWorthMentioning(expected, incidentalGaps, subject?.id)),
+  };
+}
+
+/** Returns the expected part of the gaps. One in the very data that was asked for (`essentialGaps`) is never expected. */
+function selectExpected(gaps: Gaps, essentialGaps: Gaps): Gaps {
   const isEssential = createHiddenTest(essentialGaps);
-  const expectedHidden = gaps.hidden.filter((needs) => isExpectedGap({ needs, isAsked: isEssential(needs) }));
-  const expectedReasons = why.filter((clause) =>
+  const hidden = gaps.hidden.filter((needs) => isExpectedGap({ needs, isAsked: isEssential(needs) }));
+  const why = (gaps.why ?? []).filter((clause) =>
     isExpectedGap({ isLimit: isLimit(gaps, clause), isAsked: essentialGaps.why?.includes(clause) }),
   );
-  const expectedLimits = expectedGaps.filter((limit) => limit.why === undefined || expectedReasons.includes(limit.why));
+  const expectedGaps = gaps.expectedGaps?.filter((gap) => gap.why === undefined || why.includes(gap.why));
+  return { ...NO_GAPS, hidden, why, expectedGaps };
+}
 
-  // Expected gaps that don't matter to the question aren't mentioned at all.
+/** Lists the expected gaps, except those that don't matter to the question (`incidentalGaps`). */
+function listWorthMentioning(
+  { hidden, expectedGaps = [] }: Gaps,
+  incidentalGaps: Gaps,
+  subjectId: string | undefined,
+): readonly ExpectedGap[] {
   const isIncidental = createHiddenTest(incidentalGaps);
-  const relevantHidden = expectedHidden.filter((needs) => !isIncidental(needs));
-  const relevantLimits = expectedLimits.filter(({ what }) => !incidentalGaps.expectedGaps?.some((other) => other.what === what));
-  return {
-    unexpectedGaps: subtractGaps(gaps, { ...NO_GAPS, hidden: expectedHidden, why: expectedReasons }),
-    notCheckedLine: buildNotCheckedLine([...relevantLimits, ...toExpectedGaps(relevantHidden, subject?.id)]),
-  };
+  const relevantHidden = hidden.filter((needs) => !isIncidental(needs));
+  const relevantLimits = expectedGaps.filter(({ what }) => !incidentalGaps.expectedGaps?.some((other) => other.what === what));
+  return [...relevantLimits, ...toExpectedGaps(relevantHidden, subjectId)];
 }
 
 export function hasUnexpectedGaps(gaps: Gaps): boolean {
@@ -63,8 +75,9 @@ export function subtractGaps(gaps: Gaps, others: Gaps): Gaps {
     hidden: gaps.hidden.filter((needs) => !isInOthers(needs)),
     why: why.length === 0 ? undefined : why,
   };
-  // Coverage that is incomplete for no given reason stays so.
-  return countOf(remaining) === 0 && countOf(gaps) > 0 ? NO_GAPS : remaining;
+  // The coverage becomes complete only if there were reasons against it, and all of them have been subtracted.
+  const areAllSubtracted = countOf(gaps) > 0 && countOf(remaining) === 0;
+  return areAllSubtracted ? NO_GAPS : remaining;
 }
 
 function countOf({ problems, hidden, why = [] }: Gaps): number {
@@ -100,7 +113,8 @@ function toExpectedGaps(hidden: readonly Hidden[], subjectId: string | undefined
   return groupHidden(hidden).map(({ what, paths }) => {
     const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== subjectId);
     const name = clearerName(what);
-    return { what: vmids.length === paths.length ? `${name} (${shortList(vmids)})` : name, isOfToken: true };
+    const areAllPathsOfGuests = vmids.length === paths.length;
+    return { what: areAllPathsOfGuests ? `${name} (${shortList(vmids)})` : name, isOfToken: true };
   });
 }
 

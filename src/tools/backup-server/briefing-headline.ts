@@ -2,6 +2,7 @@
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { groupsOf } from '../../findings/groups.ts';
@@ -66,18 +67,21 @@ export function briefingLines(serverData: Reports, findings: readonly Problem[],
  * have a clause of their own.
  */
 function listUncheckedParts({ gaps }: Reports): readonly string[] {
-  const incompleteParts = PART_NAMES.filter(([part]) => {
-    const { coverage, problems, hidden, why, whyAt } = gaps[part];
-    // `why` explains a gap in words, and `whyAt` lists the datastores that it is about.
-    const concernsOnlyNamedDatastores =
-      problems.every(({ where, kind }) => where.datastore !== undefined && kind !== 'forbidden') &&
-      (why === undefined || whyAt !== undefined);
-    return coverage === 'partial' && (hidden.length > 0 || !concernsOnlyNamedDatastores);
-  }).map(([, name]) => name);
-  const uncheckedDatastores = [
-    ...new Set(Object.values(gaps).flatMap(({ whyAt = [] }) => whyAt.map(({ datastore }) => `datastore ${datastore}`))),
-  ];
-  return [...uncheckedDatastores, ...(incompleteParts.length === 0 ? [] : [`part of the ${inSentence(incompleteParts)}`])];
+  // `whyAt` lists the places that were left out for a stated reason.
+  const skippedPlaces = Object.values(gaps).flatMap(({ whyAt = [] }) => whyAt);
+  const skippedDatastores = new Set(skippedPlaces.map(({ datastore }) => `datastore ${datastore}`));
+  const incompleteParts = PART_NAMES.filter(([part]) => lacksMoreThanNamedDatastores(gaps[part])).map(([, name]) => name);
+  if (incompleteParts.length === 0) return [...skippedDatastores];
+  return [...skippedDatastores, `part of the ${inSentence(incompleteParts)}`];
+}
+
+/** Whether anything is missing besides the failed and skipped datastores, which the first lines name one by one. */
+function lacksMoreThanNamedDatastores({ coverage, problems, hidden, why, whyAt }: Gaps): boolean {
+  if (coverage !== 'partial') return false;
+  const lacksPrivilege = hidden.length > 0 || problems.some(({ kind }) => kind === 'forbidden');
+  const hasFailureOutsideDatastores = problems.some(({ where }) => where.datastore === undefined);
+  const hasReasonWithoutPlace = why !== undefined && whyAt === undefined;
+  return lacksPrivilege || hasFailureOutsideDatastores || hasReasonWithoutPlace;
 }
 
 /** What the servers that responded left unanswered. */
@@ -86,8 +90,9 @@ function missingClauses({ survey, reports, unread, gaps }: Reports): readonly st
   const problems = allGaps.problems.filter(({ where }) => unread.every(({ server }) => server !== where.server));
   const groups = reports.flatMap((report) => report.groups);
   const unreadGroupCount = groups.filter(({ snapshots }) => snapshots === undefined).length;
+  const hasSeveralServers = survey.identities.length > 1;
   return [
-    ...unansweredClauses({ problems }, survey.identities.length > 1),
+    ...unansweredClauses({ problems }, hasSeveralServers),
     ...(unreadGroupCount === 0
       ? []
       : [`${unreadGroupCount} of ${counted(groups.length, 'backup group')} ${unreadGroupCount === 1 ? 'was' : 'were'} not read`]),

@@ -58,37 +58,73 @@ export interface TaskRows {
   readonly quote: (Task & { readonly excerpt: string | undefined }) | undefined;
 }
 
-export async function readTaskRows(
-  call: ServerCall,
-  { filter, isWanted, onlyProblems, wantsExcerpt }: ListQuery,
-): Promise<Reading<TaskRows>> {
-  const [allTasks, errors, running] = await Promise.all([
+export function readTaskRows(call: ServerCall, query: ListQuery): Promise<Reading<TaskRows>> {
+  return query.onlyProblems ? readProblemRows(call, query) : readAllRows(call, query);
+}
+
+/** Gives every matching task a row. */
+async function readAllRows(call: ServerCall, { filter, isWanted, wantsExcerpt }: ListQuery): Promise<Reading<TaskRows>> {
+  const reading = await readTasksOn(call, filter, MAX_TASKS);
+  const tasks = reading.data.filter(isWanted);
+  const findLaterSuccess = laterSuccessFinder(reading.data);
+  const { logs, quote } = await readEvidence(call, {
+    rowTasks: tasks,
+    longRunning: tasks.filter((task) => runsLong(call, task)),
+    // A failure that a later run made up for isn't worth quoting here.
+    newestProblem: tasks.find((task) => hasProblem(task) && findLaterSuccess(task) === undefined),
+    wantsExcerpt,
+  });
+  const rows = tasks.map((task) => taskRow(task, call, logs.data.get(task.upid)));
+  return withGaps({ rows, everyRun: rows, quote }, reading, logs);
+}
+
+/** Lists the tasks that hang, and then those that failed or warned. Runs of a task that ended alike share a row. */
+async function readProblemRows(call: ServerCall, { filter, isWanted, wantsExcerpt }: ListQuery): Promise<Reading<TaskRows>> {
+  const [allTasks, errorTasks, runningTasks] = await Promise.all([
     readTasksOn(call, filter, MAX_TASKS),
-    onlyProblems ? readTasksOn(call, { ...filter, errors: true }, MAX_TASKS) : undefined,
-    // A task that hangs may have begun before the period.
-    onlyProblems ? readTasksOn(call, { ...filter, since: undefined, running: true }, MAX_TASKS) : undefined,
+    readTasksOn(call, { ...filter, errors: true }, MAX_TASKS),
+    // Drop `since`, because a task that hangs may have begun before the period.
+    readTasksOn(call, { ...filter, since: undefined, running: true }, MAX_TASKS),
   ]);
-  const longRunning = (running ?? allTasks).data.filter((task) => isWanted(task) && runsLong(call, task));
-  const listed = (errors?.data.filter(({ status }) => status !== undefined) ?? allTasks.data).filter(isWanted);
-  const laterOk = laterSuccessFinder(allTasks.data);
-  const runGroups = [...groupBy(listed, (task) => (onlyProblems ? `${subjectKey(task)} ${task.status}` : task.upid)).values()];
-  const latestRuns = runGroups.map(([task]) => task);
+  const failures = errorTasks.data.filter(hasEnded).filter(isWanted);
+  const failureGroups = [...groupBy(failures, (task) => `${subjectKey(task)} ${task.status}`).values()];
+  const rowTasks = failureGroups.map(([newest]) => newest);
+  const { logs, hungTasks, quote } = await readEvidence(call, {
+    rowTasks,
+    longRunning: runningTasks.data.filter((task) => isWanted(task) && runsLong(call, task)),
+    newestProblem: rowTasks.find(hasProblem),
+    wantsExcerpt,
+  });
 
-  // A failure that a later run made up for is quoted only in a search for problems.
-  const problemTask = latestRuns.find((task) => hasProblem(task) && (onlyProblems || laterOk(task) === undefined));
-  const quotable = wantsExcerpt && problemTask ? [problemTask] : [];
-  const needingLog = [...quotable, ...longRunning, ...latestRuns.filter(({ status }) => needsLog(status))];
-  const logs = await readLogs(call, [...new Set(needingLog.map(({ upid }) => upid))].slice(0, MAX_LOGS));
-  const hung = longRunning.filter((task) => detectHang(call, task, logs.data.get(task.upid)) !== undefined);
-  const newest = wantsExcerpt ? [...hung, ...quotable].sort((a, b) => b.start - a.start)[0] : undefined;
-  const quote = newest && { ...newest, excerpt: excerptText(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
-
+  const findLaterSuccess = laterSuccessFinder(allTasks.data);
   const toRow = (task: Task): TaskRow => taskRow(task, call, logs.data.get(task.upid));
-  if (!onlyProblems) return withGaps({ rows: listed.map(toRow), everyRun: listed.map(toRow), quote }, allTasks, logs);
-  const toFailureRow = (task: Task, times: number): TaskRow => ({ ...toRow(task), times, later_ok: laterOk(task) });
-  const rows = [...hung.map(toRow), ...runGroups.map((runs) => toFailureRow(runs[0], runs.length))];
-  const everyRun = [...hung.map(toRow), ...listed.map((task) => toFailureRow(task, 1))];
-  return withGaps({ rows, everyRun, quote }, errors ?? allTasks, logs);
+  const toFailureRow = (task: Task, times: number): TaskRow => ({ ...toRow(task), times, later_ok: findLaterSuccess(task) });
+  const rows = [...hungTasks.map(toRow), ...failureGroups.map((runs) => toFailureRow(runs[0], runs.length))];
+  const everyRun = [...hungTasks.map(toRow), ...failures.map((task) => toFailureRow(task, 1))];
+  return withGaps({ rows, everyRun, quote }, errorTasks, logs);
+}
+
+interface EvidenceQuery {
+  /** The tasks that get a row. Their logs are read only if their status doesn't explain them. */
+  readonly rowTasks: readonly Task[];
+  /** The tasks whose logs show whether they hang. */
+  readonly longRunning: readonly Task[];
+  /** The task to quote, unless a newer one hangs. */
+  readonly newestProblem: Task | undefined;
+  readonly wantsExcerpt: boolean;
+}
+
+/** Reads up to `MAX_LOGS` logs. Returns them with the tasks that hang, and with the task to quote. */
+async function readEvidence(call: ServerCall, { rowTasks, longRunning, newestProblem, wantsExcerpt }: EvidenceQuery) {
+  const toQuote = wantsExcerpt && newestProblem ? [newestProblem] : [];
+  const mostImportantFirst = [...toQuote, ...longRunning, ...rowTasks.filter(({ status }) => needsLog(status))];
+  const logs = await readLogs(call, [...new Set(mostImportantFirst.map(({ upid }) => upid))].slice(0, MAX_LOGS));
+  const hungTasks = longRunning.filter((task) => detectHang(call, task, logs.data.get(task.upid)) !== undefined);
+  if (!wantsExcerpt) return { logs, hungTasks, quote: undefined };
+
+  const [newest] = [...hungTasks, ...toQuote].sort((a, b) => b.start - a.start);
+  const quote = newest && { ...newest, excerpt: excerptText(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
+  return { logs, hungTasks, quote };
 }
 
 /** Returns a function that gives the start of a later, successful run of a task. */
@@ -105,6 +141,11 @@ function subjectKey({ type, id, user }: Task): string {
   return `${type} ${id} ${type === 'backup' ? user : ''}`;
 }
 
-function hasProblem({ status }: Pick<Task, 'status'>): boolean {
-  return status !== undefined && status !== 'OK';
+/** A task gets its status, `OK` or the text of its problem, only when it ends. */
+function hasEnded({ status }: Task): boolean {
+  return status !== undefined;
+}
+
+function hasProblem(task: Task): boolean {
+  return hasEnded(task) && task.status !== 'OK';
 }

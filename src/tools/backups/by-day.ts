@@ -3,17 +3,11 @@
  * `reason`.
  */
 
-import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { type BackupHistory, type GuestRun, lacksWholeLog, runsOn } from '../../models/backups/history/history.ts';
-import { lossText } from '../../models/backups/left-out.ts';
 import { siteOf } from '../../models/backups/safety.ts';
-import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
-import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import { isHarmful } from '../../pve/tasks/survived-errors.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
@@ -41,13 +35,8 @@ const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: '
  * @param now seconds since the epoch
  */
 export function statusByDay(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
-  const countedRuns = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
-  const loggedTimes = countedRuns.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept')).map(({ time }) => time);
+  const backupTimes = listBackupTimes(coverage);
   const unconfirmed = coverage.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
-  const backupTimes = [
-    ...coverage.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))),
-    ...loggedTimes,
-  ];
   const maxAge = coverage.allowed ?? UNKNOWN_SCHEDULE;
   const historyStart = knownSince(history, coverage.guest.node);
   return eachDay(now, (dayStart) => {
@@ -55,7 +44,8 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
     // This is -Infinity if there was no backup until then.
     const lastBackupAt = Math.max(...backupTimes.filter((time) => time <= dayEnd));
     if (lastBackupAt >= dayStart) return 'b';
-    if (dayEnd === now) return TODAY_LETTERS[today];
+    const isToday = dayEnd === now;
+    if (isToday) return TODAY_LETTERS[today];
     if (dayEnd - lastBackupAt <= maxAge) return 'f';
     const isHistoryTooShort = historyStart > dayEnd - maxAge;
     if (isHistoryTooShort || mayHaveUnreadSnapshot(dayStart, coverage.good)) return '?';
@@ -63,6 +53,15 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
     if (Number.isFinite(lastBackupAt)) return 'o';
     return mayHaveUnseen(coverage) ? '?' : 'n';
   });
+}
+
+/** Returns when the guest's finished backups were made, going by both its good copies and the logs of successful runs. */
+function listBackupTimes(coverage: GuestCoverage): readonly number[] {
+  const finishedCopies = coverage.good.filter(({ mayBeUnfinished }) => !mayBeUnfinished);
+  const runs = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
+  // `fate` says what became of a run's backup, if that is known.
+  const countedRuns = runs.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
+  return [...finishedCopies, ...countedRuns].flatMap(({ time }) => time ?? []);
 }
 
 /**
@@ -99,9 +98,10 @@ export function verificationByDay({ copies, safety }: GuestCoverage, now: number
 /** Returns one digit per day for the number of places that keep a good backup of that day. */
 export function copyCountByDay({ safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
+  const { everywhere: goodCopies } = safety;
   return eachDay(now, (dayStart) => {
-    const siteCount = new Set(madeOn(dayStart, safety.everywhere).map(siteOf)).size;
-    const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, safety.everywhere));
+    const siteCount = new Set(madeOn(dayStart, goodCopies).map(siteOf)).size;
+    const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, goodCopies));
     return isSecondCopyUnknown ? '?' : String(Math.min(9, siteCount));
   });
 }
@@ -118,33 +118,4 @@ function madeOn(dayStart: number, copies: readonly BackupCopy[]): readonly Backu
 /** Whether a backup server may hold a snapshot of this day in a group of which only the newest time was read. */
 function mayHaveUnreadSnapshot(dayStart: number, copies: readonly BackupCopy[]): boolean {
   return copies.some(({ source, time }) => source === 'group' && (time === undefined || time >= dayStart));
-}
-
-/** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
-export function backupProblemReason(coverage: GuestCoverage, today: Restorable): string | undefined {
-  if (coverage.state === 'incomplete') return lossText(coverage.leftOut);
-  if (coverage.state === 'doubtful' || (coverage.isRecent && coverage.state === 'hidden'))
-    return [...coverage.flaws, ...doubtsOn(coverage.judged)][0] ?? loggedErrorsText(coverage) ?? lossText(coverage.leftOut);
-  if (coverage.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(coverage);
-  if (today === 'fresh' && coverage.isRecent) return coverage.safety && [...coverage.flaws, ...safetyIssues(coverage.safety)][0];
-  return whyNotFresh(coverage);
-}
-
-function whyNotFresh(coverage: GuestCoverage): string | undefined {
-  const { last, count, mayBeMore } = failureStreak(coverage);
-  if (last !== undefined) {
-    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
-    return last.why === undefined ? times : `${times}: ${last.why}`;
-  }
-  if (coverage.targets?.length === 0) return 'not in any job';
-  if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
-  // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
-  const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
-  const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
-  if (issue !== undefined) return issue;
-  const job = coverage.targets?.map((target) => backupJobTitle(target.job)).join(', ');
-  if (job === undefined) return undefined;
-  return coverage.age === undefined
-    ? `never backed up by job ${job}`
-    : `no recent backup from job ${job}; the last backup is ${formatDuration(coverage.age)} old`;
 }

@@ -241,22 +241,26 @@ function totalsText(guests: string, withoutJob: number | undefined): string {
 }
 
 function buildNotes(
-  { everywhere, covered: verdicts, scan }: CoveragePage,
+  { clusterBackups, covered: verdicts, scan }: CoveragePage,
   orphans: readonly LabelledOrphan[],
 ): readonly string[] {
+  const { places, byGuest: scannedServers } = clusterBackups;
   const notes: string[] = [];
-  const perGuestStorages = everywhere.byGuest.map((server) => server.storage).join(', ');
   if (verdicts.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (verdicts.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
-  const switchedOff = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
+
+  // `standIn` says why task logs stand in for a storage's own list.
+  const switchedOff = unique(places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
   if (switchedOff.length > 0)
     notes.push(`${inSentence(switchedOff)} ${switchedOff.length === 1 ? 'is' : 'are'} off now, as usual.`);
+
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
-  if (perGuestStorages !== '' && !scan.continued && verdicts.length > 1)
-    notes.push(`On ${perGuestStorages}, this token sees only the backups of visible guests, not those of deleted guests.`);
-  const hasSharedOrphans = orphans.some((orphan) =>
-    everywhere.places.some((place) => place.storage === orphan.storage && place.node === undefined),
-  );
-  if (hasSharedOrphans) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
+  const scannedStorages = scannedServers.map(({ storage }) => storage).join(', ');
+  if (scannedStorages !== '' && !scan.continued && verdicts.length > 1)
+    notes.push(`On ${scannedStorages}, this token sees only the backups of visible guests, not those of deleted guests.`);
+
+  const isShared = (storage: string): boolean => places.some((place) => place.storage === storage && place.node === undefined);
+  if (orphans.some(({ storage }) => isShared(storage)))
+    notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
   return notes;
 }

@@ -85,7 +85,8 @@ function uncertainVerdict(coverage: GuestCoverage, concerns: string, firstIssue:
   const hasVanishedBackup = coverage.vanished !== undefined;
   const hasOnlyOtherGuestsBackups = coverage.good.length === 0 && coverage.others.length > 0;
   const isUnreadAndWithoutJob = coverage.state === 'no-job' && coverage.hasUnreadStorage;
-  if (hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob) return withReason(verdict, concerns);
+  const doConcernsExplainIt = hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob;
+  if (doConcernsExplainIt) return withReason(verdict, concerns);
   return withReason(verdict, firstIssue ?? concerns);
 }
 
@@ -95,24 +96,38 @@ function withReason(verdict: string, reason: string | undefined): string {
 
 /** Lists what is wrong with a guest's backups, worst first. */
 function listConcerns(coverage: GuestCoverage): readonly string[] {
+  const concerns = [...concernsAboutBackups(coverage), ...concernsAboutJobs(coverage)];
+  return concerns.filter((concern) => typeof concern === 'string');
+}
+
+function concernsAboutBackups(coverage: GuestCoverage): readonly Sentence[] {
+  const { isRecent, leftOut: excludedVolumes, vanished: runWhoseBackupIsGone, others: otherGuestsBackups } = coverage;
   const error = coverage.errors.find(isHarmful);
-  const isNewestDamaged = coverage.copies[0] !== coverage.good[0];
-  const flaw = isNewestDamaged ? coverage.flaws[0] : undefined;
-  const concerns = [
-    (coverage.isRecent || coverage.restorable === 'fresh') && lossText(coverage.leftOut),
-    failedNewest(coverage.copies) === undefined ? flaw : 'the newest backup failed verification',
+  return [
+    (isRecent || coverage.restorable === 'fresh') && lossText(excludedVolumes),
+    describeDamageToNewest(coverage),
     ...doubtsOn(coverage.judged),
     error && `its last backup logged an error: ${error.means}`,
-    !coverage.isRecent && coverage.vanished && vanishedText(coverage.vanished, coverage.runs),
-    coverage.good.length === 0 && othersText(coverage.others),
-    comingLossText(coverage.leftOut),
-    overdueText(coverage),
-    !coverage.isRecent && waitingText(coverage),
-    coverage.state === 'no-job' && 'it is in no enabled backup job',
-    coverage.lastRun?.ok === false &&
-      `its last backup run failed${coverage.lastRun.why === undefined ? '' : ` (${coverage.lastRun.why})`}`,
+    !isRecent && runWhoseBackupIsGone && vanishedText(runWhoseBackupIsGone, coverage.runs),
+    coverage.good.length === 0 && othersText(otherGuestsBackups),
+    comingLossText(excludedVolumes),
   ];
-  return concerns.filter((concern) => typeof concern === 'string');
+}
+
+function describeDamageToNewest({ copies, good, flaws }: GuestCoverage): string | undefined {
+  if (failedNewest(copies) !== undefined) return 'the newest backup failed verification';
+  const isNewestGood = copies[0] === good[0];
+  return isNewestGood ? undefined : flaws[0];
+}
+
+function concernsAboutJobs(coverage: GuestCoverage): readonly Sentence[] {
+  const { isRecent, state, lastRun } = coverage;
+  return [
+    overdueText(coverage),
+    !isRecent && waitingText(coverage),
+    state === 'no-job' && 'it is in no enabled backup job',
+    lastRun?.ok === false && `its last backup run failed${lastRun.why === undefined ? '' : ` (${lastRun.why})`}`,
+  ];
 }
 
 /**

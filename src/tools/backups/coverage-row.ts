@@ -11,15 +11,8 @@ import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { retentionOf } from '../../pve/backups/retention.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import {
-  backupProblemReason,
-  copyCountByDay,
-  DAYS_ABOUT,
-  DAYS_COPIES_ABOUT,
-  DAYS_VERIFIED_ABOUT,
-  statusByDay,
-  verificationByDay,
-} from './by-day.ts';
+import { copyCountByDay, DAYS_ABOUT, DAYS_COPIES_ABOUT, DAYS_VERIFIED_ABOUT, statusByDay, verificationByDay } from './by-day.ts';
+import { backupProblemReason } from './problem-reason.ts';
 import { safetyColumns, safetyRow } from './safety-answer.ts';
 
 export const guestColumns = {

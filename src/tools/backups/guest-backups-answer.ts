@@ -48,7 +48,9 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
 }
 
 export function backupSafety(backups: GuestBackups | undefined): RowOf<typeof safetyColumns> | undefined {
-  return backups?.safety?.everywhere.length ? safetyRow(backups.safety, backups.storages[0]?.newest) : undefined;
+  if (backups?.safety === undefined) return undefined;
+  const { everywhere: goodBackups } = backups.safety;
+  return goodBackups.length === 0 ? undefined : safetyRow(backups.safety, backups.storages[0]?.newest);
 }
 
 /**
@@ -80,13 +82,20 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
   return safety && describeSafety(safety, newest, now);
 }
 
-function describeNewest(backups: GuestBackups, nowMs: number): string {
-  // These runs logged a backup that the storages don't show.
-  const { unseenRuns = [] } = backups;
+/** Describes the last backup that a run logged, if no storage shows it. */
+function describeUnconfirmedRun({ unseenRuns = [], storages }: GuestBackups, nowMs: number): string | undefined {
   const [run] = unseenRuns;
-  if (run?.fate === 'deleted' || run?.fate === 'astray') return `no backup is confirmed: ${vanishedText(run, unseenRuns)}`;
-  if (run !== undefined && backups.storages.every(({ storage, isByLogs }) => storage !== run.storage || isByLogs))
-    return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
+  if (run === undefined) return undefined;
+  // A backup is `astray` if its folder no longer belongs to a storage.
+  if (run.fate === 'deleted' || run.fate === 'astray') return `no backup is confirmed: ${vanishedText(run, unseenRuns)}`;
+  const wasItsStorageListed = storages.some(({ storage, isByLogs }) => storage === run.storage && !isByLogs);
+  if (wasItsStorageListed) return undefined;
+  return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
+}
+
+function describeNewest(backups: GuestBackups, nowMs: number): string {
+  const unconfirmed = describeUnconfirmedRun(backups, nowMs);
+  if (unconfirmed !== undefined) return unconfirmed;
   if (backups.storages.length === 0) return 'its backups are unknown';
   const place = backups.storages.find(({ newest }) => newest?.time !== undefined);
   if (place?.newest?.time === undefined) return describeMissingBackup(backups);

@@ -75,11 +75,12 @@ interface JobSettings {
 
 async function readJobSettings(call: Call): Promise<Reading<JobSettings>> {
   const [inventory, guestGaps] = await Promise.all([readInventory(call), guestCoverage(call)]);
+  const withDestinations = false;
   const { data, ...gaps } = await gather({
     jobs: readBackupJobs(call, inventory),
     guestGaps,
     definitions: attemptReading(() => readStorageDefinitions(call)),
-    notifications: hiddenAs('who is notified', readNotifications(call, false)),
+    notifications: hiddenAs('who is notified', readNotifications(call, withDestinations)),
   });
   return { ...gaps, data: { ...data, inventory, guestGaps } };
 }
@@ -161,6 +162,7 @@ function uncoveredSection(uncovered: readonly Guest[], templates: readonly Guest
 }
 
 function toRow(job: BackupJob, guests: readonly Guest[]) {
+  const areSettingsUnderstood = job.unknown === undefined;
   return {
     ...job,
     name: backupJobTitle(job),
@@ -169,7 +171,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     next_run: job.enabled ? job.nextRun : undefined,
     storage: job.storage ?? job.directory ?? `default (${targetStoragesOf(job).join(', ') || 'not known'})`,
     selection: selectionText(job),
-    guests: job.unknown === undefined ? guests.filter((guest) => jobSelects(job, guest) === true).length : undefined,
+    guests: areSettingsUnderstood ? guests.filter((guest) => jobSelects(job, guest) === true).length : undefined,
   };
 }
 

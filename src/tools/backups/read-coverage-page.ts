@@ -45,8 +45,8 @@ export interface CoveragePage {
   /** The results from the backup servers that can only be asked guest by guest. */
   readonly scan: ServerScan;
   /** The backups on the cluster's storages. */
-  readonly everywhere: ClusterBackups;
-  /** The backups of `everywhere` and `scan` together. */
+  readonly clusterBackups: ClusterBackups;
+  /** The backups of `clusterBackups` and `scan` together. */
   readonly allBackups: readonly BackupCopy[];
   /** When the guests were created, which tells their backups from those of earlier guests with the same VMID. */
   readonly creationTimes: CreationTimes;
@@ -88,7 +88,7 @@ export async function readCoveragePage(
     covered: verdicts,
     part: snapshotBatch,
     scan,
-    everywhere: clusterBackups,
+    clusterBackups,
     allBackups,
     history: logs.data.history,
     keys: snapshotBatch?.keys ?? buildSortKeys(verdicts, scan),
@@ -148,9 +148,11 @@ async function readBackupEvidence(call: Call, inventory: Inventory, { guests, ma
  * order on each, so they are sorted by a provisional verdict that needs no snapshots, unless the scan sorts them by VMID.
  */
 function readSnapshots(call: Call, { pageGuests, scan, logs, facts }: Evidence, page: PageRequest, options: CoverageOptions) {
-  const provisionalFacts = { ...facts, everywhere: { ...logs.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
+  const withoutServerListing = { ...logs.data, listing: undefined };
+  const provisionalFacts = { ...facts, everywhere: withoutServerListing, creationTimes: NO_CREATION_TIMES };
   const provisionalKeys = () => buildSortKeys(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
-  return readPageSnapshots(call, logs.data, pageGuests, page, scan.byNumber ? undefined : provisionalKeys);
+  const { byNumber: isSortedByVmid } = scan;
+  return readPageSnapshots(call, logs.data, pageGuests, page, isSortedByVmid ? undefined : provisionalKeys);
 }
 
 /** Adds the gaps to the page. An answer about one guest gets only those that could affect its verdict. */
@@ -161,7 +163,7 @@ async function attachGaps(
   gaps: readonly Gaps[],
   historyGaps: Gaps,
 ): Promise<Reading<CoveragePage>> {
-  const { listing } = coveragePage.everywhere;
+  const { listing } = coveragePage.clusterBackups;
   const [onlyGuest] = coveragePage.covered;
   if (onlyGuest !== undefined && guests.length === 1)
     return withGaps(coveragePage, await backupGapsForGuest(call, onlyGuest, listing, [...gaps, historyGaps]));

@@ -58,14 +58,19 @@ function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly Fai
   const last_run = lastRuns[0]?.start;
   const guests = history.guests.filter((guest) => !awaitsFirstRun(history, job, guest));
   const nodesWithoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => lastRuns.every((task) => task.node !== node));
-  const mayHaveUnreadRun = (node: string): boolean =>
-    (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
-    runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, history.now - allowedAge(job)));
-  if (!lastRuns.every(hasSucceeded) || nodesWithoutRun.some(mayHaveUnreadRun)) return { last_run, last_result: 'unknown' };
+  const isRunUncertain = (node: string): boolean => mayHaveUnreadRun(job, node, history);
+  if (!lastRuns.every(hasSucceeded) || nodesWithoutRun.some(isRunUncertain)) return { last_run, last_result: 'unknown' };
   if (lastRuns.length === 0) return { last_run, last_result: 'no recent run' };
   // The job may have stopped running on that node, or a guest may just have moved there.
   if (nodesWithoutRun.length > 0) return { last_run, last_result: 'unknown' };
   return { last_run, last_result: lastRuns.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
+}
+
+/** Whether a job may have run on time on a node: its task list is too short to tell, or a recent run may be this job's. */
+function mayHaveUnreadRun(job: BackupJob, node: string, history: BackupHistory): boolean {
+  const onTimeSince = history.now - allowedAge(job);
+  const isListTooShort = (history.listedSince.get(node) ?? 0) > onTimeSince;
+  return isListTooShort || runsOn(history, node).some((run) => run.jobs.includes(job) && wasActiveAfter(run.task, onTimeSince));
 }
 
 /** Such as `Job nightly is failing on pve1`. */

@@ -47,19 +47,23 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
     params: { ...params, ...(severalGuests && { vmid: vmids }), ...(filtersByVmid && { name: guestName.optional() }) },
     async run(givenArgs, context, page) {
       const call = clusterCallIn(context);
-      const argsWithVmid = filtersByVmid ? await withNameResolved(call, givenArgs, 'storage' in params) : givenArgs;
+      const takesStorage = 'storage' in params;
+      const argsWithVmid = filtersByVmid ? await withNameResolved(call, givenArgs, takesStorage) : givenArgs;
       const args = await withNamesSpelt(call, argsWithVmid);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
+      const pageRequest = { ...page, isMultiGuest: guests.length > 1 };
 
-      const runOnce = (rawArgs: unknown): Promise<Answer> => {
-        const toolArgs = singleGuestArgsSchema.parse(rawArgs);
-        const run = () => definition.run(toolArgs, call, { ...page, isMultiGuest: guests.length > 1 });
-        return runReachingNode(call, definition.nodeOf?.(toolArgs), run);
+      // Runs the tool's own code. `vmid` is undefined unless the tool was given a list of guests.
+      const runForGuest = (vmid: number | undefined): Promise<Answer> => {
+        const guestArgs = vmid === undefined ? args : { ...args, vmid };
+        return runWithGuestLocated(call, guestArgs, definition.ifGuestElsewhere, (locatedArgs) => {
+          const toolArgs = singleGuestArgsSchema.parse(locatedArgs);
+          return runReachingNode(call, definition.nodeOf?.(toolArgs), () => definition.run(toolArgs, call, pageRequest));
+        });
       };
-      const runForGuest = (vmid: number | undefined): Promise<Answer> =>
-        runWithGuestLocated(call, vmid === undefined ? args : { ...args, vmid }, definition.ifGuestElsewhere, runOnce);
 
       const answer = await retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
+      // Keep only the suggested calls for which the token has the privileges.
       return withGrantedSteps(call, markRiskyPrivileges(answer));
     },
   });

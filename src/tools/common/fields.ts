@@ -44,14 +44,17 @@ export function resolveFields(rules: FieldRules, fields: readonly string[] = [])
     const columnName = resolveName(rules, field);
     if (columnName !== undefined) {
       names.push(columnName);
-      columns[field] ??= extra({ from: columnName, ...(columns[columnName] ?? text()) });
+      // An alias gets a copy of its column, and a setting a text column. A copied column keeps its own `from`, if it has one.
+      const column = columns[columnName] ?? text();
+      columns[field] ??= extra({ from: columnName, ...column });
       continue;
     }
     const ownerColumnName = rules.owner && resolveName(rules.owner, field);
     if (ownerColumnName === undefined) throw unknownField(rules, field);
-    const { kind, from = ownerColumnName }: Column = rules.owner?.table.columns[ownerColumnName] ?? text();
-    ofOwner.push(from);
-    columns[field] = extra({ kind, from: ownerKey(from) });
+    const ownerColumn: Column = rules.owner?.table.columns[ownerColumnName] ?? text();
+    const property = ownerColumn.from ?? ownerColumnName;
+    ofOwner.push(property);
+    columns[field] = extra({ kind: ownerColumn.kind, from: ownerKey(property) });
   }
   return { table: { ...rules.table, columns }, names, ofOwner };
 }

@@ -48,25 +48,25 @@ export function urgentFault({ findings, subject }: Findings): RankedFinding | un
   return faults.find((ranked) => ranked.severity === 'critical' || hinders(ranked));
 }
 
-/**
- * Returns a row for each dependency that has a fault or is missing, for an answer without a table of findings. A fault here is
- * a finding that something is broken, rather than unprotected.
- */
+/** Returns a row for each dependency that has a fault or is missing, for an answer without a table of findings. */
 export function faultRows({ dependencies, findings, subject }: Examined, subjectNode?: string) {
-  const backgroundFaults = findings.filter((ranked) => isFault(ranked) && isBackground(ranked, subject));
-  const otherFaults = findings.filter((ranked) => isFault(ranked) && !backgroundFaults.includes(ranked));
+  const faults = findings.filter(isFault);
+  const backgroundFaults = faults.filter((ranked) => isBackground(ranked, subject));
+  const otherFaults = faults.filter((ranked) => !backgroundFaults.includes(ranked));
   const rows = dependencies.flatMap((dependency) => {
-    const faults = otherFaults.filter((ranked) => isAbout(ranked, dependency));
+    const dependencyFaults = otherFaults.filter((ranked) => isAbout(ranked, dependency));
+    // Background faults appear only in the row for Ceph as a whole, and not in those of its storages.
     const isAllOfCeph = dependency.kind === 'Ceph' && dependency.storage === undefined;
-    if (isAllOfCeph) faults.push(...backgroundFaults);
+    if (isAllOfCeph) dependencyFaults.push(...backgroundFaults);
 
-    const [worst, ...lesserFindings] = faults;
-    if (worst === undefined)
-      return dependency.isMissing === true ? [dependencyRow(dependency, subjectNode, dependency.figures)] : [];
-    const state = `${worst.severity}: ${titleWithEvidence(worst)}${alsoText(worst, lesserFindings)}`;
-    return [dependencyRow(dependency, subjectNode, state)];
+    if (dependencyFaults.length === 0 && dependency.isMissing !== true) return [];
+    return [dependencyRow(dependency, subjectNode, describeFaults(dependencyFaults) ?? dependency.figures)];
   });
   return nonEmpty(rows);
+}
+
+function describeFaults([worst, ...lesserFaults]: readonly RankedFinding[]): string | undefined {
+  return worst && `${worst.severity}: ${titleWithEvidence(worst)}${alsoText(worst, lesserFaults)}`;
 }
 
 function titleWithEvidence(ranked: RankedFinding): string {
@@ -139,8 +139,11 @@ function findingRowsForText(examined: Examined) {
  */
 function leavesSubjectUnaffected(ranked: RankedFinding, { subject, symptoms = [] }: Examined): boolean {
   if (isBackground(ranked, subject)) return true;
-  const isHealthyGuest = subject.guest !== undefined && !symptoms.includes('unexplained') && !symptoms.includes('infrastructure');
-  return isHealthyGuest && ranked.severity === 'warning' && !isPressing(ranked, subject);
+  const mayDependencyBeCause = symptoms.includes('unexplained') || symptoms.includes('infrastructure');
+  const isHealthyGuest = subject.guest !== undefined && !mayDependencyBeCause;
+  if (!isHealthyGuest || ranked.severity !== 'warning') return false;
+  // A storage that is filling up, for example, isn't pressing for its guests.
+  return !isPressing(ranked, subject);
 }
 
 /** Returns the worst finding's row, with the titles of the others added to its evidence. */
@@ -217,32 +220,44 @@ const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
 export function findingClauses(ranked: RankedFinding | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (ranked === undefined) return [];
   const { on, evidence } = ranked.finding;
-  const isAboutSubject =
-    subject.guest === undefined ? subject.isNode && on.name === subject.needs.node : on.vmid === subject.guest.vmid;
-  const title = isAboutSubject
-    ? withPronoun(headlineOf(ranked, titleOf(on)) ?? whatHappened(ranked), titleOf(on))
+  const objectName = titleOf(on);
+  const sentence = targetsSubject(ranked, subject)
+    ? withPronoun(headlineOf(ranked, objectName) ?? whatHappened(ranked), objectName)
     : sentenceOf([ranked]);
-  // A node's evidence of the form `x: y` begins with the part or the state that the title has already named.
-  const repeatsTitle = subject.isNode === true && evidence.includes(': ');
-  return repeatsTitle ? [title] : [`${title}: ${evidence}`, title];
+  // Leave out a node's evidence of the form `x: y`, because it begins with what the sentence has already named.
+  const isEvidenceRepetitive = subject.isNode === true && evidence.includes(': ');
+  return isEvidenceRepetitive ? [sentence] : [`${sentence}: ${evidence}`, sentence];
 }
 
-/** Replaces the subject's name with a pronoun: `It has a stale lock`, `Its newest backup failed verification`. */
-function withPronoun(sentence: string, title: string): string {
-  const name = SUBJECT_NOUNS.map((noun) => `${noun} ${title} `).find((words) => sentence.startsWith(words));
-  if (name !== undefined) return sentence.replace(name, 'It ');
-  const isOfPart = sentence.startsWith('The ') && sentence.includes(` of ${title} `);
-  return isOfPart ? sentence.replace('The ', 'Its ').replace(` of ${title} `, ' ') : sentence;
+/** Whether the finding's object is the very guest or node that the answer is about. */
+function targetsSubject({ finding: { on } }: RankedFinding, subject: Examined['subject']): boolean {
+  if (subject.guest !== undefined) return on.vmid === subject.guest.vmid;
+  return subject.isNode === true && on.name === subject.needs.node;
+}
+
+/** Replaces the subject's name with a pronoun. */
+function withPronoun(sentence: string, name: string): string {
+  // `Guest 100 has a stale lock` becomes `It has a stale lock`.
+  const opening = SUBJECT_NOUNS.map((noun) => `${noun} ${name} `).find((words) => sentence.startsWith(words));
+  if (opening !== undefined) return sentence.replace(opening, 'It ');
+  // `The newest backup of 100 failed` becomes `Its newest backup failed`.
+  const isPossessive = sentence.startsWith('The ') && sentence.includes(` of ${name} `);
+  return isPossessive ? sentence.replace('The ', 'Its ').replace(` of ${name} `, ' ') : sentence;
 }
 
 /**
- * Whether a finding only repeats `other`, its cause. Two checks can see one fault: a dead pve-ha-lrm is a service that is
- * down, and an LRM without a heartbeat.
+ * Whether a finding only repeats `other`, its cause. Two checks can see the same thing: if pve-ha-lrm dies, one reports a
+ * service that is down, and another its missing heartbeat.
  */
 function restates({ finding, causes }: RankedFinding, other: RankedFinding | undefined): boolean {
-  if (other === undefined || !causes.some((cause) => cause.finding === other.finding)) return false;
-  const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other.finding.on.name;
-  return isOnSamePart || finding.causedBy?.some(({ check, isSameFault }) => isSameFault && check === other.check.id) === true;
+  if (other === undefined) return false;
+  const isCausedByOther = causes.some((cause) => cause.finding === other.finding);
+  if (!isCausedByOther) return false;
+  const isAboutGuest = finding.on.vmid !== undefined;
+  if (!isAboutGuest && finding.on.name === other.finding.on.name) return true;
+  // Otherwise the finding must itself declare that the other check reports the same thing.
+  const declaredCauses = finding.causedBy ?? [];
+  return declaredCauses.some(({ check, isSameFault }) => isSameFault && check === other.check.id);
 }
 
 /**
@@ -271,7 +286,8 @@ export function otherProblems({ findings, subject }: Findings, headlineFindings:
  * @param followsFlaw true if the answer has just named a flaw, which makes it "no other problems"
  */
 export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false): string {
-  const problems = findings.some(({ severity }) => severity !== 'info') ? 'problems of its own' : 'problems';
+  const hasDependencyAlarms = findings.some(({ severity }) => severity !== 'info');
+  const problems = hasDependencyAlarms ? 'problems of its own' : 'problems';
   return `no ${followsFlaw ? 'other ' : ''}${problems} found${hasUnexpectedGaps(gaps) ? ' in what could be read' : ''}`;
 }
 

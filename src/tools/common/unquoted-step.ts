@@ -16,12 +16,17 @@ import { type Search, searchArguments, searchStep } from './search-steps.ts';
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
   const problems = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
-  const group = problems.find(({ example }) => example === undefined) ?? problems.find(({ cut }) => cut !== undefined);
+  const group = problems.find(isWithheld) ?? problems.find(({ cut }) => cut !== undefined);
   if (group === undefined) return [];
   const search = { node, service: group.program, from: group.first };
+  // A search of that second shows a line that was only shortened. For any other, the reader needs the raw journal.
   if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];
-  const lines = group.example === undefined ? "the lines that aren't quoted" : 'what is cut from its lines';
+  const lines = isWithheld(group) ? "the lines that aren't quoted" : 'what is cut from its lines';
   return [journalctlStep(search, lines)];
+}
+
+function isWithheld({ example }: LineGroup): boolean {
+  return example === undefined;
 }
 
 /**

@@ -1,0 +1,68 @@
+/**
+ * The `reason` column of check_backup_coverage: the one thing most worth saying about a guest's backups. A *flaw* makes a
+ * backup unusable, whereas a *doubt* only suggests that it may be.
+ */
+
+import { formatDuration } from '../../answer/units.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { doubtsOn, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { lossText } from '../../models/backups/left-out.ts';
+import { safetyIssues } from '../../models/backups/safety-issues.ts';
+import type { Restorable } from '../../models/backups/verdict.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { isHarmful } from '../../pve/tasks/survived-errors.ts';
+
+/**
+ * Briefly explains why a guest has no fresh backup, or what is wrong with the one that it has.
+ *
+ * @param restorable whether the guest could be restored now
+ */
+export function backupProblemReason(coverage: GuestCoverage, restorable: Restorable): string | undefined {
+  const { state, isRecent: isOnSchedule } = coverage;
+  if (state === 'incomplete') return describeExcludedVolumes(coverage);
+  const isOnScheduleButUnconfirmed = isOnSchedule && state === 'hidden';
+  if (state === 'doubtful' || isOnScheduleButUnconfirmed) return whyInDoubt(coverage);
+  if (restorable !== 'fresh') return whyMissingOrLate(coverage);
+
+  // The guest has a fresh backup, which leaves the lesser problems.
+  if (coverage.errors.some(isHarmful)) return loggedErrorsText(coverage);
+  if (!isOnSchedule) return whyMissingOrLate(coverage);
+  return describeSafetyIssue(coverage);
+}
+
+function describeExcludedVolumes({ leftOut }: GuestCoverage): string | undefined {
+  return lossText(leftOut);
+}
+
+function whyInDoubt(coverage: GuestCoverage): string | undefined {
+  const { flaws, judged: backupThatCounts } = coverage;
+  const [flawOrDoubt] = [...flaws, ...doubtsOn(backupThatCounts)];
+  return flawOrDoubt ?? loggedErrorsText(coverage) ?? describeExcludedVolumes(coverage);
+}
+
+/** Returns the first flaw, or else an issue with verification or the second copy. */
+function describeSafetyIssue({ flaws, safety }: GuestCoverage): string | undefined {
+  const hasBackupServer = safety !== undefined;
+  return hasBackupServer ? [...flaws, ...safetyIssues(safety)][0] : undefined;
+}
+
+function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
+  const { last: lastFailure, count, mayBeMore } = failureStreak(coverage);
+  if (lastFailure !== undefined) {
+    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
+    return lastFailure.why === undefined ? times : `${times}: ${lastFailure.why}`;
+  }
+  // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
+  const { targets, copies: allBackups, good: goodBackups } = coverage;
+  if (targets?.length === 0) return 'not in any job';
+  if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
+  // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
+  const isNewestDamaged = allBackups[0] !== goodBackups[0];
+  const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
+  if (issue !== undefined) return issue;
+  if (targets === undefined) return undefined;
+  const jobTitles = targets.map(({ job }) => backupJobTitle(job)).join(', ');
+  return coverage.age === undefined
+    ? `never backed up by job ${jobTitles}`
+    : `no recent backup from job ${jobTitles}; the last backup is ${formatDuration(coverage.age)} old`;
+}
