@@ -25,7 +25,7 @@ export interface Position {
   readonly after: SortKey;
   /** The number of rows shown so far. */
   readonly before: number;
-  /** The number of rows shown so far of a `continued` table. */
+  /** The same count for a second table that spans pages beside the main one, if there is such a table. */
   readonly beside?: number | undefined;
   /** When the first page was requested, in whole seconds since the epoch. */
   readonly asked: number;

@@ -123,6 +123,7 @@ export function manyClusters(problems: readonly ReadProblem[]): boolean {
 /** Formats a problem on one line of up to roughly `max` characters: `Problem: pve2, pve3 (timeout): no answer within 10 s`. */
 export function problemLine(group: ProblemGroup, max: number, withCluster: boolean): string {
   const names = [...new Set(group.places.map((where) => placeName(where, withCluster)))].filter((name) => name !== '');
+  // The places and the privilege get up to a third of the line each, and the message gets what is left.
   const places = truncatedList(names, Math.floor(max / 3));
   const needs = group.needs === undefined ? '' : `; needs ${oneLine(group.needs, Math.floor(max / 3))}`;
   const head = places === '' ? `(${group.kind}): ` : `${places} (${group.kind}): `;

@@ -1,4 +1,8 @@
-/** Adds outages and unexpected gaps, such as a failed read, to an answer's headline. Its `Problem:` lines have the details. */
+/**
+ * Adds outages and unexpected gaps, such as a failed read, to an answer's headline. Its `Problem:` lines have the details.
+ * An *outage* is the cause of several gaps, such as a node that isn't responding. A *lag* is a mild outage, which only makes
+ * a node's data out of date.
+ */
 
 import { nodesLostTo, type Outage, outagesBehind } from '../api/outage.ts';
 import type { Product } from '../api/product.ts';
@@ -19,9 +23,8 @@ const NAMED_OUTAGES_IF_TOO_MANY = 2;
 const MAX_REASON_CHARS = 100;
 
 /**
- * Puts outages before the headline, and their advice first in the next steps. Other unexpected gaps follow the headline.
- *
- * @param isOutOfTime true if the call has no time left
+ * Puts outages before the headline, and their advice first in the next steps. Lags and other unexpected gaps follow the
+ * headline.
  */
 export function addGapsToHeadline<O extends OutputSpec>(
   answer: Answer<O>,
@@ -30,6 +33,7 @@ export function addGapsToHeadline<O extends OutputSpec>(
 ): Answer<O> {
   const unmentioned = subtractGaps(weighGaps(answer).unexpectedGaps, answer.gapsInHeadline ?? NO_GAPS);
   const outages = answer.outages ?? outagesBehind(unmentioned.problems);
+  // The advice covers every outage, even one that the tool's own headline mentions.
   const advice = outageSteps(answer.outages ?? outagesBehind(answer.gaps.problems));
   const gapSentences = new Set(describeGaps(unmentioned, outages, product));
   // Rows that are left for the next page aren't among the gaps, so running out of time is mentioned separately.
@@ -74,8 +78,9 @@ function describeGaps(gaps: Gaps, outages: readonly Outage[], product: Pick<Prod
   const reason = coverageReason(gaps);
   if (reason === undefined) return specific;
   if (gaps.isLate) return [...specific, OUT_OF_TIME];
-  // The line says already that the answer is incomplete.
+  // The specific sentences already show that the answer is incomplete, so the general one below is only a fallback.
   if (specific.length > 0) return specific;
+  // Give all the reasons if they are short enough together, or else the first short one.
   const shortReason = [reason, ...(gaps.why ?? [])].find(({ length }) => length <= MAX_REASON_CHARS);
   const verdict = gaps.coverage === 'partial' ? 'This is incomplete' : 'This may be incomplete';
   return [shortReason === undefined ? verdict : `${verdict}: ${shortReason}`];

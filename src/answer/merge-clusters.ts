@@ -67,6 +67,7 @@ function avoidClusterClash(key: string): string {
 export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], pageWindow: PageWindow = {}): Answer {
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
   const failed = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
+  // Every cluster ran the same tool with the same arguments, so the first answer decides the columns.
   const { output: answerOutput, leadingFields = [], keepsFields } = answered[0]?.answer ?? {};
   const { notes, ...opening } = mergeOpening(answered, failed);
   const mergeGapsOfKind = (key: 'gaps' | 'essentialGaps' | 'incidentalGaps'): Gaps =>
@@ -133,6 +134,7 @@ type Opening = Pick<Answer, 'headline' | 'subline'> & { readonly notes: readonly
 
 /** Joins all clusters' headlines if they fit. Otherwise quotes only the worst, and sums up each cluster in a note. */
 function mergeOpening(answered: readonly Success[], failed: readonly Failure[]): Opening {
+  // An answer has a priority only if it reports a problem.
   const withProblems = answered
     .filter(({ answer }) => answer.priority !== undefined)
     .sort((a, b) => compareSortKeys(a.answer.priority ?? [], b.answer.priority ?? []));
@@ -305,6 +307,7 @@ function mergePages(perCluster: readonly ClusterData<Paged<Row>>[], { after, lim
   return { rows, key: (row) => keyByRow.get(row) ?? [], beyond: { before: earlierRowCount, behind: laterRowCount } };
 }
 
+/** Merges paged tables of which at least one was only partly read. */
 function mergeUnfinished(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   const keyByRow = new Map<Row, SortKey>();
   let earliestEnd: { readonly after: SortKey; readonly why: string } | undefined;
@@ -324,8 +327,10 @@ function mergeUnfinished(perCluster: readonly ClusterData<Paged<Row>>[]): Paged<
 /** If a cluster was only partly read, returns the position where reading stopped, as a sort key for the merged table. */
 function findStopPosition(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
+  // `foldKey` shortens a key to the form that a cursor holds.
   const end = foldKey(unfinished.after);
   const endsOnRow = rows.some((row) => compareFolded(foldKey(key(row)), end) === 0);
+  // In the merged table, a row's key ends with its cluster. Append that here too, or the row would sort after the end.
   return { after: endsOnRow ? [...end, clusterKeyPart(cluster)] : end, why: `cluster ${cluster}: ${unfinished.why}` };
 }
 
@@ -336,8 +341,7 @@ function findStopPosition(cluster: string, { rows, key, unfinished }: Paged<Row>
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
   const last = after.at(-1);
-  // Find the cluster name in the key. It is the last element, unless a sequence number was appended to tell rows with equal keys
-  // apart.
+  // A merged key is `[...rowKey, '@cluster']`, followed by a sequence number if several rows have the same key.
   const clusterIndex = typeof last === 'number' ? after.length - 2 : after.length - 1;
   const part = after[clusterIndex];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;
@@ -371,6 +375,7 @@ function justBefore(key: SortKey): SortKey {
   const lastText = last ?? '';
   const isAscii = /^[\x20-\x7e]*$/.test(lastText);
   const start = lastText.slice(0, isAscii ? UNFOLDED_CHARS.ascii : UNFOLDED_CHARS.other);
+  // Lower the last character by one, and append the highest one: `abc` becomes `abb\uffff`.
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? prefix : [...prefix, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];
 }

@@ -69,9 +69,10 @@ function verdictsOf(answered: readonly { readonly vmid: number; readonly answer:
 }
 
 /**
- * Like `mergeGuests`, but a page holds as many whole guests as fit, and the rest follow behind a cursor.
+ * Like `mergeGuests`, but a page holds as many whole guests as fit: the renderer tries the `shorter` versions, each with one
+ * guest fewer. A guest's sort key is its position in the request, from 1, so the cursor says how many guests are done.
  *
- * @param earlierCount how many of the requested guests precede `parts`; the cursor holds this number
+ * @param earlierCount how many of the requested guests were on earlier pages
  */
 export function pageOfGuests(output: OutputSpec, guestAnswers: readonly GuestAnswer[], earlierCount: number): Answer {
   const rows = guestAnswers.flatMap(({ data }, i) =>

@@ -86,8 +86,8 @@ function pageOfOrdered<R>(
   const pageSize = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
   const firstAfterCursor = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
-  // Rows with equal keys are numbered to make them unique. Start at the first of these rows, so that they get the same numbers on
-  // every page.
+  // The previous page may have ended among rows with equal keys. Go back to the first of them, so that `numberDuplicates`
+  // gives them the same numbers as on that page, and then drop those that were shown.
   const cursorRow = rows[firstAfterCursor - 1];
   const firstDuplicate =
     cursorRow === undefined ? firstAfterCursor : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(cursorRow)) >= 0);

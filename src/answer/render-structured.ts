@@ -1,4 +1,8 @@
-/** Renders an answer as structured data, with units in the key names. The same data is also serialised as JSON text. */
+/**
+ * Renders an answer as structured data, with units in the key names. The same data is also serialised as JSON text.
+ *
+ * Two tables can span pages: the *paged* one resumes at a sort key, and the *continued* one after a number of rows.
+ */
 
 import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
@@ -38,7 +42,7 @@ function roundMeasurement(value: number): number {
 function convertNumber(kind: Kind, value: number): number | string | undefined {
   switch (kind) {
     case 'percent':
-      // A value above zero must never be rounded to 0.
+      // Round to one decimal place or, if that gives 0, to one significant digit: a value above zero must never read as 0.
       return Number((value * 100).toFixed(1)) || Number((value * 100).toPrecision(1));
     case 'time':
       return isoTime(value);
@@ -101,7 +105,7 @@ function jsonSize(value: unknown): number {
   return JSON.stringify(value).length;
 }
 
-/** One top-level property of the answer. `value(shown)` returns its content, truncated to `shown` rows or lines. */
+/** One top-level property of the answer. `value(count)` returns its content, truncated to `count` rows or lines. */
 interface Block extends Part {
   readonly key: string;
   value(count: number): unknown;

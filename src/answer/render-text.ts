@@ -1,4 +1,7 @@
-/** Renders an answer as text: a headline, sections, and notes about missing data. */
+/**
+ * Renders an answer as text: a headline, sections, and a footer with notes about missing data. Each section and each kind of
+ * footer line becomes a block, and `fitToBudget` decides how many lines of each block to keep.
+ */
 
 import type { Gaps } from '../api/reading.ts';
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
@@ -42,6 +45,7 @@ const MIN_BODY_CHARS = 40;
 /** Maximum lengths in characters, calculated from the budget. */
 type Limits = Readonly<ReturnType<typeof limitsOf>>;
 
+/** Each `portion` is a share of the whole budget, kept between a minimum and a maximum. */
 function limitsOf(options: RenderOptions) {
   const { maxChars, now } = options;
   return {
@@ -70,7 +74,7 @@ interface BlockContent {
   readonly units?: number;
   /** Number of lines that are always shown. */
   readonly minUnits?: number;
-  /** Returns the truncation notice that follows the first `shown` lines. */
+  /** Returns the truncation notice that follows the first `count` lines. */
   readonly more?: (count: number) => string;
   /** Wraps the lines in a header and footer, whose combined length is `wrapping`. */
   readonly wrap?: (lines: readonly string[]) => readonly string[];
@@ -125,6 +129,7 @@ function lineOfCells(cells: readonly string[]): string {
 
 function tableBlock(section: TableSection, title: readonly string[], limits: Limits): Block {
   const { rows, page } = section;
+  // Blank columns are left out, unless the caller asked for them by name.
   const columns = section.asked ? section.columns : section.columns.filter(([key]) => rows.some((row) => !isBlank(row[key])));
   const rowLine = (row: Row) =>
     firstFitting(columns.length === 1 ? LINE_CAPS : CELL_CAPS, limits.row, (max) =>

@@ -1,4 +1,8 @@
-/** An answer's sections, checked against their declaration and ready to be shown as text or as structured data. */
+/**
+ * An answer's sections, checked against their declaration and ready to be shown as text or as structured data.
+ *
+ * Two tables can span pages: the *paged* one resumes at a sort key, and the *continued* one after a number of rows.
+ */
 
 import { ApiError } from '../api/errors.ts';
 import type { Answer, RenderOptions } from './answer.ts';
@@ -62,7 +66,7 @@ function shownColumns(columns: Columns, options: SectionOptions): NamedColumn[] 
   return Object.entries(columns).filter(([, column]) => isShown(column, options));
 }
 
-/** A row's value for a column. */
+/** Returns a row's value for a column. A column that is an alias names the row's property in `from`. */
 export function cellOf(row: Row, [name, { from }]: NamedColumn): unknown {
   return row[from ?? name];
 }
@@ -155,6 +159,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
   const sections: Section[] = [];
   let hasPagedTable = false;
   for (const [name, spec] of specs) {
+    // A section under an old name has today's name in `from`. It is declared after its successor, and repeats it.
     const data = dataByName.get(spec.from ?? name);
     if (data === undefined || data === null) continue;
     const successor = sections.find((section) => section.name === spec.from);

@@ -94,12 +94,17 @@ export function namesOrCount(names: readonly string[], noun: string): string {
   return names.length > MAX_NAMED_PLACES ? counted(names.length, noun) : inSentence(names);
 }
 
-/** Says what the token can't see. Without a privilege by which the API filters lists, it may still see a part. */
+/**
+ * Says what the token can't see.
+ *
+ * @param product.filtersBy the privileges by which the API filters lists. A token that lacks one may still see part of a
+ * list.
+ */
 export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Pick<Product, 'filtersBy'>): readonly string[] {
   const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
   const [partlyHidden, whollyHidden] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
   const all = unique([...partlyHidden, ...whollyHidden].map(({ what }) => what));
-  // Two privileges can hide the same data, as `backups` and as `backups on nas`.
+  // Two privileges can hide the same data, as `backups` and as `backups on nas`. Keep only the more specific name.
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
   if (hidden.some(({ isTotal: hasNoPermissions }) => hasNoPermissions))

@@ -1,6 +1,12 @@
 /**
  * Splits an answer's gaps in two. Unexpected gaps, such as a failed read, belong in its headline. Expected gaps, which a
  * healthy cluster has too, share its last line, `Not checked:`.
+ *
+ * `Gaps` has four lists:
+ * - `problems`: the reads that failed
+ * - `hidden`: the data for which the token lacks a privilege
+ * - `why`: other reasons why data is missing, as clauses
+ * - `expectedGaps`: the data left out by design, as by a size limit. An entry may point to its clause in `why`
  */
 
 import { isExpectedGap } from '../api/expected-gaps.ts';

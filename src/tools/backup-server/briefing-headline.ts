@@ -1,4 +1,7 @@
-/** The first two lines of get_backup_server: what couldn't be read, the worst finding, and the counts. */
+/**
+ * The first two lines of get_backup_server: what couldn't be read, the worst finding, and the counts. In the data, `reports`
+ * has what each server returned, `unread` the servers that failed, and `survey` the lists of servers and backup groups.
+ */
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';

@@ -1,6 +1,6 @@
 /**
- * The optional columns of check_backup_coverage that show a guest's last two weeks, one character per day, and its
- * `reason`.
+ * The optional columns of check_backup_coverage that show a guest's last two weeks, one character per day. A *copy* is a
+ * backup on a storage or datastore, and a *good* one has no known defect. A *run* is known from a task's log.
  */
 
 import type { BackupCopy } from '../../models/backups/copy.ts';
@@ -82,7 +82,10 @@ function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCover
   return isOutside !== true && good.some((copy) => storage === undefined || copy.storage === storage);
 }
 
-/** Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. */
+/**
+ * Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. `safety`
+ * describes verification and synced copies, and is undefined unless a backup server is configured.
+ */
 export function verificationByDay({ copies, safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
   const allCopies = [...copies, ...safety.mirrors.flatMap((mirror) => mirror.copies)];

@@ -1,3 +1,8 @@
+/**
+ * The tool check_backup_coverage. In a large cluster, two slow reads can spread it over several pages: the *scan* of backup
+ * servers that can only be asked guest by guest, and the snapshots, which are read for one *batch* of guests per page.
+ */
+
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
@@ -150,7 +155,7 @@ async function buildAnswer(
 ): Promise<Answer<typeof output>> {
   const { args, inventory, matching } = selection;
   const { covered: verdicts, scan, part: snapshotBatch, keys: sortKeys, orphans } = coverageData;
-  // If this page read the snapshots of only some guests (`part`), the others get their rows on other pages.
+  // If the snapshots are read in batches, the guests outside this batch get their rows on other pages.
   const batchGuests = snapshotBatch && new Set(snapshotBatch.guests);
   const listedVerdicts = verdicts
     .filter(({ state }) => args.state === undefined || state === args.state)

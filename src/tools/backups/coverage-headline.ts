@@ -1,4 +1,12 @@
-/** The first two lines of check_backup_coverage. */
+/**
+ * The first two lines of check_backup_coverage. A guest's coverage answers three questions:
+ * - `state`: how do its jobs and backups stand overall? See `STATE_WORDS`.
+ * - `restorable`: is the best backup to restore from `fresh` or `old`, or is there `none`?
+ * - `isRecent`: is a backup as recent as its jobs' schedules demand?
+ *
+ * `copies` are all its backups, and `good` those without a known defect, both newest first. A *concern* is worded here for
+ * the headline. An *issue* comes from the guest's row in the table, and serves as the other possible reason.
+ */
 
 import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
@@ -133,7 +141,6 @@ function concernsAboutJobs(coverage: GuestCoverage): readonly Sentence[] {
 /**
  * Sums up the backups of several guests, worst first.
  *
- * @param verdicts the verdict on each guest, whatever its state
  * @param noun such as `visible guest`
  */
 export function coverageSentences(

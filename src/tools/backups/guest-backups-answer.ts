@@ -1,4 +1,10 @@
-/** What get_guest says about a guest's backups. */
+/**
+ * What get_guest says about a guest's backups.
+ * - `storages` are sorted by their newest usable backup, so the first has the newest of all.
+ * - `best` is the backup to restore from, which may be a synced copy instead.
+ * - A storage `isByLogs` if it can't be listed, so that only task logs show its backups.
+ * - A backup `isDoubtful` if it may be unfinished, or may share damaged data.
+ */
 
 import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';

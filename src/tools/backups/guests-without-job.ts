@@ -38,6 +38,7 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], ear
 /**
  * Says which guests are in no enabled backup job.
  *
+ * @param total the number of guests checked, which excludes templates
  * @param guestGaps says whether guests may be hidden from the token
  * @param jobGaps incomplete if it isn't known for every guest whether a job selects it
  */

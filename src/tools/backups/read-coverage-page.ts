@@ -1,4 +1,8 @@
-/** Reads and judges the guests of one page of check_backup_coverage. */
+/**
+ * Reads and judges the guests of one page of check_backup_coverage. In a large cluster, two slow reads can need several
+ * pages: the *scan* of backup servers that can only be asked guest by guest, and the snapshots, which are read for one
+ * *batch* of guests per page.
+ */
 
 import type { SortKey } from '../../answer/spec.ts';
 import type { Gaps } from '../../api/reading.ts';
@@ -36,11 +40,11 @@ const MAX_LOGS = 60;
 export interface CoveragePage {
   /** The verdict on each guest, whatever its state. */
   readonly covered: readonly GuestCoverage[];
-  /** The order of the rows, by vmid. It is the same on every page. */
+  /** The sort key of each guest's row, by VMID. It is the same on every page. */
   readonly keys: ReadonlyMap<number, SortKey>;
   /** How many of all the guests asked for are in no job, on this page or another; undefined if jobs can't be read. */
   readonly withoutJob: number | undefined;
-  /** The guests whose snapshots this page read. Set only if there are too many snapshots for one answer. */
+  /** This page's batch. Undefined if one page can read the snapshots of all guests. */
   readonly part: SnapshotPart | undefined;
   /** The results from the backup servers that can only be asked guest by guest. */
   readonly scan: ServerScan;

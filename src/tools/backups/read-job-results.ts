@@ -61,7 +61,7 @@ function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly Fai
   const isRunUncertain = (node: string): boolean => mayHaveUnreadRun(job, node, history);
   if (!lastRuns.every(hasSucceeded) || nodesWithoutRun.some(isRunUncertain)) return { last_run, last_result: 'unknown' };
   if (lastRuns.length === 0) return { last_run, last_result: 'no recent run' };
-  // The job may have stopped running on that node, or a guest may just have moved there.
+  // The job ran on only some of its nodes. It may have stopped on the others, or a guest may just have moved there.
   if (nodesWithoutRun.length > 0) return { last_run, last_result: 'unknown' };
   return { last_run, last_result: lastRuns.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
 }

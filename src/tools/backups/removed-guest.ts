@@ -31,7 +31,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
   const { copies, isByLogs: reliesOnLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({
     ...orphanRow({ ...group, absence: 'gone' }),
-    // Only some of the logs are read, so they give no count.
+    // Blank the count of backups that are known only from logs, because not all logs are read.
     ...(group.newest.source === 'log' && { backups: undefined }),
   }));
   return {

@@ -114,6 +114,7 @@ function markRiskyPrivileges(answer: Answer): Answer {
 /** If a guest moved to another node during the call, reruns the tool against the new node. */
 async function retryIfGuestMoved(call: Call, run: () => Promise<Answer>): Promise<Answer> {
   const firstAttempt = run();
+  // Wait for the attempt without throwing: it may fail just because the guest moved.
   await Promise.allSettled([firstAttempt]);
   return (await call.guestMoved().catch(() => false)) ? run() : firstAttempt;
 }

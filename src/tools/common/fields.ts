@@ -39,7 +39,7 @@ export function resolveFields(rules: FieldRules, fields: readonly string[] = [])
   const columns: Record<string, Column> = { ...rules.table.columns };
   const names: string[] = [];
   const ofOwner: string[] = [];
-  // The answer about several clusters adds `cluster`.
+  // Skip `cluster`: that column is added later, when the answers of several clusters are merged.
   for (const field of fields.filter((name) => name !== 'cluster')) {
     const columnName = resolveName(rules, field);
     if (columnName !== undefined) {

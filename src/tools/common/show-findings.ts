@@ -1,6 +1,12 @@
 /**
- * Shows what the checks found about one subject (a guest, node, task or storage) and its dependencies: as sections, in the
- * headline and as next steps. A background finding is one about Ceph that doesn't affect the subject's I/O.
+ * Shows what the checks found about one subject (a guest, node, task or storage) and its dependencies: first as tables, then
+ * in the first lines, then as next steps. Findings arrive worst first.
+ *
+ * The imported tests for a finding:
+ * - `isOwn`: it is about the subject or a part of it, and not about a dependency
+ * - `isFault`: something is broken or about to break, as opposed to a missing safeguard such as a backup
+ * - `hinders`: the fault stops or slows whatever depends on its object
+ * - `isBackground`: it is about Ceph, but doesn't affect the subject's I/O
  */
 
 import { long, table, text } from '../../answer/spec.ts';
@@ -104,7 +110,10 @@ function dependencyRows({ dependencies, findings, subject }: Examined) {
   return nonEmpty(rows);
 }
 
-/** Lists the busy dependencies, or all if something is wrong. Leaves out what the table of findings already says. */
+/**
+ * Lists the busy dependencies, or all if the subject has symptoms. A dependency that is already in the table of findings
+ * gets no figures here, unless it is busy. Rows with nothing to say are dropped.
+ */
 function dependencyRowsForText({ dependencies, findings, subject, isWrong: hasSymptoms }: Examined) {
   const relevantDependencies = dependencies.filter(({ isBusy }) => hasSymptoms || isBusy === true);
   const rows = relevantDependencies.map((dependency) => {
@@ -118,7 +127,7 @@ function notableFindingsAbout(dependency: Dependency, findings: readonly RankedF
   return findings.filter((ranked) => isNotable(ranked) && isAbout(ranked, dependency));
 }
 
-/** Lists the subject's own findings, then those of its dependencies, then one row for all the incidental ones. */
+/** Lists the subject's own findings, then those of its dependencies. The ones that leave the subject unaffected share a row. */
 function findingRowsForText(examined: Examined) {
   const { findings, subject } = examined;
   const shownFindings = findings.filter((ranked) => isNotable(ranked) && !isRedundantCephHealth(ranked, findings));
@@ -149,6 +158,7 @@ function leavesSubjectUnaffected(ranked: RankedFinding, { subject, symptoms = []
 /** Returns the worst finding's row, with the titles of the others added to its evidence. */
 function summariseInOneRow([worst, ...lesserFindings]: readonly RankedFinding[], examined: Examined) {
   if (worst === undefined) return [];
+  // A background finding is named by its bare title, and any other by a sentence that includes its object.
   const nameOf = (ranked: RankedFinding): string =>
     isBackground(ranked, examined.subject) ? whatHappened(ranked) : sentenceOf([ranked]);
   const otherTitles = alsoText(worst, lesserFindings, nameOf);
@@ -158,6 +168,7 @@ function summariseInOneRow([worst, ...lesserFindings]: readonly RankedFinding[],
 /** More objects than this share one row if their evidence is the same, as that of a dead node's OSDs is. */
 const MAX_UNMERGED_OBJECTS = 3;
 
+/** Like `findingRows`, but merges many rows that differ only in their object (`on`). The subject's own rows stay as they are. */
 function mergedFindingRows(findings: readonly RankedFinding[], examined: Examined) {
   const rows = findingRows(findings, examined) ?? [];
   return rows.flatMap((row) => {

@@ -37,7 +37,7 @@ export function hasOwnName({ program }: Pick<LineGroup, 'program'>): boolean {
   return !program.includes(' ');
 }
 
-/** Suggests a `journalctl` command, and the equivalent `get_node_log` call for callers who have that tool. */
+/** Suggests a `journalctl` command. Callers who have `get_node_log` get the equivalent call too, except for Postfix's lines. */
 export function journalctlStep(
   { node, service, grep, from, to }: Search & { readonly node: string; readonly from: number },
   shows: string,
