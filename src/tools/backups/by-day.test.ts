@@ -4,7 +4,8 @@ import { task } from '../../../test/support/health-facts.ts';
 import { listedSince } from '../../../test/support/last-runs.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { GuestRun } from '../../models/backups/history/history.ts';
-import { backupProblemReason, statusByDay } from './by-day.ts';
+import { statusByDay } from './by-day.ts';
+import { backupProblemReason } from './problem-reason.ts';
 
 const DAY = 86_400;
 const MIDNIGHT = Date.UTC(2026, 11, 17) / 1000;
