@@ -45,10 +45,10 @@ export const datastoresTable = table({
 export function datastoreRows(report: ServerReport, now: number): RowOf<typeof datastoresTable.columns>[] {
   const { datastores, groups, survey } = report;
   return datastores.map((store) => {
-    const { datastore, state, space, collection, namespaces } = store;
+    const { datastore, state, space, collection: garbageCollection, namespaces } = store;
     const ownGroups = groups.filter(({ group }) => group.datastore === datastore);
-    const isListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
-    const { figures, last, nextRun } = collection?.job ?? {};
+    const wereGroupsListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
+    const { figures, last, nextRun } = garbageCollection?.job ?? {};
     return {
       datastore,
       state: findDatastoreLoss(store, report)?.left === 0 ? 'emptied' : state,
@@ -56,16 +56,16 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
       free: space?.free,
       total: space?.total,
       full_in: space?.fullAt && space.fullAt - now,
-      snapshots: isListed ? countOf(ownGroups.map(({ group }) => group)) : undefined,
-      unverified: isListed ? countUnverified(ownGroups) : undefined,
+      snapshots: wereGroupsListed ? countOf(ownGroups.map(({ group }) => group)) : undefined,
+      unverified: wereGroupsListed ? countUnverified(ownGroups) : undefined,
       dedup: shareOf(figures?.logical, figures?.onDisk),
       backup_data: figures?.onDisk,
-      gc: collection && garbageCollectionState(collection, survey),
+      gc: garbageCollection && garbageCollectionState(garbageCollection, survey),
       gc_last: last?.end ?? figures?.time,
       gc_next: nextRun,
       gc_freed: figures?.removed,
       gc_pending: figures?.pending,
-      largest: isListed ? largestGroups(ownGroups, LARGEST_PER_DATASTORE, true) : undefined,
+      largest: wereGroupsListed ? largestGroups(ownGroups, LARGEST_PER_DATASTORE, true) : undefined,
     };
   });
 }
@@ -189,8 +189,8 @@ function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly
   if (state === 'cannot-start') return job.last?.status === 'OK' ? 'the server still shows its old OK' : undefined;
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
-  const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
-  const missedCount = isScheduled(job) && job.last !== undefined ? countByVerification(covered, 'never') : 0;
+  const groupsToVerify = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
+  const missedCount = isScheduled(job) && job.last !== undefined ? countByVerification(groupsToVerify, 'never') : 0;
   const remarks = [
     reasonText(job.last?.status, reasons),
     missedCount > 0 && `${counted(missedCount, 'snapshot')} older than its last run never verified`,

@@ -74,14 +74,14 @@ export function isOneGuest({ vmid, name }: BackupFilters): boolean {
  * Reads the snapshots of as many groups after the cursor as one page allows, and applies the filters.
  *
  * @param claimsOn returns the clusters that back up into a group, each with its guest's name
- * @param namesakes the clusters' guests that have exactly the wanted name
+ * @param guestsWithName the clusters' guests that have exactly the wanted name
  */
 export async function findBackups(
   survey: Survey,
   wanted: BackupFilters,
   after: SortKey | undefined,
   claimsOn: ClaimsOn,
-  namesakes: readonly Guest[] = [],
+  guestsWithName: readonly Guest[] = [],
 ): Promise<Reading<FoundBackups>> {
   const { vmid, name } = wanted;
   const state = wanted.state ?? (isOneGuest(wanted) ? 'any' : undefined);
@@ -90,10 +90,10 @@ export async function findBackups(
 
   const candidates = survey.groups.filter(({ type, id }) => vmid === undefined || (type !== 'host' && id === String(vmid)));
   const isSearch = name !== undefined || (state !== undefined && state !== 'any');
-  const remaining = candidates.filter(
+  const afterCursor = candidates.filter(
     (group) => after === undefined || compareSortKeys([...groupSortKey(group), END_OF_GROUP], after) > 0,
   );
-  const planned = withinBudget(remaining, isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE);
+  const planned = withinBudget(afterCursor, isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE);
   const relatives = snapshotFilter ? relativesOf(survey, planned) : [];
   const { data, ...gaps } = await readVerdicts(survey, planned, [...planned, ...relatives]);
 
@@ -101,7 +101,7 @@ export async function findBackups(
   const firstUnread = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
   const groups = firstUnread < 0 ? planned : planned.slice(0, Math.max(1, firstUnread));
   const pageVerdicts = data.verdicts.slice(0, groups.length);
-  const nameMatches = name === undefined ? pageVerdicts : selectByName(pageVerdicts, name, claimsOn, namesakes);
+  const nameMatches = name === undefined ? pageVerdicts : selectByName(pageVerdicts, name, claimsOn, guestsWithName);
   const verdicts = groupFilter === undefined ? nameMatches : nameMatches.filter((verdict) => groupFilter(verdict, survey));
   const matches =
     snapshotFilter &&
@@ -117,7 +117,7 @@ export async function findBackups(
     snapshots: data.snapshots,
     verdicts: keepsAllGroups ? verdicts : [...new Set(matches.map(({ verdict }) => verdict))],
     matches,
-    unfinished: unfinishedAfter(groups, remaining),
+    unfinished: unfinishedAfter(groups, afterCursor),
     partOf: groups.length < candidates.length ? countOf(candidates) : undefined,
   };
   return withGaps(backups, gaps);
@@ -145,26 +145,26 @@ function selectByName(
   verdicts: readonly GroupVerdict[],
   name: string,
   claimsOn: ClaimsOn,
-  namesakes: readonly Guest[],
+  guestsWithName: readonly Guest[],
 ): readonly GroupVerdict[] {
   const searchTerm = name.trim().toLowerCase();
-  const names = [searchTerm, ...namesakes.flatMap((guest) => guest.name?.toLowerCase() ?? [])];
+  const wantedNames = [searchTerm, ...guestsWithName.flatMap((guest) => guest.name?.toLowerCase() ?? [])];
   const comparisons = verdicts.map((verdict) => {
     const { group, snapshots = [], copies } = verdict;
-    const guests = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
-    const texts = [group.comment, ...guests, ...snapshots.map(({ comment }) => comment)].flatMap(
+    const guestNames = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
+    const searchableTexts = [group.comment, ...guestNames, ...snapshots.map(({ comment }) => comment)].flatMap(
       (text) => text?.toLowerCase() ?? [],
     );
-    const isMentioned = texts.some((text) => text.includes(searchTerm));
+    const isMentioned = searchableTexts.some((text) => text.includes(searchTerm));
     // If a guest has this name now, a comment is no exact match: it may be the former name of another guest.
-    const labels = [group.id, groupName(group), ...guests, ...(namesakes.length === 0 ? texts : [])];
-    const hasName = labels.some((label) => label !== undefined && names.includes(label.toLowerCase()));
+    const exactMatchTexts = [group.id, groupName(group), ...guestNames, ...(guestsWithName.length === 0 ? searchableTexts : [])];
+    const hasName = exactMatchTexts.some((label) => label !== undefined && wantedNames.includes(label.toLowerCase()));
     // The VMID alone isn't enough, because another cluster may use it too.
-    const isOfNamesake = isMentioned && namesakes.some(({ vmid }) => String(vmid) === group.id);
-    return { verdict, isMentioned, isExact: hasName || isOfNamesake };
+    const isOfNamedGuest = isMentioned && guestsWithName.some(({ vmid }) => String(vmid) === group.id);
+    return { verdict, isMentioned, isExact: hasName || isOfNamedGuest };
   });
   const exact = comparisons.filter(({ isExact }) => isExact);
-  if (exact.length > 0 || namesakes.length > 0) return exact.map(({ verdict }) => verdict);
+  if (exact.length > 0 || guestsWithName.length > 0) return exact.map(({ verdict }) => verdict);
   return comparisons.filter(({ isMentioned }) => isMentioned).map(({ verdict }) => verdict);
 }
 

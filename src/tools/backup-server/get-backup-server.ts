@@ -75,12 +75,12 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
     const judgement = await judgeReports(serverData, servers[0].session.health, serverData.survey.now, claims.data);
 
     const problems = problemsIn(judgement.findings);
-    const failedChecks = judgement.failed.map(({ error }) => gapFrom(error, {}));
+    const crashedCheckGaps = judgement.failed.map(({ error }) => gapFrom(error, {}));
     const readGaps = mergeGaps(...Object.values(serverData.gaps));
     return {
       ...briefingLines(serverData, problems, judgement.accepted.length),
       ...buildSections(serverData, problems, selection.datastore !== undefined),
-      gaps: mergeGaps(readGaps, claims, ...failedChecks, NEVER_READ),
+      gaps: mergeGaps(readGaps, claims, ...crashedCheckGaps, NEVER_READ),
       gapsInHeadline: readGaps,
       essentialGaps: { ...NO_GAPS, why: readGaps.why },
       reportsUnreachable: true,

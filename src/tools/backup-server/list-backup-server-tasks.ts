@@ -145,7 +145,7 @@ function buildAnswer(
     key: (row: Pick<RowOf<typeof output.tasks.columns>, 'start' | 'upid'>) => [-(row.start ?? 0), row.upid ?? ''],
   });
   const rows = lists.flatMap((list) => list.rows);
-  const [newest] = lists.flatMap(({ quote }) => quote ?? []).sort((a, b) => b.start - a.start);
+  const [quotedTask] = lists.flatMap(({ quote }) => quote ?? []).sort((a, b) => b.start - a.start);
   const counts = [...groupBy(rows, ({ state }) => state)].map(([state, sameState]) => `${countRuns(sameState)} ${state}`);
   const sinceText = period?.from === undefined ? '' : ` since ${formatTime(period.from, nowMs) ?? 'the beginning'}`;
   const total = countRuns(rows);
@@ -157,15 +157,15 @@ function buildAnswer(
     ),
     subline:
       total === 0 ? undefined : sentences([`${counted(total, noun)}${sinceText}: ${counts.join(', ')}`, failuresByType(rows)]),
-    sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
+    sections: { tasks: paged(rows), log_excerpt: quotedTask?.excerpt },
     inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
     gaps,
     gapsInHeadline: { ...gaps, why: undefined },
     notes: period === undefined ? [] : [...period.notes, NO_TASK_NOTE],
-    next: newest && [
+    next: quotedTask && [
       suggestCall(
         'list_backup_server_tasks',
-        `upid=${newest.upid} shows more of ${newest.excerpt === undefined ? 'its log' : 'the log in log_excerpt'}.`,
+        `upid=${quotedTask.upid} shows more of ${quotedTask.excerpt === undefined ? 'its log' : 'the log in log_excerpt'}.`,
       ),
     ],
   };

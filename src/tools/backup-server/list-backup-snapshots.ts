@@ -76,8 +76,11 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     await requireAnswer(servers, survey.servers.keys(), survey.gaps.servers);
     requireSelected(survey, selection);
 
-    const [claims, namesakes] = await Promise.all([readClaims(context, survey.identities), readNamesakes(context, args)]);
-    const backups = await findBackups(survey, args, page.after, claims.data, namesakes);
+    const [claims, guestsWithName] = await Promise.all([
+      readClaims(context, survey.identities),
+      readGuestsWithName(context, args),
+    ]);
+    const backups = await findBackups(survey, args, page.after, claims.data, guestsWithName);
     const { verdicts, matches, snapshots } = backups.data;
     const wantsDurations = isOneGuest(args) || args.state === 'any';
     const details = await readSnapshotDetails(survey, matches === undefined ? [] : verdicts, wantsDurations);
@@ -128,7 +131,7 @@ function hasSnapshotNotes({ matches = [] }: FoundBackups): boolean {
 }
 
 /** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
-async function readNamesakes(context: CallContext, { name }: BackupFilters): Promise<readonly Guest[]> {
+async function readGuestsWithName(context: CallContext, { name }: BackupFilters): Promise<readonly Guest[]> {
   if (name === undefined) return [];
   const reads = clusterCallsIn(context).map((call) => withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
   const results = await Promise.allSettled(reads);
@@ -159,8 +162,8 @@ function omittedGroupColumns(filters: BackupFilters): readonly (keyof typeof gro
 }
 
 function explainValues(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
-  const guests = verdicts.filter(({ copies, group }) => copies.origin === undefined && group.type !== 'host');
-  const clusterCounts = guests.map(({ group }) => claimsOn(group).length);
+  const originalGuestGroups = verdicts.filter(({ copies, group }) => copies.origin === undefined && group.type !== 'host');
+  const clusterCounts = originalGuestGroups.map(({ group }) => claimsOn(group).length);
   return [
     clusterCounts.includes(0) &&
       "Without a cluster's name under guest, only namespace and owner show whose a group is, and the guest may be gone.",

@@ -131,11 +131,11 @@ function notFoundError(
       paths(serverSurvey).map((path) => serverSurvey.rights.canSeeAll(what, 'Datastore.Audit', path)),
     ),
   );
-  const [needs] = gaps.hidden;
-  if (needs === undefined && known.length > 0) return noSuch(what, given, known, gaps);
+  const [missingPrivilege] = gaps.hidden;
+  if (missingPrivilege === undefined && known.length > 0) return noSuch(what, given, known, gaps);
   const message = `No ${what} ${JSON.stringify(given.slice(0, 60))} is visible to this token.`;
-  return new ApiError(needs === undefined ? 'not-found' : 'forbidden', message, {
-    needs,
+  return new ApiError(missingPrivilege === undefined ? 'not-found' : 'forbidden', message, {
+    needs: missingPrivilege,
     hint: suggestCall('get_backup_server', 'shows what it can see.'),
   });
 }

@@ -119,13 +119,15 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
 }
 
 /** Returns the `verified` cell. Known or suspected damage takes precedence over the result of verification. */
-function verificationLabel(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
+function verificationLabel(snapshot: Snapshot, { doubtful, verified: verificationResults }: GroupVerdict): string | undefined {
   if (snapshot.hasDamagedManifest) return 'damaged';
-  return doubtful.has(snapshot) ? 'doubtful' : marks.get(snapshot);
+  return doubtful.has(snapshot) ? 'doubtful' : verificationResults.get(snapshot);
 }
 
-function lastVerified({ snapshots, verified: marks }: GroupVerdict): Snapshot | undefined {
-  return snapshots?.find((snapshot) => marks.get(snapshot) === 'ok' || marks.get(snapshot) === 'outdated');
+function lastVerified({ snapshots, verified: verificationResults }: GroupVerdict): Snapshot | undefined {
+  return snapshots?.find(
+    (snapshot) => verificationResults.get(snapshot) === 'ok' || verificationResults.get(snapshot) === 'outdated',
+  );
 }
 
 /** Lists the group's origin, if it is a copy itself, and its synced copies and tapes, each with its state. */

@@ -76,21 +76,21 @@ const NO_LINES = { lines: [], description: 'lines= and grep= show them' };
 /** Chooses the lines to show, with a description of the choice for the answer's note. */
 function chooseLines(
   log: TaskLog,
-  { lines }: LogQuery,
+  { lines: requestedCount }: LogQuery,
   { state, reason }: TaskRow,
   matching: readonly LogLine[] | undefined,
 ): { lines: readonly LogLine[]; description: string } {
-  const count = lines ?? DEFAULT_LINES;
+  const count = requestedCount ?? DEFAULT_LINES;
   if (matching !== undefined)
     return { lines: matching.slice(-count), description: `the last of the ${matching.length} that match` };
-  if (lines === undefined && state === 'warning' && reasonsOf(log).length === 0) {
+  if (requestedCount === undefined && state === 'warning' && reasonsOf(log).length === 0) {
     const distinctLines = [...groupBy(log.lines, ({ text }) => shapeOf(text)).values()].map(([first]) => first);
     return {
       lines: distinctLines.slice(-MAX_DISTINCT_LINES),
       description: "one of each kind, as the server doesn't mark its warnings; lines= and grep= show more",
     };
   }
-  if (lines === undefined && reason !== undefined && log.total > MAX_EXCERPT_LINES)
+  if (requestedCount === undefined && reason !== undefined && log.total > MAX_EXCERPT_LINES)
     return { lines: taskExcerpt(log.lines), description: 'errors, warnings and the end; lines= and grep= show more' };
   return { lines: log.lines.slice(-count), description: 'the end; lines= and grep= show more' };
 }

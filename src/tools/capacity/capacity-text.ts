@@ -28,7 +28,7 @@ const TRENDS: Readonly<Record<Forecast['trend'], string>> = {
   'short-history': '',
 };
 
-function outlookText(forecast: Forecast | undefined): string {
+function forecastClause(forecast: Forecast | undefined): string {
   if (forecast === undefined) return ", and its history wasn't read";
   const { fullIn, confidence, trend } = forecast;
   if (fullIn === undefined) return TRENDS[trend];
@@ -100,7 +100,7 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
     nodesWithVerdict('no-other-node').length > 0 && 'There is no other node to take over',
   ];
   // Free memory is irrelevant if no guest can run.
-  const fits = !memorySentences.some(Boolean) && !online.some(lossStopsCluster);
+  const isAllClear = !memorySentences.some(Boolean) && !online.some(lossStopsCluster);
   return [
     ifFails(neededForQuorum, 'quorum is lost and no guest can start'),
     ifFails(
@@ -110,7 +110,7 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
     ...memorySentences,
     unknownRule && capitalise(unknownRuleText(unknownRule)),
     pinned.length > 0 && `HA's rules leave no other node for ${shortList(pinned)}`,
-    fits && `If ${onNode ?? 'any one node'} fails, the others have enough memory for its ${visible}guests`,
+    isAllClear && `If ${onNode ?? 'any one node'} fails, the others have enough memory for its ${visible}guests`,
   ];
 }
 
@@ -161,7 +161,9 @@ function storageSentence({ storage, forecast }: StorageForecast, subject = `Stor
   if (storage.total === undefined)
     return `${subject} ${storage.state === 'unknown' ? "can't be read right now" : `is ${storage.state}`}`;
   const used = shareOf(storage.used, storage.total);
-  return used === undefined ? `${subject} reports no usage` : `${subject} is ${wholePercent(used)} used${outlookText(forecast)}`;
+  return used === undefined
+    ? `${subject} reports no usage`
+    : `${subject} is ${wholePercent(used)} used${forecastClause(forecast)}`;
 }
 
 export function overviewNotes(

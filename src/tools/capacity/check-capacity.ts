@@ -171,37 +171,42 @@ async function readOverview(
   onNode: string | undefined,
   onStorage: string | undefined,
 ): Promise<Overview> {
-  const [{ definitions, merged, wanted }, guestGaps, nodeGaps] = await Promise.all([
+  const [{ definitions, merged: allStorages, wanted }, guestGaps, nodeGaps] = await Promise.all([
     readWantedStorages(call, inventory, onNode, onStorage),
     guestCoverage(call),
     nodeCoverage(call, inventory),
   ]);
   const includesNodes = onStorage === undefined;
   // Include other storages on the same file system, because they use up the same free space.
-  const fileSystems = byFileSystem(merged).filter((group) => group.some((entry) => wanted.includes(entry)));
-  const measured = [...new Set([...fileSystems.flat(), ...wanted])];
+  const fileSystems = byFileSystem(allStorages).filter((group) => group.some((entry) => wanted.includes(entry)));
+  const wantedAndNeighbours = [...new Set([...fileSystems.flat(), ...wanted])];
   const hasThinPools = includesNodes || wanted.some((entry) => entry.plugin === 'lvmthin');
   const { data, ...gaps } = await gather({
     nodeGaps,
     guestGaps: includesNodes ? guestGaps : NO_GAPS,
     definitions,
-    histories: readStorageHistories(call, measured, inventory),
+    histories: readStorageHistories(call, wantedAndNeighbours, inventory),
     // Put the requested node's storages first, so that shared storages are queried through that node.
-    space: readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
+    space: readFreeSpace(call, [...new Set([...wanted, ...wantedAndNeighbours])], inventory),
     model: includesNodes ? readPlacement(call, inventory) : NOT_ASKED,
     thinPools: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
   });
   const { model, thinPools = [] } = data;
-  const { free, silent } = data.space;
-  const storages = wanted.map((entry) => withLiveState(entry, silent));
-  const stops = await readWriteStops(call, inventory, { storages, free, silent, node: onNode });
+  const { free, silent: unresponsive } = data.space;
+  const wantedWithLiveState = wanted.map((entry) => withLiveState(entry, unresponsive));
+  const writeFailures = await readWriteStops(call, inventory, {
+    storages: wantedWithLiveState,
+    free,
+    silent: unresponsive,
+    node: onNode,
+  });
 
   const forecasts = forecastStorages(data.histories, free).filter(({ storage }) => wanted.includes(storage));
   const outlooks =
     model === undefined ? [] : listNodeOutlooks(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const storageRows = forecasts
     .filter((entry) => entry.storage.total !== undefined)
-    .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, silent) }, stops.data));
+    .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, unresponsive) }, writeFailures.data));
   return {
     onNode,
     includesNodes,
@@ -210,10 +215,10 @@ async function readOverview(
     storages: wanted,
     forecasts,
     storageRows,
-    writeStops: stops.data,
+    writeStops: writeFailures.data,
     thinPools,
     guestGaps,
-    gaps: [gaps, stops],
+    gaps: [gaps, writeFailures],
   };
 }
 

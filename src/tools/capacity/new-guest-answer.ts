@@ -80,7 +80,7 @@ export async function newGuestAnswer(
   call: Call,
   inventory: Inventory,
   guestSize: NewGuestSize,
-  { wanted: storages, merged }: Record<'wanted' | 'merged', readonly Storage[]>,
+  { wanted: storages, merged: allStorages }: Record<'wanted' | 'merged', readonly Storage[]>,
   onNode?: string,
 ) {
   const { disk } = guestSize;
@@ -91,15 +91,15 @@ export async function newGuestAnswer(
     live: readFreeSpace(call, disk === undefined ? [] : storages, inventory),
   });
   const { model } = data;
-  const { free, silent } = data.live;
+  const { free, silent: unresponsive } = data.live;
   // Only the storages on which the disk fits, or may just fit (`isTight`), are checked for failing writes.
   const withRoom = rankStoragesForDisk(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
-  const stops = await readWriteStops(call, inventory, { storages: withRoom, silent, node: onNode });
-  const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
+  const writeFailures = await readWriteStops(call, inventory, { storages: withRoom, silent: unresponsive, node: onNode });
+  const zfsPools = allStorages.flatMap((storage) => zfsPoolOf(storage) ?? []);
   const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
-  const writable = writableBytes(free, withRoom, unmounted, stops.data);
+  const writable = writableBytes(free, withRoom, unmounted, writeFailures.data);
 
   const spaces = disk === undefined ? [] : rankStoragesForDisk(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
@@ -112,9 +112,9 @@ export async function newGuestAnswer(
       candidate_storages: storageRows?.slice(0, MAX_STORAGE_ROWS),
     },
     inExport: { candidate_storages: storageRows },
-    gaps: mergeGaps(gaps, stops),
+    gaps: mergeGaps(gaps, writeFailures),
     notes: [
-      ...writeFailureNotes(withRoom, stops.data),
+      ...writeFailureNotes(withRoom, writeFailures.data),
       ...unmounted.map(
         (storage) => `${storageLabel(storage)} seems not to be mounted: it shows the free space of the root file system.`,
       ),

@@ -43,17 +43,17 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const activeGuests = inventory.guests.filter(
     (guest) => isActive(guest) && online.has(guest.node) && (onNode === undefined || guest.node === onNode),
   );
-  const remaining = remainingGuests(activeGuests, page.after, SORT_KEY_PREFIX) ?? [];
+  const guestsAfterCursor = remainingGuests(activeGuests, page.after, SORT_KEY_PREFIX) ?? [];
   const isLaterPage = page.after !== undefined;
   const [scan, guestGaps] = await Promise.all([
-    readByGuest(call, remaining, (guest) => readSizing(call, guest), { maxGuests: MAX_GUESTS_PER_PAGE }),
+    readByGuest(call, guestsAfterCursor, (guest) => readSizing(call, guest), { maxGuests: MAX_GUESTS_PER_PAGE }),
     guestCoverage(call),
   ]);
-  const assessed = scan.results.map(({ guest, data }) => ({ guest, ...data }));
-  const missized = assessed.filter((entry) => entry.sizing.advice.length > 0);
+  const measured = scan.results.map(({ guest, data }) => ({ guest, ...data }));
+  const missized = measured.filter((entry) => entry.sizing.advice.length > 0);
   // The interval between measurements: half an hour from 9.0 on, three hours before.
-  const step = Math.max(0, ...assessed.map((entry) => entry.step));
-  const tooNewCount = assessed.filter((entry) => entry.sizing.days < MIN_HISTORY_DAYS).length;
+  const sampleInterval = Math.max(0, ...measured.map((entry) => entry.step));
+  const tooNewCount = measured.filter((entry) => entry.sizing.days < MIN_HISTORY_DAYS).length;
   const rows = missized.map(
     ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
       ...guest,
@@ -68,16 +68,18 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const noun = `${visiblePrefix(guestGaps)}active guests`;
   const vmidList = missized.length === 0 ? '' : `: ${shortList(missized.map(({ guest }) => guest.vmid))}`;
   const verdict =
-    assessed.length === tooNewCount && remaining.length > 0
-      ? `None of the ${remaining.length} ${noun} could be assessed`
-      : `${missized.length} of ${assessed.length} ${noun} ${missized.length === 1 ? 'looks' : 'look'} oversized or undersized${vmidList}`;
+    measured.length === tooNewCount && guestsAfterCursor.length > 0
+      ? `None of the ${guestsAfterCursor.length} ${noun} could be assessed`
+      : `${missized.length} of ${measured.length} ${noun} ${missized.length === 1 ? 'looks' : 'look'} oversized or undersized${vmidList}`;
   return {
     headline: sentences([
       `${scan.stoppedAfter !== undefined || isLaterPage ? 'On this page: ' : ''}${verdict}`,
       tooNewCount > 0 && `There is not enough history to assess ${counted(tooNewCount, 'guest')}`,
     ]),
     subline:
-      step === 0 ? undefined : `This goes by a week's averages of ${formatDuration(step)} each, so shorter peaks are missed.`,
+      sampleInterval === 0
+        ? undefined
+        : `This goes by a week's averages of ${formatDuration(sampleInterval)} each, so shorter peaks are missed.`,
     sections: {
       sizing: {
         rows,

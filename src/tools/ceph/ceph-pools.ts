@@ -126,9 +126,9 @@ export function roomNotes(map: CephMap | undefined): readonly string[] {
       `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(CEPH_FULL_RATIO)}, after ${roomLeft} more on it.`,
     );
   }
-  const takeover = tightestTakeover(map);
-  if (takeover !== undefined && takeover.share >= MIN_USAGE_FOR_NOTE) {
-    const { osd, share } = takeover;
+  const worstOsdFailure = tightestTakeover(map);
+  if (worstOsdFailure !== undefined && worstOsdFailure.share >= MIN_USAGE_FOR_NOTE) {
+    const { osd, share } = worstOsdFailure;
     notes.push(
       `If osd.${osd.id} fails, its data can only go to the other OSDs of ${osd.host}, and would take ${wholePercent(share)} of their space with their own.`,
     );

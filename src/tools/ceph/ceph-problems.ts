@@ -48,8 +48,8 @@ export function listCephProblems(map: CephMap, flags: readonly string[] = []): r
 }
 
 function checkProblem(map: CephMap, check: CephCheck): Problem {
-  const { parts, isCut } = affectedCephParts(check, map.pools);
-  const names = isCut
+  const { parts, isCut: isListIncomplete } = affectedCephParts(check, map.pools);
+  const names = isListIncomplete
     ? []
     : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? `${kind} ${name}` : `${kind}.${name}`));
   const advice = adviceOn(map, check) ?? { happened: `Ceph reports: ${check.summary}` };
@@ -58,23 +58,23 @@ function checkProblem(map: CephMap, check: CephCheck): Problem {
 
 export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
   const { status, pools = [] } = map;
-  const reported = [...groupBy(problems, ({ happened }) => happened)].map(([happened, group]) => {
+  const reported = [...groupBy(problems, ({ happened: description }) => description)].map(([description, group]) => {
     const names = unique(group.flatMap(({ names }) => names));
-    return names.length === 0 ? happened : `${happened} (${shortList(names, MAX_NAMES)})`;
+    return names.length === 0 ? description : `${description} (${shortList(names, MAX_NAMES)})`;
   });
   const [worst, ...others] = [
     ...reported,
     ...poolRisks(pools).map(({ pool, text }) => `Pool ${pool} has ${text}`),
     ...(hasTooFewMonitors(status, nodes.length) ? [`Ceph has only ${counted(status.monitors.length, 'monitor')}`] : []),
   ];
-  const further = others.slice(0, MAX_SUBLINE_PROBLEMS);
+  const sublineProblems = others.slice(0, MAX_SUBLINE_PROBLEMS);
   if (others.length > MAX_SUBLINE_PROBLEMS)
-    further.push(`The tables have ${counted(others.length - MAX_SUBLINE_PROBLEMS, 'more problem')}`);
-  const state = `Ceph's status is ${status.health}.`;
-  const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
+    sublineProblems.push(`The tables have ${counted(others.length - MAX_SUBLINE_PROBLEMS, 'more problem')}`);
+  const statusSentence = `Ceph's status is ${status.health}.`;
+  const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : statusSentence;
   return {
-    headline: worst === undefined ? withoutProblem : `${worst}. ${state}`,
-    subline: sentences([...further, ...usageSentences(status)]),
+    headline: worst === undefined ? withoutProblem : `${worst}. ${statusSentence}`,
+    subline: sentences([...sublineProblems, ...usageSentences(status)]),
   };
 }
 

@@ -134,26 +134,32 @@ export const getCephStatus = defineTool({
   async run(args, call) {
     const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
     const inventory = await readInventory(call);
-    const [status, flags] = await Promise.all([
+    const [statusReading, flags] = await Promise.all([
       attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence)),
       optional(() => readCephFlags(call)),
     ]);
-    if (status.data instanceof CephSilent) return monitorsDownAnswer(call, status.data, inventory);
-    if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
+    if (statusReading.data instanceof CephSilent) return monitorsDownAnswer(call, statusReading.data, inventory);
+    if (statusReading.data?.state === 'absent') return absentAnswer(statusReading.data, inventory);
 
     const versions = wants('versions') ? await optional(() => readCephVersions(call)) : NOT_ASKED;
-    const health = status.data?.data;
-    const [problem] = status.problems;
+    const status = statusReading.data?.data;
+    const [problem] = statusReading.problems;
     // If nothing could be read, this must be an error: an empty answer would look as if all were well.
-    if (health === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
+    if (status === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
       throw errorOf(problem, 'Ceph status');
 
-    const basics = { inventory, health, flags: flags.data, versions: versions.data ?? [], notes: status.data?.notes ?? [] };
+    const basics = {
+      inventory,
+      health: status,
+      flags: flags.data,
+      versions: versions.data ?? [],
+      notes: statusReading.data?.notes ?? [],
+    };
     const sections = await readSections(call, basics, wants);
     const diagnosis = await diagnose(call, basics, sections.data.map);
     return {
       ...buildAnswer(basics, sections.data, diagnosis, call.now()),
-      gaps: mergeGaps(status, flags, versions, sections, ...diagnosis.gaps, sections.data.config ?? NO_GAPS),
+      gaps: mergeGaps(statusReading, flags, versions, sections, ...diagnosis.gaps, sections.data.config ?? NO_GAPS),
     };
   },
 });
@@ -256,8 +262,8 @@ function buildAnswer(
 }
 
 /** Checks the time service of the first node with clock skew. Ceph says whose clock is off, but not why. */
-async function readClockNotes(call: Call, map: CephInUse): Promise<Reading<readonly string[] | undefined>> {
-  const [node] = map.status.checks.flatMap((check) => skewedNodes(map, check));
+async function readClockNotes(call: Call, ceph: CephInUse): Promise<Reading<readonly string[] | undefined>> {
+  const [node] = ceph.status.checks.flatMap((check) => skewedNodes(ceph, check));
   if (node === undefined) return NOT_ASKED;
   return attempt({ node }, async () => {
     const idle = idleTimeService(await readServices(call, node));
@@ -292,18 +298,18 @@ async function readSection<T>(section: Section, read: () => Promise<CephReading<
 }
 
 /** Suggests where to read why something is wrong. Ceph's checks only say what, so the steps lead mostly to the journals. */
-function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[] {
-  const { checks, osds, osdsUp } = map.status;
+function nextSteps(ceph: CephInUse, downDaemons: readonly DeadDaemon[]): readonly Words[] {
+  const { checks, osds, osdsUp } = ceph.status;
   const hasDownOsds = osdsUp !== undefined && osdsUp !== osds;
   const unmutedChecks = checks.filter(({ muted }) => !muted);
-  if (!hasDownOsds && unmutedChecks.length === 0 && dead.length === 0) return [];
+  if (!hasDownOsds && unmutedChecks.length === 0 && downDaemons.length === 0) return [];
   const specificSteps = [
-    ...dead.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
-    ...unmutedChecks.flatMap((check) => cephDetailsCall(map, check) ?? []),
+    ...downDaemons.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
+    ...unmutedChecks.flatMap((check) => cephDetailsCall(ceph, check) ?? []),
   ];
   return [
     ...[...groupBy(specificSteps, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
-    ...(hasDownOsds && map.osds === undefined
+    ...(hasDownOsds && ceph.osds === undefined
       ? [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]
       : []),
     withJournal(

@@ -110,13 +110,13 @@ export const getHaStatus = defineTool({
   paged: true,
   output,
   async run(_args, call) {
-    const state = await readHaState(call);
-    const diagnosis = await diagnose(call, state);
-    return buildAnswer(state, diagnosis, call.now());
+    const data = await readHaData(call);
+    const diagnosis = await diagnose(call, data);
+    return buildAnswer(data, diagnosis, call.now());
   },
 });
 
-interface HaState {
+interface HaData {
   readonly overview: HaOverview;
   /** Undefined if it couldn't be read. HA's own status is still shown then. */
   readonly inventory: Inventory | undefined;
@@ -130,7 +130,7 @@ interface HaState {
   readonly gaps: readonly Gaps[];
 }
 
-async function readHaState(call: Call): Promise<HaState> {
+async function readHaData(call: Call): Promise<HaData> {
   const [ha, inventory] = await Promise.all([readHa(call, 'all'), attempt({}, () => readInventory(call))]);
   const { status } = ha.data;
   const usesHa = inventory.data?.guests.some(({ haState }) => isManaged(haState)) === true;
@@ -175,7 +175,7 @@ interface Diagnosis {
 /** Looks for recent fencings and, if HA has a problem now, for its causes. */
 async function diagnose(
   call: Call,
-  { overview: { status }, inventory, review, resources, managers }: HaState,
+  { overview: { status }, inventory, review, resources, managers }: HaData,
 ): Promise<Diagnosis> {
   const failingGuests = (inventory?.guests ?? []).filter(({ vmid }) =>
     resources.some((resource) => resource.vmid === vmid && resource.problem !== undefined),
@@ -206,29 +206,29 @@ function hasHaProblem({ quorate }: HaStatus, resources: readonly ResourceRow[], 
   return quorate === false || !hasMaster || [...resources, ...managers].some(({ problem }) => problem !== undefined);
 }
 
-function buildAnswer(state: HaState, diagnosis: Diagnosis, nowMs: number): Answer<typeof output> {
-  const { overview, inventory, review, outlook, resources } = state;
+function buildAnswer(data: HaData, diagnosis: Diagnosis, nowMs: number): Answer<typeof output> {
+  const { overview, inventory, review: failoverReview, outlook: failoverObstacles, resources } = data;
   const [latestFencing = [], ...earlierFencings] = diagnosis.fencings
     .toReversed()
-    .map((fencing) => fencingClauses(fencing, diagnosis.failingGuests, review?.model, nowMs));
-  const problems = problemClauses(state, diagnosis, latestFencing, nowMs).map(capitalise);
-  const risks = outlook?.clauses.map(capitalise) ?? [];
+    .map((fencing) => fencingClauses(fencing, diagnosis.failingGuests, failoverReview?.model, nowMs));
+  const problems = problemClauses(data, diagnosis, latestFencing, nowMs).map(capitalise);
+  const risks = failoverObstacles?.clauses.map(capitalise) ?? [];
   const hasRoomForRisks = problems.length < MAX_LEADING_SENTENCES;
   const hiddenResources = resources.filter((resource) => isGuestHidden(resource, inventory));
-  const isFullyReviewed = outlook !== undefined && hiddenResources.length === 0;
+  const isFullyReviewed = failoverObstacles !== undefined && hiddenResources.length === 0;
   const offline =
     inventory === undefined ? NO_GAPS : offlineGaps(inventory, new Set(resources.map((resource) => resource.node ?? '')));
   return {
     ...haLines(overview.status, resources, hasRoomForRisks ? [...problems, ...risks] : problems, isFullyReviewed),
-    sections: buildSections(state, diagnosis, nowMs),
-    gaps: mergeGaps(...state.gaps, ...diagnosis.gaps, offline),
+    sections: buildSections(data, diagnosis, nowMs),
+    gaps: mergeGaps(...data.gaps, ...diagnosis.gaps, offline),
     notes: [
       ...(!hasRoomForRisks && risks.length > 0 ? [sentences(risks)] : []),
       ...earlierFencings.slice(0, MAX_EARLIER_FENCINGS).map((clauses) => `Earlier, ${clauses.join('; ')}.`),
       ...(hiddenResources.length === 0
         ? []
         : [`The token can't see these guests, so their names are missing: ${listResources(hiddenResources)}.`]),
-      ...failbackNotes(state),
+      ...failbackNotes(data),
       ...(diagnosis.downServices.some(({ service }) => HA_SERVICES.has(service)) ? [WATCHDOG_NOTE] : []),
     ],
     next: nextSteps(diagnosis, latestFencing.length > 0),
@@ -241,13 +241,8 @@ function isGuestHidden({ node, vmid }: HaResource, inventory: Inventory | undefi
 }
 
 /** Says what is wrong now, then its likely causes, then what else affects where the guests run. */
-function problemClauses(
-  state: HaState,
-  diagnosis: Diagnosis,
-  latestFencing: readonly string[],
-  nowMs: number,
-): readonly string[] {
-  const { overview, review, moves, resources, managers } = state;
+function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: readonly string[], nowMs: number): readonly string[] {
+  const { overview, review, moves, resources, managers } = data;
   const { failingGuests, downServices, examined, fault, journal, fencings, unmoved } = diagnosis;
   // Skip the lines that led up to a fencing, because the fencing's own clause names them.
   const ledToFencing = (time: number) => fencings.some((fencing) => fencing.from - MINUTE <= time && time <= fencing.time);
@@ -266,7 +261,7 @@ function problemClauses(
 }
 
 function buildSections(
-  { overview, moves, resources, managers }: HaState,
+  { overview, moves, resources, managers }: HaData,
   { downServices, examined, journal }: Diagnosis,
   nowMs: number,
 ): SectionsOf<typeof output> {
@@ -286,7 +281,7 @@ function buildSections(
 }
 
 /** Points out failback for the guests that have moved lately. */
-function failbackNotes({ resources, moves }: HaState): readonly string[] {
+function failbackNotes({ resources, moves }: HaData): readonly string[] {
   const returning = resources.filter(
     ({ vmid, preferred, failback }) => moves?.ofGuests.get(vmid) !== undefined && preferred !== undefined && failback === true,
   );
@@ -303,7 +298,7 @@ function nextSteps({ downServices, fault, failingGuests, unmoved }: Diagnosis, h
     .slice(0, 1)
     .map(({ vmid }) => suggestCall('get_guest', `vmid=${vmid} shows any failed tasks, and why they failed.`));
   const obstacleSteps = unmoved
-    .filter(({ byRule }) => byRule === undefined)
+    .filter(({ byRule: blockingRule }) => blockingRule === undefined)
     .slice(0, 1)
     .map(({ guest }) => suggestCall('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
   const fencingSteps = hasFencing ? [suggestCall('get_incident_timeline', 'since=7d shows the fencing on all nodes.')] : [];

@@ -109,7 +109,9 @@ function buildAnswer(
   { inventory, jobs, rows, logs, jobGaps, guestGaps }: JobList,
   examined: Reading<Examined>,
 ): Answer<typeof output> {
-  const neverSyncedIds = jobs.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
+  const neverSyncedIds = jobs
+    .filter(({ job, state: syncState }) => !job.disabled && neverSynced(syncState))
+    .map(({ job }) => job.id);
   const log = args.job === undefined ? undefined : logs.data.get(args.job);
   const fault = findCause(rows, examined.data);
   const gaps = mergeGaps(jobGaps, guestGaps, logs, examined);
@@ -226,22 +228,22 @@ function operationsToExamine({ state, vmid, target, error }: JobRow, { guests }:
   return nodes.flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
 }
 
-function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number, lateAfterIntervals: number) {
+function toRow({ job, state: syncState, interval }: Replication, inventory: Inventory, now: number, lateAfterIntervals: number) {
   const name = inventory.guests.find((guest) => guest.vmid === job.vmid)?.name;
-  const lag = state?.lastSync === undefined ? undefined : Math.max(0, now - state.lastSync);
+  const lag = syncState?.lastSync === undefined ? undefined : Math.max(0, now - syncState.lastSync);
   return {
     ...job,
     job: job.id,
     guest: [job.vmid, name].filter((part) => part !== undefined).join(' '),
-    state: replicationStatus({ job, state, interval }, now, lateAfterIntervals),
+    state: replicationStatus({ job, state: syncState, interval }, now, lateAfterIntervals),
     lag,
     interval,
-    last_sync: state?.lastSync,
-    took: state?.duration,
-    running_for: runningFor({ state }, now),
-    failures: state === undefined || state.failCount === 0 ? undefined : state.failCount,
-    error: state?.error,
-    next: job.disabled ? undefined : state?.nextSync,
+    last_sync: syncState?.lastSync,
+    took: syncState?.duration,
+    running_for: runningFor({ state: syncState }, now),
+    failures: syncState === undefined || syncState.failCount === 0 ? undefined : syncState.failCount,
+    error: syncState?.error,
+    next: job.disabled ? undefined : syncState?.nextSync,
   };
 }
 

@@ -127,22 +127,24 @@ export async function readHaCauses(call: Call, inventory: Inventory, guests: rea
     eachNode(call, onlineNodes(inventory), readServices),
     examineOperations(call, inventory, operations),
   ]);
-  const use = { isClustered: inventory.nodes.length > 1, usesHa: true };
+  const clusterFeatures = { isClustered: inventory.nodes.length > 1, usesHa: true };
   const downServices = serviceLists.results.flatMap(({ item: node, data }) =>
-    downCoreServices(data, use)
+    downCoreServices(data, clusterFeatures)
       .filter(({ service }) => REQUIRED_SERVICES.has(service))
       .map((unit) => ({ node, service: unit.service, verdict: serviceVerdict(unit) })),
   );
-  const services = [...groupBy(downServices, ({ service, verdict }) => `${service} ${verdict}`).values()].map((group) => {
-    const [{ service, verdict, node }] = group;
-    return { service, node, state: `${verdict} on ${inSentence(group.map((entry) => entry.node))}` };
-  });
+  const mergedAcrossNodes = [...groupBy(downServices, ({ service, verdict }) => `${service} ${verdict}`).values()].map(
+    (group) => {
+      const [{ service, verdict, node }] = group;
+      return { service, node, state: `${verdict} on ${inSentence(group.map((entry) => entry.node))}` };
+    },
+  );
   // A node's own row would repeat its services.
   const dependencies = examined.data.dependencies.filter(
     ({ kind, name }) => kind !== 'node' || downServices.every(({ node }) => node !== name),
   );
   return withGaps(
-    { services, examined: { ...examined.data, dependencies } },
+    { services: mergedAcrossNodes, examined: { ...examined.data, dependencies } },
     deniedAsHidden(serviceLists.gaps, 'services'),
     examined,
   );

@@ -130,26 +130,35 @@ async function plainLogAnswer(
  * workers.
  */
 async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {
-  const { shown, following, found, searched, notes, reach } = await searchJournal(call, search);
+  const {
+    shown,
+    following: nextOlderLine,
+    found: matchCount,
+    searched: searchedCount,
+    notes,
+    reach,
+  } = await searchJournal(call, search);
   const { since, grep, service } = search;
   // `reach` says how far back the search got, and why it stopped.
   const isComplete = reach.stop === 'period' || reach.stop === 'journal-start';
   const isSearch = grep !== undefined || service !== undefined;
-  const isCut = isSearch && !isComplete && reach.stop !== 'enough';
+  const isSearchCutShort = isSearch && !isComplete && reach.stop !== 'enough';
   // A read of only the kernel's lines doesn't show where the journal begins.
-  const endsEarly = reach.stop === 'journal-start' && since !== undefined && reach.reached > since && service !== 'kernel';
-  const counts = { searched, found, shown: shown.length, total: isComplete ? found : undefined };
+  const beginsAfterSince = reach.stop === 'journal-start' && since !== undefined && reach.reached > since && service !== 'kernel';
+  const counts = { searched: searchedCount, found: matchCount, shown: shown.length, total: isComplete ? matchCount : undefined };
   const title = titleOf(
     source,
     service === undefined ? search.node : `${service} on ${search.node}`,
-    isCut ? reach.reached : since,
+    isSearchCutShort ? reach.reached : since,
   );
-  const olderLinesStep = following === undefined ? undefined : stepToOlderLines(search, shown, following);
+  const olderLinesStep = nextOlderLine === undefined ? undefined : stepToOlderLines(search, shown, nextOlderLine);
   const gaps = mergeGaps(
     reach.gaps,
-    truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
+    truncationGaps(isSearchCutShort, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
   );
-  const continueSearchStep = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
+  const continueSearchStep = isSearchCutShort
+    ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search')
+    : undefined;
   return {
     headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && problemText(shown)]),
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
@@ -157,8 +166,8 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     essentialGaps: gaps,
     notes: [
       ...notes,
-      ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),
-      ...(reach.stop === 'enough' && grep !== undefined ? [`The search stopped after ${found} matches.`] : []),
+      ...(beginsAfterSince ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),
+      ...(reach.stop === 'enough' && grep !== undefined ? [`The search stopped after ${matchCount} matches.`] : []),
     ],
     next: [olderLinesStep ?? continueSearchStep].filter((step) => step !== undefined),
   };

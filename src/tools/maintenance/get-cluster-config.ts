@@ -129,23 +129,23 @@ interface SectionChoice {
 type Settings = Awaited<ReturnType<typeof readSettings>>['data'];
 
 function readSettings(call: Call, { wanted, named }: SectionChoice) {
-  const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
+  const ifWanted = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
   return gather({
     options: wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
-    corosync: read('corosync', () => hiddenAs('corosync configuration', readCorosync(call))),
+    corosync: ifWanted('corosync', () => hiddenAs('corosync configuration', readCorosync(call))),
     notifications: hiddenAs(
       'notification targets and matchers',
-      read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
+      ifWanted('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
     ),
-    metrics: read('metrics', () => hiddenAs('metric servers', readMetrics(call, named.has('metrics')))),
-    realms: read('realms', () => attempt({}, () => readRealms(call))),
+    metrics: ifWanted('metrics', () => hiddenAs('metric servers', readMetrics(call, named.has('metrics')))),
+    realms: ifWanted('realms', () => attempt({}, () => readRealms(call))),
     syncs: hiddenAs(
       'realm syncs',
-      read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
+      ifWanted('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
     ),
-    mappings: read('mappings', () => attemptReading(() => readMappings(call))),
-    acme: read('acme', () => readAcme(call, named.has('acme'))),
-    models: read('cpu_models', () => ifSupported(() => readModels(call))),
+    mappings: ifWanted('mappings', () => attemptReading(() => readMappings(call))),
+    acme: ifWanted('acme', () => readAcme(call, named.has('acme'))),
+    models: ifWanted('cpu_models', () => ifSupported(() => readModels(call))),
   });
 }
 

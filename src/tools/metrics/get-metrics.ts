@@ -57,7 +57,7 @@ import { type ResolvedTarget, resolveMetricsTarget } from './metrics-target.ts';
 import { namedSeries, usualSeries } from './select-series.ts';
 
 const MAX_OBSERVATIONS = 6;
-const MAX_GAP_OBSERVATIONS = 3;
+const MAX_HOLE_OBSERVATIONS = 3;
 
 const params = {
   ...guest,
@@ -144,8 +144,8 @@ async function explainHistory(call: Call, history: TargetHistory): Promise<Analy
     isWanted(observation, requestedSeries),
   );
   // The `span` section lists the gaps, so they needn't crowd out the other observations.
-  const olderGaps = observations.filter(isGap).slice(MAX_GAP_OBSERVATIONS);
-  const shown = observations.filter((observation) => !olderGaps.includes(observation)).slice(0, MAX_OBSERVATIONS);
+  const surplusHoles = observations.filter(isGap).slice(MAX_HOLE_OBSERVATIONS);
+  const shown = observations.filter((observation) => !surplusHoles.includes(observation)).slice(0, MAX_OBSERVATIONS);
 
   const inventory = await readInventory(call);
   const circumstances = await readCircumstances(
@@ -196,12 +196,12 @@ function summarise({ target, points, shownSeries }: TargetHistory, observations:
 }
 
 function metricsLines(
-  { words, range, points }: TargetHistory,
+  { words: targetName, range, points }: TargetHistory,
   { circumstances, balloon }: Analysis,
   { grid, digests, resized, holes }: Summary,
 ): FirstLines {
   const balloonSentence = balloon && `Memory is shown against its configured size, but now ${balloon}`;
-  const scope = `${words} ${periodText(range, points)}`;
+  const scope = `${targetName} ${periodText(range, points)}`;
   if (digests.length === 0) return firstLines([`Nothing was recorded for ${scope}`, balloonSentence]);
   const highlights = [
     ...headlineObservations(circumstances).flatMap(leadClauses).map(capitalise),
@@ -210,7 +210,7 @@ function metricsLines(
   ];
   const allClear = !highlights.some(Boolean) && 'No peak or change stands out';
   return firstLines(
-    [...highlights, gapsText(holes), allClear, ...digests.map(levelText)],
+    [...highlights, holesText(holes), allClear, ...digests.map(levelText)],
     `Metrics for ${scope}: ${samplesText(grid, holes)}`,
   );
 }
@@ -372,11 +372,11 @@ function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
  * Counts the gaps in the history. The time before the first measurement is no gap: the node or guest may not have existed
  * yet.
  */
-function gapsText(holes: readonly MetricsHole[]): Sentence {
-  const gaps = holes.filter(({ isFirst }) => !isFirst);
-  if (gaps.length === 0) return undefined;
-  const longest = formatDuration(Math.max(...gaps.map(lengthOf)));
-  return `The history has ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
+function holesText(holes: readonly MetricsHole[]): Sentence {
+  const innerHoles = holes.filter(({ isFirst }) => !isFirst);
+  if (innerHoles.length === 0) return undefined;
+  const longest = formatDuration(Math.max(...innerHoles.map(lengthOf)));
+  return `The history has ${innerHoles.length === 1 ? `1 gap of ${longest}` : `${innerHoles.length} gaps, the longest ${longest}`}`;
 }
 
 const LEVEL_NAMES: Readonly<Record<string, string>> = { cpu: 'CPU', mem: 'Memory', memused: 'Memory' };

@@ -31,22 +31,22 @@ const MAX_SLOTS = 20_000;
  * size; a low-resolution point then fills every slot up to the next point.
  */
 export function gridOf(points: readonly Point[]): Grid {
-  const steps = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
-  const [first] = steps;
+  const intervals = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
+  const [first] = intervals;
   if (first === undefined)
     return {
       step: 0,
       slots: points,
       resolutions: [{ points: points.length, measured: points.filter(isMeasured).length, step: 0 }],
     };
-  const finest = Math.max(1, Math.min(...steps));
+  const finest = Math.max(1, Math.min(...intervals));
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const step = Math.max(finest, Math.ceil(span / MAX_SLOTS));
   const slots: Point[] = [];
   const resolutions: { points: number; measured: number; step: number }[] = [];
   points.forEach((point, index) => {
     // Each point covers the time until the next point. For the last point, reuse the previous interval.
-    const interval = steps[index] ?? steps.at(-1) ?? step;
+    const interval = intervals[index] ?? intervals.at(-1) ?? step;
     const last = resolutions.at(-1);
     const current = last?.step === interval ? last : { points: 0, measured: 0, step: interval };
     if (current !== last) resolutions.push(current);

@@ -134,12 +134,12 @@ export function periodNotes(range: ResolvedRange, points: readonly Point[]): rea
     const lags = timeframe === 'day' && clocks.now - recorded.to > TOLERATED_SHORTFALL_S;
     return lags ? [...notes, `This history ends at ${minuteOf(recorded.to)}; timeframe=hour shows the rest.`] : notes;
   }
-  const interval = Math.max(0, ...during(intervals, period).map(lengthOf));
+  const coarsestInterval = Math.max(0, ...during(intervals, period).map(lengthOf));
   if (recorded.from - period.from > TOLERATED_SHORTFALL_S)
     notes.push(`The history only reaches back to ${minuteOf(recorded.from)}.`);
-  if (interval > MINUTE)
+  if (coarsestInterval > MINUTE)
     notes.push(
-      `That far back, Proxmox VE keeps one average and one maximum per ${formatDuration(interval)}; times are no more exact.`,
+      `That far back, Proxmox VE keeps one average and one maximum per ${formatDuration(coarsestInterval)}; times are no more exact.`,
     );
   if (period.to - recorded.to > TOLERATED_SHORTFALL_S)
     notes.push(`This history ends at ${minuteOf(recorded.to)}; a later since= shows the rest.`);

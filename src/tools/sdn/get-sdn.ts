@@ -208,7 +208,7 @@ function objectsOf(sdn: Sdn): readonly SdnObject[] {
   return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((entry) => entry.fabric)];
 }
 
-function sdnLines(sdn: Sdn, isComplete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
+function sdnLines(sdn: Sdn, isComplete: boolean, inventory: Inventory | undefined, addressCount: number | undefined) {
   const counts: string[] = [];
   const add = (count: number | undefined, singular: string, plural: string) => {
     if (count) counts.push(counted(count, singular, plural));
@@ -220,19 +220,19 @@ function sdnLines(sdn: Sdn, isComplete: boolean, inventory: Inventory | undefine
   add(sdn.ipams?.length, 'IPAM', 'IPAMs');
   add(sdn.dns?.length, 'DNS server', 'DNS servers');
   add(sdn.fabrics?.length, 'fabric', 'fabrics');
-  add(addresses, 'address', 'addresses');
+  add(addressCount, 'address', 'addresses');
   const objects = objectsOf(sdn);
-  const pending = objects.filter((object) => object.pending !== 'applied').map(({ id }) => id);
+  const unappliedIds = objects.filter((object) => object.pending !== 'applied').map(({ id }) => id);
   if (isComplete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
     return { headline: 'SDN is not in use.' };
   const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusByNode(zone, inventory).length > 0);
   const faults = sdn.zones === undefined || inventory === undefined ? [] : faultSentences(inventory).filter(Boolean);
   return firstLines([
     ...faults,
-    pending.length > 0 && `Changes to ${inSentence(pending, 'and', 3)} are not applied yet`,
+    unappliedIds.length > 0 && `Changes to ${inSentence(unappliedIds, 'and', 3)} are not applied yet`,
     hasStatus && faults.length === 0 && 'No zone reports an error',
     `Found ${inSentence(counts) || 'nothing in these sections'}`,
-    objects.length > 0 && pending.length + faults.length === 0 && 'No changes are pending there',
+    objects.length > 0 && unappliedIds.length + faults.length === 0 && 'No changes are pending there',
   ]);
 }
 

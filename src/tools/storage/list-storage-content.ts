@@ -171,7 +171,7 @@ async function listOneStorage(
     next: [
       ...(isCondensed ? [suggestCall('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
       ...(warning === undefined ? [] : [warning.next]),
-      ...(guestSteps.length > 0 ? guestSteps : stepsPastHiddenBackups(args, reading)),
+      ...(guestSteps.length > 0 ? guestSteps : stepToCoverageIfHidden(args, reading)),
     ],
   };
 }
@@ -217,7 +217,7 @@ async function listSeveralStorages(
         ),
     };
 
-  const coverageSteps = stepsPastHiddenBackups(args, essentialGaps);
+  const coverageSteps = stepToCoverageIfHidden(args, essentialGaps);
   const { gaps: ownerGaps, orphans, ...table } = await readVolumeTable(call, volumes, inventory);
   const areAllBackupsHidden = volumes.length === 0 && coverageSteps.length > 0;
   if (args.canGroupBackups === true && args.content === 'backup' && !areAllBackupsHidden) {
@@ -258,7 +258,7 @@ function damagedBackupsText(volumes: readonly Volume[], rows: readonly RowOf<typ
 }
 
 /** Suggests check_backup_coverage if the token lacks a privilege that listing backups needs. */
-function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
+function stepToCoverageIfHidden({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
   if (!hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace')) return [];
   const shows = vmid === undefined ? "shows each guest's last backup" : `vmid=${vmid} shows its last backup`;
   return [suggestCall('check_backup_coverage', `${shows}, also where this token can't list them`)];

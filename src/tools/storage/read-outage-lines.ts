@@ -41,8 +41,10 @@ export async function readOutageLines(
     names: faultyParts(examined).map(({ name }) => name),
     hardware,
   });
-  const [error] = lines.data.filter(({ group }) => isLineAbout(group, storageTopic)).sort((a, b) => b.group.last - a.group.last);
-  return withGaps({ text: pickedText(lines.data, call.now()), error }, lines);
+  const [latestStorageLine] = lines.data
+    .filter(({ group }) => isLineAbout(group, storageTopic))
+    .sort((a, b) => b.group.last - a.group.last);
+  return withGaps({ text: pickedText(lines.data, call.now()), error: latestStorageLine }, lines);
 }
 
 /** Returns those of the storages' pools, disks and links that are missing or have a finding. */

@@ -47,8 +47,8 @@ export async function readVolumeUses<V extends PlacedDisk>(
   const unexplained = [...findUses(ownerScan.configs)].filter(([, { kind }]) => kind === 'unknown' || kind === 'elsewhere');
   const diskNodes = new Set(unexplained.map(([{ node }]) => node));
   // A disk without a node is on shared storage, where any guest could use it.
-  const hasSharedDisk = diskNodes.has(undefined);
-  const otherGuests = guests.filter(({ vmid, node }) => !ownerVmids.has(vmid) && (hasSharedDisk || diskNodes.has(node)));
+  const isAnyOnSharedStorage = diskNodes.has(undefined);
+  const otherGuests = guests.filter(({ vmid, node }) => !ownerVmids.has(vmid) && (isAnyOnSharedStorage || diskNodes.has(node)));
   const otherScan = await scanGuestConfigs(call, otherGuests.length > MAX_CONFIGS ? [] : otherGuests);
   const isCut = otherGuests.length > MAX_CONFIGS || ownerScan.stoppedAfter !== undefined || otherScan.stoppedAfter !== undefined;
   return withGaps(

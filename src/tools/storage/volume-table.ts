@@ -37,25 +37,29 @@ export const volumeColumns = {
 export async function readVolumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, localNode?: string) {
   const guests = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
   const unlistedVmids = volumes.flatMap(({ vmid }) => (vmid === undefined || guests.has(vmid) ? [] : [vmid]));
-  const absence = await readGuestAbsence(call, unlistedVmids, unlistedVmids.length === 0 ? NO_GAPS : await guestCoverage(call));
+  const whyUnlisted = await readGuestAbsence(
+    call,
+    unlistedVmids,
+    unlistedVmids.length === 0 ? NO_GAPS : await guestCoverage(call),
+  );
   const backups = volumes.flatMap(({ backup }) => backup ?? []);
-  const owners = [...new Set(backups.flatMap(({ vmid }) => guests.get(vmid ?? 0) ?? []))];
-  const disks = new Map(
+  const guestsWithBackups = [...new Set(backups.flatMap(({ vmid }) => guests.get(vmid ?? 0) ?? []))];
+  const diskByVolume = new Map(
     volumes
       .filter(({ content, vmid }) => vmid !== undefined && (content === 'images' || content === 'rootdir'))
       .map((volume) => [volume, { ...volume, node: volume.node ?? localNode }]),
   );
   const { data, ...gaps } = await gather({
-    creationTimes: readCreationTimes(call, inventory, owners, backups),
-    uses: readVolumeUses(call, [...disks.values()], inventory),
+    creationTimes: readCreationTimes(call, inventory, guestsWithBackups, backups),
+    uses: readVolumeUses(call, [...diskByVolume.values()], inventory),
   });
   const useOf = (volume: PlacedVolume): VolumeUse => {
-    const disk = disks.get(volume);
+    const disk = diskByVolume.get(volume);
     return (disk === undefined ? undefined : data.uses.get(disk)) ?? { kind: 'unknown' };
   };
   const guestLabel = ({ vmid, backup }: Volume): string | undefined => {
     const guest = guests.get(vmid ?? 0);
-    if (guest === undefined) return vmid === undefined ? undefined : ABSENCE_LABELS[absence(vmid)];
+    if (guest === undefined) return vmid === undefined ? undefined : ABSENCE_LABELS[whyUnlisted(vmid)];
     // A backup can belong to an earlier guest that had the same VMID.
     return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED_VMID_TEXT;
   };

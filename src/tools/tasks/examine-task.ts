@@ -21,17 +21,17 @@ export async function examineTask(
   call: Call,
   inventory: Inventory,
   { node, type }: Pick<Task, 'node' | 'type'>,
-  { guests, storages, candidates, target }: Involved,
+  { guests, storages: namedStorages, candidates: possibleStorages, target: migrationTarget }: Involved,
   log: string,
 ): Promise<Reading<Examined>> {
-  const nodes = target === undefined ? [node] : [node, target];
+  const nodes = migrationTarget === undefined ? [node] : [node, migrationTarget];
   const { data: definitions = [], ...definitionGaps } = await attemptReading(() => readStorageDefinitions(call));
   const mentionedByLocation = definitions.filter(
     (definition) =>
-      candidates.some(({ storage }) => storage === definition.storage) &&
+      possibleStorages.some(({ storage }) => storage === definition.storage) &&
       (mentionsPlace(log, definition) || mentionsServer(log, definition)),
   );
-  const storageNames = [...storages, ...mentionedByLocation].map(({ storage }) => storage);
+  const storageNames = [...namedStorages, ...mentionedByLocation].map(({ storage }) => storage);
   const operations: Operation[] = [
     { node, storages: storageNames },
     ...guests.flatMap((guest) =>

@@ -197,12 +197,12 @@ async function suggestNextSteps(call: Call, details: TaskDetails, diagnosis: Dia
   const { node, start } = task;
   const isCauseUnknown = failure !== undefined && leavesCauseOpen(failure, outcomes);
   // What a migration's target logged is not in the task's log.
-  const unreadTarget = failure !== undefined && journal === undefined ? involved.target : undefined;
-  const timelineNodes = [isCauseUnknown ? node : undefined, unreadTarget]
+  const migrationTarget = failure !== undefined && journal === undefined ? involved.target : undefined;
+  const timelineNodes = [isCauseUnknown ? node : undefined, migrationTarget]
     .filter((name) => name !== undefined)
     .filter((name) => isOnline(inventory.nodes, name));
   const fault = examined && urgentFault(examined);
-  const contextSteps = [
+  const surroundingsSteps = [
     ...stepToDetails(fault, 'get_task'),
     ...timelineNodes.map((name) => timelineAround(name, start, call.now())),
   ];
@@ -211,7 +211,7 @@ async function suggestNextSteps(call: Call, details: TaskDetails, diagnosis: Dia
     ...outcomeSteps(haOutcome),
     ...(seeksCause ? await readServerSideSteps(call, [task]) : []),
     // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
-    ...(isCauseUnknown ? [...contextSteps, ...settingsSteps] : [...settingsSteps, ...contextSteps]),
+    ...(isCauseUnknown ? [...surroundingsSteps, ...settingsSteps] : [...settingsSteps, ...surroundingsSteps]),
     ...(BULK_TYPES_IGNORING_RESULTS.has(task.type)
       ? [suggestCall('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
       : []),

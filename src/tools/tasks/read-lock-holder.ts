@@ -30,16 +30,16 @@ export function isLockError(status = ''): boolean {
  * @param tasks those of the failed task's node, newest first
  */
 export async function readLockHolder(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
-  const backup = tasks.findLast((task) => isTaskType(task, 'backup') && wasRunningAt(task, failed));
-  if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
+  const runningBackup = tasks.findLast((task) => isTaskType(task, 'backup') && wasRunningAt(task, failed));
+  if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(runningBackup);
   const sameGuestTask = lockHolderOf(failed, tasks);
   if (sameGuestTask !== undefined) return withGaps(sameGuestTask);
-  const wasJobRunning = backup !== undefined && backup.id === undefined;
-  if (!wasJobRunning || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
-  const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
+  const isBackupOfJob = runningBackup !== undefined && runningBackup.id === undefined;
+  if (!isBackupOfJob || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
+  const log = await attempt({ node: failed.node }, () => readBackupLog(call, runningBackup));
   const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
   // A job that also failed on the lock didn't hold it.
-  return withGaps(guestOutcome === undefined || isLockError(guestOutcome.why) ? undefined : backup, log);
+  return withGaps(guestOutcome === undefined || isLockError(guestOutcome.why) ? undefined : runningBackup, log);
 }
 
 /** Returns the oldest task of the same guest that was running when the failed one began. */

@@ -70,19 +70,19 @@ function describeHaRequest({ task, cause }: RequestOutcome): { ending: string; q
 
 function describeResult({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
   const { state, exitStatus = '' } = status;
-  const warnings = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
-  const ending = warnings === undefined ? ENDINGS[state] : `ended with ${counted(Number(warnings), 'warning')}`;
-  const [worst] = errors;
+  const warningCount = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
+  const ending = warningCount === undefined ? ENDINGS[state] : `ended with ${counted(Number(warningCount), 'warning')}`;
+  const [worstError] = errors;
   // A harmless error matters less than the warning that the status counts.
-  if (worst !== undefined && (cause === undefined || isHarmful(worst))) {
-    const guestPrefix = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
+  if (worstError !== undefined && (cause === undefined || isHarmful(worstError))) {
+    const guestPrefix = worstError.vmid === undefined ? '' : `${labelled(worstError.vmid, guests)}: `;
     return {
       ending: `${state === 'ok' ? 'ended OK' : ending}, but logged ${counted(errors.length, 'error')}`,
-      quote: `${guestPrefix}${describeError(worst)}`,
+      quote: `${guestPrefix}${describeError(worstError)}`,
     };
   }
   if (state === 'ok' && BULK_TYPES_IGNORING_RESULTS.has(type))
     return { ending: "finished, and each guest's own task has its result", quote: cause };
-  const isStatusInformative = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
+  const isStatusInformative = warningCount === undefined && exitStatus !== '' && exitStatus !== 'OK';
   return { ending, quote: cause ?? (isStatusInformative ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
 }

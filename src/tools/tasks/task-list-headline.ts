@@ -73,13 +73,13 @@ function openingSentence(selection: TaskSelection, now: number): string {
   const { state } = args;
   const total =
     describeUnknownFilter(args, reading.data.tasks) ?? countText(tasks, visiblePrefix(reading), state, period.to ?? now);
-  const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
+  const nodesClause = reading.problems.length === 0 ? '' : ' on the nodes that responded';
   const needsBreakdown = state === undefined || (state === 'problem' && tasks.some((task) => task.state !== 'failed'));
   const breakdown = needsBreakdown ? countsByState(tasks) : '';
-  const nearMiss = tasks.length === 0 ? nearMissClause(args, candidates.filter(isInPeriod)) : '';
-  const conjunction = nearMiss === '' ? 'but' : 'and';
+  const withoutResult = tasks.length === 0 ? withoutResultClause(args, candidates.filter(isInPeriod)) : '';
+  const conjunction = withoutResult === '' ? 'but' : 'and';
   const droppedClause = hasDroppedTasks(selection) ? `, ${conjunction} older tasks of this period are no longer listed` : '';
-  return `${total}${caveat}${breakdown}${nearMiss}${droppedClause}`;
+  return `${total}${nodesClause}${breakdown}${withoutResult}${droppedClause}`;
 }
 
 /** Whether a node's task list no longer reaches back to the start of the requested period. */
@@ -89,10 +89,10 @@ function hasDroppedTasks({ args, reading, period: { from } }: TaskSelection): bo
 }
 
 /** For example, `34 tasks had problems in 11 d`, counted from the oldest to the `end` of the period. */
-function countText(tasks: readonly Task[], visible: string, state: TaskFilters['state'], end: number): string {
+function countText(tasks: readonly Task[], nounPrefix: string, state: TaskFilters['state'], end: number): string {
   const words = state && STATE_WORDS[state];
-  if (tasks.length === 0) return `Found no ${visible}${words?.none ?? 'tasks'}`;
-  const count = counted(tasks.length, `${visible}task`);
+  if (tasks.length === 0) return `Found no ${nounPrefix}${words?.none ?? 'tasks'}`;
+  const count = counted(tasks.length, `${nounPrefix}task`);
   const oldest = tasks.length > 1 ? tasks.toSorted(newestTaskFirst).at(-1)?.start : undefined;
   const span = state === 'running' || oldest === undefined ? '' : ` in ${formatDuration(Math.max(1, end - oldest))}`;
   if (words === undefined) return `Found ${count}${span}`;
@@ -112,7 +112,7 @@ function latestText(task: Task, { args: { vmid }, tasks, inventory: { guests } }
 }
 
 /** Mentions the tasks that ended without a result, which "no failed tasks" would seem to deny. */
-function nearMissClause(filters: TaskFilters, tasks: readonly Task[]): string {
+function withoutResultClause(filters: TaskFilters, tasks: readonly Task[]): string {
   if (filters.state !== 'failed' && filters.state !== 'problem') return '';
   const withoutResult = tasks.filter(taskMatcher({ ...filters, state: 'unknown' }));
   return withoutResult.length === 0 ? '' : `, but ${withoutResult.length} ended without a result (state=problem)`;
