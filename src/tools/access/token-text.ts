@@ -31,10 +31,12 @@ const MAX_NAMED_PATHS = 4;
 export function reachText(area: AreaAccess): string | undefined {
   const hasCore = area.reads.some((access) => access.read.kind === 'core');
   const words = area.reads.flatMap((access) => {
+    const [privilege] = access.read.any;
     // Name the privilege if it is optional, because a bare "only" would suggest that the whole area is limited.
-    const prefix = hasCore && access.read.kind !== 'core' ? `${access.read.any[0]} only on` : 'only';
+    const isOptional = hasCore && access.read.kind !== 'core';
+    const prefix = isOptional ? `${privilege} only on` : 'only';
     if (access.held === 'some') return [`${prefix} ${pathsText(access.paths)}`];
-    if (access.held === 'except') return [`no ${access.read.any[0]} on ${pathsText(access.paths)}`];
+    if (access.held === 'except') return [`no ${privilege} on ${pathsText(access.paths)}`];
     return access.held === 'unknown' && access.why !== undefined ? [access.why] : [];
   });
   if (area.isByLogs) words.push(BACKUPS_BY_LOGS);

@@ -49,9 +49,10 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
     const ownGroups = groups.filter(({ group }) => group.datastore === datastore);
     const wereGroupsListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
     const { figures, last, nextRun } = garbageCollection?.job ?? {};
+    const hasLostAllBackups = findDatastoreLoss(store, report)?.left === 0;
     return {
       datastore,
-      state: findDatastoreLoss(store, report)?.left === 0 ? 'emptied' : state,
+      state: hasLostAllBackups ? 'emptied' : state,
       used: shareOf(space?.used, space?.total),
       free: space?.free,
       total: space?.total,
@@ -65,7 +66,7 @@ export function datastoreRows(report: ServerReport, now: number): RowOf<typeof d
       gc_next: nextRun,
       gc_freed: figures?.removed,
       gc_pending: figures?.pending,
-      largest: wereGroupsListed ? largestGroups(ownGroups, LARGEST_PER_DATASTORE, true) : undefined,
+      largest: wereGroupsListed ? largestGroups(ownGroups, LARGEST_PER_DATASTORE, { withNamespace: true }) : undefined,
     };
   });
 }
@@ -75,7 +76,8 @@ function garbageCollectionState(verdict: JobVerdict, survey: ServerSurvey): stri
 }
 
 function jobState({ job, state }: JobVerdict, survey: ServerSurvey): string {
-  return hangOfJob(job, survey)?.silence === undefined ? state : 'stuck';
+  const hasStoppedLogging = hangOfJob(job, survey)?.silence !== undefined;
+  return hasStoppedLogging ? 'stuck' : state;
 }
 
 /** Undefined unless all snapshots were read. */
@@ -85,7 +87,11 @@ function countUnverified(groups: readonly GroupVerdict[]): number | undefined {
     : undefined;
 }
 
-function largestGroups(groups: readonly GroupVerdict[], limit: number, withNamespace: boolean): readonly string[] {
+function largestGroups(
+  groups: readonly GroupVerdict[],
+  limit: number,
+  { withNamespace }: { readonly withNamespace: boolean },
+): readonly string[] {
   return groups
     .flatMap(({ group, usable }) => (usable?.size === undefined ? [] : [{ group, size: usable.size }]))
     .sort((a, b) => b.size - a.size)
@@ -110,11 +116,12 @@ export const namespacesTable = table(
 export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof namespacesTable.columns>[] {
   return [...groupBy(groups, ({ group }) => placeText(group)).values()].map((ownGroups) => {
     const [{ group: place }] = ownGroups;
-    // A sync job that copies from this datastore covers the namespaces of its source.
-    const scopeOf = (job: Job) =>
-      job.kind === 'sync' && job.source.remote === undefined && job.source.datastore === place.datastore
-        ? { ...job, ...job.source }
-        : job;
+    // A sync job that copies from this datastore covers the namespaces of its source, so the source replaces its own place.
+    const scopeOf = (job: Job) => {
+      if (job.kind !== 'sync') return job;
+      const copiesFromHere = job.source.remote === undefined && job.source.datastore === place.datastore;
+      return copiesFromHere ? { ...job, ...job.source } : job;
+    };
     return {
       namespace: place.namespace || '/',
       groups: ownGroups.length,
@@ -122,7 +129,7 @@ export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof name
       unverified: countUnverified(ownGroups),
       owners: [...new Set(ownGroups.flatMap(({ group }) => group.owner ?? []))],
       jobs: jobs.flatMap(({ job }) => (isScheduled(job) && covers(scopeOf(job), place) ? [job.id] : [])),
-      largest: largestGroups(ownGroups, LARGEST_PER_NAMESPACE, false),
+      largest: largestGroups(ownGroups, LARGEST_PER_NAMESPACE, { withNamespace: false }),
     };
   });
 }

@@ -42,7 +42,7 @@ export interface FoundBackups extends Verdicts {
   /** Where the next page resumes, if groups are left to read. */
   readonly unfinished: Paged<unknown>['unfinished'];
   /** The number of all snapshots to look through, if this page has only some of them. */
-  readonly partOf: number | undefined;
+  readonly totalIfPartial: number | undefined;
 }
 
 const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
@@ -93,34 +93,52 @@ export async function findBackups(
   const afterCursor = candidates.filter(
     (group) => after === undefined || compareSortKeys([...groupSortKey(group), END_OF_GROUP], after) > 0,
   );
-  const planned = withinBudget(afterCursor, isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE);
-  const relatives = snapshotFilter ? relativesOf(survey, planned) : [];
-  const { data, ...gaps } = await readVerdicts(survey, planned, [...planned, ...relatives]);
+  const { data: page, ...gaps } = await readPageOfGroups(survey, afterCursor, {
+    maxSnapshots: isSearch ? SNAPSHOT_BUDGET : MAX_SNAPSHOTS_PER_PAGE,
+    withCopies: snapshotFilter !== undefined,
+  });
 
-  // If time ran out, the page ends before the first unread group. After an error it doesn't, as another page wouldn't help.
-  const firstUnread = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
-  const groups = firstUnread < 0 ? planned : planned.slice(0, Math.max(1, firstUnread));
-  const pageVerdicts = data.verdicts.slice(0, groups.length);
-  const nameMatches = name === undefined ? pageVerdicts : selectByName(pageVerdicts, name, claimsOn, guestsWithName);
+  const nameMatches = name === undefined ? page.verdicts : selectByName(page.verdicts, name, claimsOn, guestsWithName);
   const verdicts = groupFilter === undefined ? nameMatches : nameMatches.filter((verdict) => groupFilter(verdict, survey));
-  const matches =
-    snapshotFilter &&
-    verdicts.flatMap((verdict) =>
-      (verdict.snapshots ?? [])
-        .filter((snapshot) => snapshotFilter(snapshot, verdict))
-        .map((snapshot) => ({ verdict, snapshot })),
-    );
+  const matches = snapshotFilter && selectSnapshots(verdicts, snapshotFilter);
 
   // A guest's group is worth showing even if it is empty.
   const keepsAllGroups = matches === undefined || (isOneGuest(wanted) && state === 'any');
   const backups = {
-    snapshots: data.snapshots,
+    snapshots: page.snapshots,
     verdicts: keepsAllGroups ? verdicts : [...new Set(matches.map(({ verdict }) => verdict))],
     matches,
-    unfinished: unfinishedAfter(groups, afterCursor),
-    partOf: groups.length < candidates.length ? countOf(candidates) : undefined,
+    unfinished: unfinishedAfter(page.groups, afterCursor),
+    totalIfPartial: page.groups.length < candidates.length ? countOf(candidates) : undefined,
   };
   return withGaps(backups, gaps);
+}
+
+/** Reads and judges the first of the groups, as far as `maxSnapshots` and the time allow. */
+async function readPageOfGroups(
+  survey: Survey,
+  groups: readonly ServerGroup[],
+  { maxSnapshots, withCopies }: { readonly maxSnapshots: number; readonly withCopies: boolean },
+) {
+  const toJudge = withinBudget(groups, maxSnapshots);
+  const toRead = [...toJudge, ...(withCopies ? relativesOf(survey, toJudge) : [])];
+  const { data, ...gaps } = await readVerdicts(survey, toJudge, toRead);
+
+  // If time ran out, the page ends before the first unread group. After an error it doesn't, as another page wouldn't help.
+  const firstUnread = toJudge.findIndex((group) => !data.snapshots.has(group));
+  const ranOutOfTime = firstUnread >= 0 && gaps.problems.length === 0;
+  const count = ranOutOfTime ? Math.max(1, firstUnread) : toJudge.length;
+  return {
+    ...gaps,
+    data: { groups: toJudge.slice(0, count), verdicts: data.verdicts.slice(0, count), snapshots: data.snapshots },
+  };
+}
+
+function selectSnapshots(verdicts: readonly GroupVerdict[], isWanted: (snapshot: Snapshot, verdict: GroupVerdict) => boolean) {
+  return verdicts.flatMap((verdict) => {
+    const snapshots = (verdict.snapshots ?? []).filter((snapshot) => isWanted(snapshot, verdict));
+    return snapshots.map((snapshot) => ({ verdict, snapshot }));
+  });
 }
 
 /** Returns where the next page resumes, if one is needed. `groups` are the first of `remaining`. */
@@ -185,7 +203,8 @@ export async function readIdsNamed(
   if (vmids.length > 0) return withGaps(vmids, guests);
   const survey = await readSurvey(backupServersOf(context), selection);
   await requireAnswer(chosenServers(context, selection.server), survey.servers.keys(), survey.gaps.servers);
-  const backups = await findBackups(survey, { name }, undefined, () => []);
+  const noClusterNames: ClaimsOn = () => [];
+  const backups = await findBackups(survey, { name }, undefined, noClusterNames);
   const ids = backups.data.verdicts.map(({ group }) => group.id);
   if (ids.length > 0) return withGaps(ids, backups, guests);
   throw new ApiError('not-found', `No guest or host named ${JSON.stringify(name)} was found.`, {

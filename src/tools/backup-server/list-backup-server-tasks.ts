@@ -160,6 +160,7 @@ function buildAnswer(
     sections: { tasks: paged(rows), log_excerpt: quotedTask?.excerpt },
     inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
     gaps,
+    // The headline covers failed reads and hidden data, but not the other reasons in `why`, which are still to be added.
     gapsInHeadline: { ...gaps, why: undefined },
     notes: period === undefined ? [] : [...period.notes, NO_TASK_NOTE],
     next: quotedTask && [
@@ -179,14 +180,18 @@ function countRuns(rows: readonly TaskRow[]): number {
 function describeWorstTask(rows: readonly TaskRow[]): string {
   const newestFirst = rows.toSorted((a, b) => b.start - a.start);
   const running = newestFirst.filter(({ state }) => state === 'running');
+  // A running task has a reason only if it hangs.
+  const hung = running.find(({ reason }) => reason !== undefined);
   const worst =
-    running.find(({ reason }) => reason !== undefined) ??
-    newestFirst.find(({ state }) => state === 'failed') ??
-    newestFirst.find(({ state }) => state === 'warning');
-  if (worst === undefined)
-    return sentences([running.length < rows.length && 'No listed task failed', running[0] && taskText(running[0])]);
+    hung ?? newestFirst.find(({ state }) => state === 'failed') ?? newestFirst.find(({ state }) => state === 'warning');
+  if (worst === undefined) {
+    const hasFinishedTasks = running.length < rows.length;
+    return sentences([hasFinishedTasks && 'No listed task failed', running[0] && taskText(running[0])]);
+  }
+  // A list of failures has the later success in `later_ok`. A full list has it as a row about the same subject.
   const isLaterOk = (row: TaskRow): boolean => row.state === 'ok' && row.start > worst.start && row.subject === worst.subject;
-  return sentences([taskText(worst), (worst.later_ok !== undefined || rows.some(isLaterOk)) && 'A later run was OK']);
+  const hasRecovered = worst.later_ok !== undefined || rows.some(isLaterOk);
+  return sentences([taskText(worst), hasRecovered && 'A later run was OK']);
 }
 
 /** Counts the failures if they are of several types, because the headline names only the newest. */

@@ -68,7 +68,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     state: z.enum(STATES).describe('failed includes damaged; stale and uncopied list guests; any lists all').optional(),
   },
   paged: true,
-  output: tablesFor({}, false),
+  output: tablesFor({}, { hasOwnNotes: false }),
   async run(args, context, page) {
     const servers = chosenServers(context, args.server);
     const selection = parseSelection(args);
@@ -83,19 +83,23 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     const backups = await findBackups(survey, args, page.after, claims.data, guestsWithName);
     const { verdicts, matches, snapshots } = backups.data;
     const wantsDurations = isOneGuest(args) || args.state === 'any';
-    const details = await readSnapshotDetails(survey, matches === undefined ? [] : verdicts, wantsDurations);
+    const listsSnapshots = matches !== undefined;
+    const details = await readSnapshotDetails(survey, listsSnapshots ? verdicts : [], wantsDurations);
     const backupGaps = await readBackupGaps(survey, backups);
-    const excerpt = await readFailureExcerpt(survey, isOneGuest(args) && page.after === undefined ? verdicts : []);
+    const wantsExcerpt = isOneGuest(args) && page.after === undefined;
+    const excerpt = await readFailureExcerpt(survey, wantsExcerpt ? verdicts : []);
 
     const rowContext = { ...details.data, survey, snapshots, claimsOn: claims.data };
-    const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
-    const { verdict, subline } = snapshotLines(backups.data, args, backupGaps, survey.now);
+    const hasSeveralServers = survey.identities.length > 1;
+    const unanswered = unansweredClauses(backupGaps, hasSeveralServers);
+    const { headline, subline } = snapshotLines(backups.data, args, backupGaps, survey.now);
     return {
-      output: tablesFor(args, hasSnapshotNotes(backups.data)),
-      headline: noRightsHeadline(survey, selection) ?? prefixWithClauses(unanswered, verdict),
+      output: tablesFor(args, { hasOwnNotes: hasSnapshotNotes(backups.data) }),
+      headline: noRightsHeadline(survey, selection) ?? prefixWithClauses(unanswered, headline),
       subline,
       sections: { ...buildTables(backups.data, rowContext, page), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
+      // The headline covers failed reads and hidden data, but not the other reasons in `why`, which are still to be added.
       gapsInHeadline: { ...backupGaps, why: undefined },
       notes: [...noRightsNotes(survey), ...explainValues(verdicts, rowContext)],
     };
@@ -140,7 +144,7 @@ async function readGuestsWithName(context: CallContext, { name }: BackupFilters)
 }
 
 /** Declares the tables, so that the text shows only the columns that matter for these filters. */
-function tablesFor(filters: BackupFilters, hasOwnNotes: boolean) {
+function tablesFor(filters: BackupFilters, { hasOwnNotes }: { readonly hasOwnNotes: boolean }) {
   return {
     groups: withoutInText(groupsTable, omittedGroupColumns(filters)),
     snapshots: withoutInText(snapshotsTable, omittedSnapshotColumns(filters, hasOwnNotes)),

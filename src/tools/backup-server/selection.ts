@@ -115,7 +115,9 @@ function requireNamespace(servers: readonly ServerSurvey[], store: string | unde
     servers,
     aclPaths,
   );
-  if (error.kind === 'forbidden' || !hasUnreadStore) throw error;
+  // A missing privilege is certain. That the namespace doesn't exist is certain only if every datastore was read.
+  const isCertain = error.kind === 'forbidden' || !hasUnreadStore;
+  if (isCertain) throw error;
 }
 
 /** Builds the error for an unknown name. It is `forbidden` if the token lacks Datastore.Audit on one of the ACL `paths`. */

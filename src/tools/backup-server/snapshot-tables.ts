@@ -132,62 +132,92 @@ function lastVerified({ snapshots, verified: verificationResults }: GroupVerdict
 
 /** Lists the group's origin, if it is a copy itself, and its synced copies and tapes, each with its state. */
 function describeCopies({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
-  const jobResult = (status: string | undefined, hasRun: boolean): string =>
-    hasRun ? `job ${outcomeOf(status)}` : 'job never ran';
-  const describe = ({ route: { job }, place, state, newest, isFiltered, obstacle }: SyncedCopy): readonly string[] => {
-    const where = endText(place, group.server);
-    if (state === 'current') return [where];
-    const skipped = isFiltered ? `, now skipped by job ${serverJobTitle(job)}` : '';
-    const why = obstacle === undefined ? skipped : `, as job ${serverJobTitle(job)} skips ${obstacle} backups`;
-    const age = newest === undefined ? 'behind' : `${formatDuration(now - newest)} old`;
-    if (state === 'behind') return [`${where} (${age}${why})`];
-    if (state === 'unseen') return [`${where} (unseen, ${jobResult(job.last?.status, job.last !== undefined)})`];
-    if (!isScheduled(job)) return [];
-    if (state === 'filtered') return [`${where} (skipped by the filter of job ${serverJobTitle(job)})`];
-    return [`${where} (${state === 'waiting' ? 'not yet' : state})`];
-  };
   return [
     ...(origin === undefined ? [] : [`copy of ${endText(origin.place, group.server)}`]),
-    ...synced.flatMap(describe),
-    ...tapes.map(({ pool, last }) => `tape ${pool} (${jobResult(last?.status, last !== undefined)})`),
+    ...synced.flatMap((copy) => describeSyncedCopy(copy, group.server, now) ?? []),
+    ...tapes.map(({ pool, last }) => `tape ${pool} (${describeLastRun(last)})`),
   ];
 }
 
+/** Names a copy's place, and its state unless it is current. Undefined for a copy that no scheduled job is going to make. */
+function describeSyncedCopy(copy: SyncedCopy, ownServer: string, now: number): string | undefined {
+  const { state } = copy;
+  const { job } = copy.route;
+  const where = endText(copy.place, ownServer);
+  if (state === 'current') return where;
+  if (state === 'behind') return `${where} (${describeLag(copy, now)})`;
+  if (state === 'unseen') return `${where} (unseen, ${describeLastRun(job.last)})`;
+  if (!isScheduled(job)) return undefined;
+  if (state === 'filtered') return `${where} (skipped by the filter of job ${serverJobTitle(job)})`;
+  return `${where} (${state === 'waiting' ? 'not yet' : state})`;
+}
+
+function describeLag({ route: { job }, newest, isFiltered, obstacle: skippedKind }: SyncedCopy, now: number): string {
+  const age = newest === undefined ? 'behind' : `${formatDuration(now - newest)} old`;
+  if (skippedKind !== undefined) return `${age}, as job ${serverJobTitle(job)} skips ${skippedKind} backups`;
+  return isFiltered ? `${age}, now skipped by job ${serverJobTitle(job)}` : age;
+}
+
+function describeLastRun(run: { readonly status?: string | undefined } | undefined): string {
+  return run === undefined ? 'job never ran' : `job ${outcomeOf(run.status)}`;
+}
+
+/** `false` if the remark doesn't apply. */
+type Remark = string | false;
+
+const MAX_LISTED_DATES = 3;
+/** If a group's schedule is unknown, a newest backup older than this gets a remark. */
+const SUSPICIOUS_AGE_S = 2 * DAY;
+
 function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
-  const { group, snapshots, failed, damaged, newestWritten, writing, hasOtherOwner, failedTask, longTask, usable } = verdict;
-  const listDates = (selected: readonly Snapshot[]): string =>
-    shortList(
-      selected.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? ''),
-      3,
-    );
-  const unfinished = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
-  const withMissingChunk = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
-  const withDamagedManifest = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
-  const failedElsewhere = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
-  const protectedSnapshots = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
-  const newestVerified = lastVerified(verdict);
+  const remarks = [...remarksOnDamage(verdict), ...remarksOnRuns(verdict, now), ...otherRemarks(verdict, now)];
+  return remarks.filter((remark) => remark !== false);
+}
+
+/** Returns `label: dates`, if there are any such snapshots. */
+function remarkWithDates(label: string, snapshots: readonly Snapshot[]): Remark {
+  const dates = snapshots.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? '');
+  return dates.length > 0 && `${label}: ${shortList(dates, MAX_LISTED_DATES)}`;
+}
+
+function remarksOnDamage(verdict: GroupVerdict): readonly Remark[] {
+  const { snapshots = [], failed, damaged, newestWritten, usable } = verdict;
+  const damagedIn = (part: 'chunk' | 'manifest') => damaged.filter((snapshot) => damageOf(snapshot) === part);
+  const failedElsewhere = snapshots.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
   const sharesBadChunks = usable !== undefined && verdict.doubtful.has(usable) && !damaged.includes(usable);
-  const isScheduleUnknown = verdict.state === 'ok' && verdict.interval === undefined;
-  const mayBeOverdue = isScheduleUnknown && usable !== undefined && now - usable.time > 2 * DAY;
   return [
-    failed.length > 0 && `failed verification: ${listDates(failed)}`,
-    failedElsewhere.length > 0 && `only its original failed verification, so verify this copy: ${listDates(failedElsewhere)}`,
-    withMissingChunk.length > 0 && `may need a chunk that garbage collection misses: ${listDates(withMissingChunk)}`,
-    withDamagedManifest.length > 0 && `damaged manifest: ${listDates(withDamagedManifest)}`,
+    remarkWithDates('failed verification', failed),
+    remarkWithDates('only its original failed verification, so verify this copy', failedElsewhere),
+    remarkWithDates('may need a chunk that garbage collection misses', damagedIn('chunk')),
+    remarkWithDates('damaged manifest', damagedIn('manifest')),
     newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
     sharesBadChunks && 'the others share its chunks, so they are in doubt',
-    unfinished.length > 0 && `unfinished: ${listDates(unfinished)}`,
+  ];
+}
+
+function remarksOnRuns({ snapshots = [], writing, longTask, failedTask }: GroupVerdict, now: number): readonly Remark[] {
+  const unfinished = snapshots.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot);
+  return [
+    remarkWithDates('unfinished', unfinished),
     writing !== undefined && (writing.maybe ? 'its newest is unfinished or still running' : 'a backup is running'),
     longTask !== undefined && `may be stuck: its task has been running for ${formatDuration(now - longTask.start)}`,
     failedTask !== undefined && unfinished.length === 0 && `last backup failed: ${reasonText(failedTask.status)}`,
+  ];
+}
+
+function otherRemarks(verdict: GroupVerdict, now: number): readonly Remark[] {
+  const { group, snapshots, hasOtherOwner, usable } = verdict;
+  const isScheduleUnknown = verdict.state === 'ok' && verdict.interval === undefined;
+  const mayBeOverdue = isScheduleUnknown && usable !== undefined && now - usable.time > SUSPICIOUS_AGE_S;
+  const newestVerified = lastVerified(verdict);
+  const isUnread = snapshots === undefined;
+  return [
     mayBeOverdue && 'too few backups to tell if one is overdue',
     hasOtherOwner && "another owner than the namespace's current backups",
-    newestVerified !== undefined && newestVerified !== usable && `newest verified: ${listDates([newestVerified])}`,
-    protectedSnapshots.length > 0 && `protected: ${listDates(protectedSnapshots)}`,
-    snapshots === undefined &&
-      group.lastFinished !== undefined &&
-      `its newest is ${formatDuration(now - group.lastFinished)} old`,
-  ].filter((remark) => remark !== false);
+    newestVerified !== undefined && newestVerified !== usable && remarkWithDates('newest verified', [newestVerified]),
+    remarkWithDates('protected', snapshots?.filter((snapshot) => snapshot.protected) ?? []),
+    isUnread && group.lastFinished !== undefined && `its newest is ${formatDuration(now - group.lastFinished)} old`,
+  ];
 }
 
 export function snapshotRow(
@@ -227,10 +257,12 @@ function placesWithSnapshot(
   const places = relatives.flatMap(({ place, group: otherGroup, state }) => {
     const where = endText(place, group.server);
     const otherSnapshots = otherGroup && context.snapshots.get(otherGroup);
-    if (otherSnapshots === undefined) return otherGroup !== undefined || state === 'unseen' ? [`${where} (unseen)`] : [];
+    const mayGroupExist = otherGroup !== undefined || state === 'unseen';
+    if (otherSnapshots === undefined) return mayGroupExist ? [`${where} (unseen)`] : [];
     const copy = otherSnapshots.find((snapshot) => snapshot.time === snapshotTime && snapshot.finished);
     if (copy === undefined) return [];
     return [isUsable(copy) ? where : `${where} (failed)`];
   });
-  return [...places, ...tapes.flatMap(({ pool, last }) => ((last?.start ?? 0) > snapshotTime ? [`tape ${pool} (unseen)`] : []))];
+  const tapesWrittenSince = tapes.filter(({ last }) => (last?.start ?? 0) > snapshotTime);
+  return [...places, ...tapesWrittenSince.map(({ pool }) => `tape ${pool} (unseen)`)];
 }

@@ -24,28 +24,38 @@ const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => s
 ];
 
 /** @param now seconds since the epoch */
-export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, filters: BackupFilters, gaps: Gaps, now: number) {
-  const { state = 'any' } = filters;
-  const adjectives = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
-  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
-  const countText =
-    matches === undefined
-      ? counted(verdicts.length, `${adjectives}backup group`)
-      : counted(matches.length, `${adjectives}snapshot`) + inGroups;
+export function snapshotLines(backups: FoundBackups, filters: BackupFilters, gaps: Gaps, now: number) {
+  const { verdicts, totalIfPartial } = backups;
+  const { state: requestedState = 'any' } = filters;
+  const isFiltered = requestedState !== 'any';
+  const countText = describeCount(backups, `${visiblePrefix(gaps)}${isFiltered ? `${requestedState} ` : ''}`);
   const caveat = gaps.problems.length > 0 ? ' where they could be read' : '';
-  const pagePrefix = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
-  if (verdicts.length === 0) return { verdict: `${pagePrefix}Found ${countText}${caveat}` };
-  if (state !== 'any') return { verdict: `${pagePrefix}Found ${countText}${caveat}: ${namesOf(verdicts)}` };
-  const byState = groupBy(verdicts, (verdict) => verdict.state);
-  const [problem] = PROBLEMS.filter(([name]) => byState.has(name)).map(([name, words]) =>
-    words(namesOf(byState.get(name) ?? [])),
-  );
-  const verdict = sentences([problem, isOneGuest(filters) && usableText(verdicts, now)]);
-  const states = [...byState].map(([name, { length }]) => `${length} ${name}`);
+  const pagePrefix = totalIfPartial === undefined ? '' : `In this part of ${totalIfPartial} snapshots: `;
+  if (verdicts.length === 0) return { headline: `${pagePrefix}Found ${countText}${caveat}` };
+  if (isFiltered) return { headline: `${pagePrefix}Found ${countText}${caveat}: ${namesOf(verdicts)}` };
+
+  const summary = sentences([describeWorstProblem(verdicts), isOneGuest(filters) && usableText(verdicts, now)]);
+  const stateCounts = [...groupBy(verdicts, ({ state }) => state)].map(([state, { length }]) => `${length} ${state}`);
   return {
-    verdict: `${pagePrefix}${verdict || `No backups are overdue or known to be damaged${caveat}`}`,
-    subline: `${countText}: ${states.join(', ')}.`,
+    headline: `${pagePrefix}${summary || `No backups are overdue or known to be damaged${caveat}`}`,
+    subline: `${countText}: ${stateCounts.join(', ')}.`,
   };
+}
+
+/** Such as `2 stale backup groups`, or `5 failed snapshots in 2 groups`. */
+function describeCount({ verdicts, matches }: FoundBackups, adjectives: string): string {
+  const listsOnlyGroups = matches === undefined;
+  if (listsOnlyGroups) return counted(verdicts.length, `${adjectives}backup group`);
+  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
+  return counted(matches.length, `${adjectives}snapshot`) + inGroups;
+}
+
+function describeWorstProblem(verdicts: readonly GroupVerdict[]): string | undefined {
+  for (const [badState, describe] of PROBLEMS) {
+    const affected = verdicts.filter(({ state }) => state === badState);
+    if (affected.length > 0) return describe(namesOf(affected));
+  }
+  return undefined;
 }
 
 function namesOf(verdicts: readonly GroupVerdict[]): string {

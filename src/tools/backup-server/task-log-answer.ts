@@ -31,9 +31,9 @@ export async function answerWithTaskLog(servers: readonly ServerCall[], query: L
       hint: 'Copy it from list_backup_server_tasks.',
     });
   const { call, log } = await findLog(servers, upid);
-  const state = rawOf((await call.get('/nodes/localhost/tasks/{upid}/status', { upid })).data);
-  const status = state['status'] === 'running' ? undefined : (textOf(state['exitstatus']) ?? 'unknown');
-  const row = taskRow({ ...parts, upid, status, end: undefined }, call, log);
+  const response = rawOf((await call.get('/nodes/localhost/tasks/{upid}/status', { upid })).data);
+  const exitStatus = response['status'] === 'running' ? undefined : (textOf(response['exitstatus']) ?? 'unknown');
+  const row = taskRow({ ...parts, upid, status: exitStatus, end: undefined }, call, log);
 
   const omitsLog = !call.logExcerpts && query.lines === undefined && query.grep === undefined;
   const search = query.grep === undefined ? undefined : await grepLines(log.lines, query.grep);
@@ -83,14 +83,16 @@ function chooseLines(
   const count = requestedCount ?? DEFAULT_LINES;
   if (matching !== undefined)
     return { lines: matching.slice(-count), description: `the last of the ${matching.length} that match` };
-  if (requestedCount === undefined && state === 'warning' && reasonsOf(log).length === 0) {
+  const hasUnexplainedWarning = () => state === 'warning' && reasonsOf(log).length === 0;
+  if (requestedCount === undefined && hasUnexplainedWarning()) {
     const distinctLines = [...groupBy(log.lines, ({ text }) => shapeOf(text)).values()].map(([first]) => first);
     return {
       lines: distinctLines.slice(-MAX_DISTINCT_LINES),
       description: "one of each kind, as the server doesn't mark its warnings; lines= and grep= show more",
     };
   }
-  if (requestedCount === undefined && reason !== undefined && log.total > MAX_EXCERPT_LINES)
+  const wentWrong = reason !== undefined;
+  if (requestedCount === undefined && wentWrong && log.total > MAX_EXCERPT_LINES)
     return { lines: taskExcerpt(log.lines), description: 'errors, warnings and the end; lines= and grep= show more' };
   return { lines: log.lines.slice(-count), description: 'the end; lines= and grep= show more' };
 }

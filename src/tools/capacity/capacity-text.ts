@@ -17,6 +17,8 @@ import type { Sentence } from '../common/first-lines.ts';
 
 /** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * DAY;
+/** A storage that will be full within this time comes even before one that is nearly full now. */
+const IMMINENT_SECONDS = 7 * DAY;
 
 const MAX_NAMED = 3;
 
@@ -118,13 +120,10 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
 function urgentAmong(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
   const nearlyFull = fullestFirst(forecasts.filter((entry) => usedShare(entry) >= NEARLY_FULL)).slice(0, 1);
   const firstToFill = soonestFull(forecasts);
-  if (
-    firstToFill?.forecast?.fullIn === undefined ||
-    firstToFill.forecast.confidence === 'low' ||
-    firstToFill.forecast.fullIn > SOON_SECONDS
-  )
-    return nearlyFull;
-  return unique(firstToFill.forecast.fullIn <= 7 * DAY ? [firstToFill, ...nearlyFull] : [...nearlyFull, firstToFill]);
+  if (firstToFill?.forecast?.fullIn === undefined) return nearlyFull;
+  const { fullIn, confidence } = firstToFill.forecast;
+  if (confidence === 'low' || fullIn > SOON_SECONDS) return nearlyFull;
+  return unique(fullIn <= IMMINENT_SECONDS ? [firstToFill, ...nearlyFull] : [...nearlyFull, firstToFill]);
 }
 
 function usedShare({ storage }: StorageForecast): number {
@@ -172,8 +171,8 @@ export function overviewNotes(
   forecasts: readonly StorageForecast[],
 ): readonly string[] {
   const notes: string[] = [];
-  if (model !== undefined && nodes.some(({ down }) => down !== undefined && down.leftOut.length > 0) && model.online.length > 1)
-    notes.push(memoryNote(model));
+  const hasGuestsWithoutRoom = nodes.some(({ down }) => down !== undefined && down.leftOut.length > 0);
+  if (model !== undefined && hasGuestsWithoutRoom && model.online.length > 1) notes.push(memoryNote(model));
   for (const { storage, resized } of forecasts)
     if (resized?.replaced === true)
       notes.push(

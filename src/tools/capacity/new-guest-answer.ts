@@ -203,12 +203,12 @@ function verdictSentences(
   const alternatives = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
   const isLocal = tiesGuestToNode(model, best.space);
   const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
+  // "Failover still fits" would contradict the sentence that this guest can't fail over.
+  const failover = isLocal && best.failover === 'fits' ? undefined : best.failover;
   return [
     `${guest} fits best on ${best.host.node}${storage}${alternatives}`,
     isLocal && `On a local disk it can't fail over${sharedStorageClause(spaces)}`,
-    best.failover !== undefined &&
-      !(isLocal && best.failover === 'fits') &&
-      describeFailover(worstFailover(model), best.failover),
+    failover !== undefined && describeFailover(worstFailover(model), failover),
     losesQuorum && 'One more failed node can cost the quorum',
   ];
 }

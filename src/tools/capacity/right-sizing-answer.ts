@@ -67,10 +67,10 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   );
   const noun = `${visiblePrefix(guestGaps)}active guests`;
   const vmidList = missized.length === 0 ? '' : `: ${shortList(missized.map(({ guest }) => guest.vmid))}`;
-  const verdict =
-    measured.length === tooNewCount && guestsAfterCursor.length > 0
-      ? `None of the ${guestsAfterCursor.length} ${noun} could be assessed`
-      : `${missized.length} of ${measured.length} ${noun} ${missized.length === 1 ? 'looks' : 'look'} oversized or undersized${vmidList}`;
+  const isNoneAssessed = measured.length === tooNewCount && guestsAfterCursor.length > 0;
+  const verdict = isNoneAssessed
+    ? `None of the ${guestsAfterCursor.length} ${noun} could be assessed`
+    : `${missized.length} of ${measured.length} ${noun} ${missized.length === 1 ? 'looks' : 'look'} oversized or undersized${vmidList}`;
   return {
     headline: sentences([
       `${scan.stoppedAfter !== undefined || isLaterPage ? 'On this page: ' : ''}${verdict}`,

@@ -48,14 +48,15 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
 
 function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
   const reported = map.status.checks.flatMap((check) => {
-    const [line] =
-      affectedCephParts(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
-    if (line === undefined) return [];
-    // A line about a single placement group is replaced by the check's code.
-    return line.startsWith('pg ') ? check.check : line.replace(`pool '${pool.name}' is `, '');
+    const { parts } = affectedCephParts(check, map.pools);
+    const detailLine = parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines[0];
+    if (detailLine === undefined) return [];
+    // A line about a single placement group (PG) is replaced by the check's code, such as `PG_DEGRADED`.
+    return detailLine.startsWith('pg ') ? check.check : detailLine.replace(`pool '${pool.name}' is `, '');
   });
-  const rule = reported.some((code) => code.startsWith('PG_')) ? describeRuleShortage(map, pool) : undefined;
-  return [...reported, ...(rule === undefined ? [] : [rule]), ...poolRisks([pool]).map(({ text }) => text)];
+  const hasPgProblem = reported.some((problem) => problem.startsWith('PG_'));
+  const ruleShortage = hasPgProblem ? describeRuleShortage(map, pool) : undefined;
+  return [...reported, ...(ruleShortage === undefined ? [] : [ruleShortage]), ...poolRisks([pool]).map(({ text }) => text)];
 }
 
 export function poolRows(map: CephMap, users: PoolUsers | undefined) {

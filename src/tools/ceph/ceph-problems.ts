@@ -91,7 +91,9 @@ export function adviceRows({ status }: CephMap, problems: readonly Problem[], { 
   const node = cephNodeOf({ status }, nodes);
   const advised = problems.filter(({ remark }) => remark !== undefined);
   const rows = [...groupBy(advised, ({ remark, change }) => `${remark} ${change?.steps}`).values()].map((group) => {
-    const { why, command, remark, change } = { ...group[0], ...onCephNode(group[0], node) };
+    const [advice] = group;
+    const commandsForNode = onCephNode(advice, node);
+    const { why, command, remark, change } = { ...advice, ...commandsForNode };
     const about = unique(group.map(({ key }) => key));
     return { about, why: why?.toString(), command, remark: remark?.toString(), change: change && changeText(change) };
   });

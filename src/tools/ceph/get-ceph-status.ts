@@ -150,7 +150,7 @@ export const getCephStatus = defineTool({
 
     const basics = {
       inventory,
-      health: status,
+      status,
       flags: flags.data,
       versions: versions.data ?? [],
       notes: statusReading.data?.notes ?? [],
@@ -167,7 +167,7 @@ export const getCephStatus = defineTool({
 interface Basics {
   readonly inventory: Inventory;
   /** Undefined if Ceph's status couldn't be read. */
-  readonly health: CephStatus | undefined;
+  readonly status: CephStatus | undefined;
   readonly flags: readonly string[] | undefined;
   readonly versions: readonly CephVersion[];
   readonly notes: readonly string[];
@@ -176,12 +176,13 @@ interface Basics {
 type SectionData = Awaited<ReturnType<typeof readSections>>['data'];
 
 /** Reads the requested sections. `map` holds the pools, with the OSDs and rules under them. */
-function readSections(call: Call, { inventory, health }: Basics, wants: (section: Section) => boolean) {
-  const nodes = likelyNodes(health?.monitors ?? [], inventory);
+function readSections(call: Call, { inventory, status }: Basics, wants: (section: Section) => boolean) {
+  const nodes = likelyNodes(status?.monitors ?? [], inventory);
+  const withOsds = true;
   const read = <T>(section: Section, reader: (call: Call, nodes: readonly string[]) => Promise<CephReading<T>>) =>
     wants(section) ? readSection(section, () => reader(call, nodes)) : NOT_ASKED;
   return gather({
-    map: health !== undefined && wants('pools') ? readCephMap(call, inventory, health, true) : NOT_ASKED,
+    map: status !== undefined && wants('pools') ? readCephMap(call, inventory, status, withOsds) : NOT_ASKED,
     daemons: read('daemons', readCephDaemons),
     fileSystems: read('filesystems', readCephFileSystems),
     rules: read('rules', readCephRules),
@@ -202,8 +203,8 @@ interface Diagnosis {
 }
 
 /** Reads what Ceph doesn't report: who uses a faulty pool, why a daemon is down, which copy is bad, and why a clock is off. */
-async function diagnose(call: Call, { inventory, health }: Basics, map: CephMap | undefined): Promise<Diagnosis> {
-  const ceph = health && { status: health, ...map, nodes: inventory.nodes };
+async function diagnose(call: Call, { inventory, status }: Basics, map: CephMap | undefined): Promise<Diagnosis> {
+  const ceph = status && { status, ...map, nodes: inventory.nodes };
   const downDaemons = ceph === undefined ? [] : deadDaemons(ceph, inventory);
   const [users, errors, badCopies, clock] = await Promise.all([
     map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
@@ -225,7 +226,7 @@ async function diagnose(call: Call, { inventory, health }: Basics, map: CephMap 
 }
 
 function buildAnswer(
-  { inventory, health, flags, versions, notes }: Basics,
+  { inventory, status, flags, versions, notes }: Basics,
   { map, daemons, fileSystems, rules, config, crush }: SectionData,
   { ceph, downDaemons, pools, journal, clockNotes, incidentalGaps }: Diagnosis,
   nowMs: number,
@@ -234,8 +235,8 @@ function buildAnswer(
   return {
     ...(ceph === undefined ? { headline: "Ceph's health couldn't be read." } : cephHeadline(ceph, problems, inventory)),
     sections: {
-      ceph: health === undefined ? { flags } : { ...cephRecord(health, flags), osds_by_node: osdsByNode(map) },
-      checks: health && nonEmpty(health.checks.map(checkRow)),
+      ceph: status === undefined ? { flags } : { ...cephRecord(status, flags), osds_by_node: osdsByNode(map) },
+      checks: status && nonEmpty(status.checks.map(checkRow)),
       advice: ceph && adviceRows(ceph, problems, inventory),
       pools,
       versions: nonEmpty(versions.map(versionRow)),
@@ -307,11 +308,12 @@ function nextSteps(ceph: CephInUse, downDaemons: readonly DeadDaemon[]): readonl
     ...downDaemons.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
     ...unmutedChecks.flatMap((check) => cephDetailsCall(ceph, check) ?? []),
   ];
+  const distinctSteps = [...groupBy(specificSteps, String).values()].map(([step]) => step);
+  const wereOsdsRead = ceph.osds !== undefined;
   return [
-    ...[...groupBy(specificSteps, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
-    ...(hasDownOsds && ceph.osds === undefined
-      ? [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]
-      : []),
+    ...distinctSteps.slice(0, MAX_STEPS),
+    ...(hasDownOsds && !wereOsdsRead ? [suggestCall('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')] : []),
+    // Offered only to a caller who can read the journals of all nodes.
     withJournal(
       undefined,
       suggestCall('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),

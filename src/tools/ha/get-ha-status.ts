@@ -248,10 +248,12 @@ function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: reado
   const ledToFencing = (time: number) => fencings.some((fencing) => fencing.from - MINUTE <= time && time <= fencing.time);
   const otherLines = journal.filter(({ group }) => !ledToFencing(group.first));
   const oftenMoved = resources.filter(({ vmid }) => migratesTooOften(moves?.ofGuests.get(vmid)));
+  // A service that is down is cause enough. Otherwise name the most urgent fault, in its last and shortest wording.
+  const faultClause = examined === undefined || downServices.length > 0 ? [] : findingClauses(fault, examined).slice(-1);
   return [
     ...faultClauses(overview.status, resources, managers, overview.rules),
     ...downServices.map(({ service, state }) => `service ${service} ${state}`),
-    ...(examined === undefined || downServices.length > 0 ? [] : findingClauses(fault, examined).slice(-1)),
+    ...faultClause,
     ...latestFencing,
     ...reasonClause(otherLines, failingGuests, nowMs),
     ...maintenanceClause(review?.model.ha?.inMaintenance, resources),

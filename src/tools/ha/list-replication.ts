@@ -116,9 +116,11 @@ function buildAnswer(
   const fault = findCause(rows, examined.data);
   const gaps = mergeGaps(jobGaps, guestGaps, logs, examined);
   const visible = visiblePrefix(guestGaps);
-  // The first wording includes the evidence. A warning or worse takes the short one, because depends_on has its evidence.
+  // `depends_on` has the evidence for a warning or worse, so only an info finding needs it in the subline.
   const wordings = findingClauses(fault, examined.data);
-  const cause = fault?.severity === 'info' ? wordings[0] : wordings.at(-1);
+  const [withEvidence, withoutEvidence] = [wordings[0], wordings.at(-1)];
+  const cause = fault?.severity === 'info' ? withEvidence : withoutEvidence;
+  const areAllSourcesOffline = rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes));
   const details = [overrunClause(rows) ?? cause, jobCounts(rows, visible)];
   return {
     headline:
@@ -134,7 +136,7 @@ function buildAnswer(
     },
     gaps,
     incidentalGaps: examined,
-    gapsInHeadline: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? jobGaps : undefined,
+    gapsInHeadline: areAllSourcesOffline ? jobGaps : undefined,
     next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
     notes: [
       ...adviceNotes(rows),

@@ -69,14 +69,17 @@ export async function readRecentFencings(
   inventory: Inventory,
   managers: readonly HaManager[],
 ): Promise<Reading<readonly Fencing[]>> {
+  // Each node's local resource manager (LRM) writes a heartbeat, so an old one shows that the node was lost long ago.
   const isLongGone = (node: string): boolean =>
     managers
       .filter((manager) => manager.role === 'lrm' && manager.node === node)
       .some(({ heartbeat }) => heartbeat !== undefined && inventory.readAt - heartbeat > RECENT_TASK_S);
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
-  const lostNodes = inventory.nodes.filter(
-    ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,
-  );
+  const lostNodes = inventory.nodes.filter(({ node, status }) => {
+    const wentOfflineLately = status === 'offline' && !isLongGone(node);
+    const hasCrashed = (crashes.data.get(node) ?? []).length > 0;
+    return wentOfflineLately || hasCrashed;
+  });
   if (lostNodes.length === 0) return withGaps([], crashes);
   const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS_PER_NODE }));
   const fencings = await readFencings(
@@ -95,13 +98,12 @@ export function fencingClauses(
   model: Model | undefined,
   nowMs: number,
 ): readonly string[] {
+  const wasRecoveredElsewhere = ({ vmid, node }: Guest): boolean =>
+    node !== fencing.node && fencing.recoveries.some((recovery) => recovery.vmid === vmid);
+  const hasLocalDisks = ({ vmid }: Guest): boolean =>
+    model !== undefined && localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0;
   const stranded = failingGuests.filter(
-    ({ vmid, node, status }) =>
-      status === 'stopped' &&
-      node !== fencing.node &&
-      fencing.recoveries.some((recovery) => recovery.vmid === vmid) &&
-      model !== undefined &&
-      localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0,
+    (guest) => guest.status === 'stopped' && wasRecoveredElsewhere(guest) && hasLocalDisks(guest),
   );
   const disksClause = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
   return [...fencingStory(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [disksClause])];

@@ -185,9 +185,11 @@ function problemText(shown: readonly JournalEntry[]): string {
  */
 function stepToOlderLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
   const second = Math.floor(following.time);
-  if (shown.some(({ time }) => Math.floor(time) !== second))
-    return nextCall(search, second + 1, `continues after these ${counted(shown.length, 'line')}`);
-  return nextCall(search, second, `skips the rest of ${isoTime(second)}; a higher lines= shows more of that second`);
+  const areAllInThatSecond = shown.every(({ time }) => Math.floor(time) === second);
+  // Reading that second again would then give the same answer, so skip it.
+  if (areAllInThatSecond)
+    return nextCall(search, second, `skips the rest of ${isoTime(second)}; a higher lines= shows more of that second`);
+  return nextCall(search, second + 1, `continues after these ${counted(shown.length, 'line')}`);
 }
 
 function nextCall({ node, since, grep, service }: JournalSearch, until: number, effect: string): Words {

@@ -242,7 +242,6 @@ interface Corosync {
 
 /** Reads the corosync configuration. A standalone node has none, which is returned as `standalone` rather than as a gap. */
 async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone' | undefined>> {
-  let isStandalone = false;
   const reading = await attempt({}, async () => {
     try {
       const [totem, nodes, qdevice] = await Promise.all([
@@ -253,11 +252,10 @@ async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone'
       return { totem, nodes: parseCorosyncNodes(nodes.data), device: parseQDevice(qdevice.data) };
     } catch (thrown) {
       if (toApiError(thrown).kind !== 'not-configured') throw thrown;
-      isStandalone = true;
-      return undefined;
+      return 'standalone' as const;
     }
   });
-  if (isStandalone) return { data: 'standalone', ...NO_GAPS };
+  if (reading.data === 'standalone') return { data: 'standalone', ...NO_GAPS };
   if (reading.data === undefined) return { ...reading, data: undefined };
   const { totem, nodes, device } = reading.data;
   const deviceDetails = [device?.state, device?.algorithm, device?.host].filter((part) => part !== undefined);

@@ -304,9 +304,9 @@ function journalSteps(
   const subject = subjectArguments(target);
   if (onset !== undefined)
     return [suggestCall('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
-  // Someone who names a period is looking for something that happened in it.
-  const isExplained = observed.length === 0 ? range.period === undefined : observed.every(isAccountedFor);
-  if (isExplained) return [];
+  // If nothing stands out, suggest it only to someone who named a period, and so is looking for something that happened then.
+  const hasOpenQuestion = observed.length === 0 ? range.period !== undefined : !observed.every(isAccountedFor);
+  if (!hasOpenQuestion) return [];
   return [
     suggestCall(
       'get_incident_timeline',
@@ -344,7 +344,8 @@ function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: rea
 /** Takes a storage's growth from its forecast, where there is one, so that check_capacity says the same. */
 function withStorageGrowth(digest: SeriesDigest, points: readonly Point[]): SeriesDigest {
   const { perDay } = forecast(fillPoints(points), digest.limit ?? 0, 0);
-  return { ...digest, perDay: perDay ?? digestSeries(gridOf(sinceReplaced(points)), digest.series)?.perDay };
+  const trendOfPresentFileSystem = () => digestSeries(gridOf(sinceReplaced(points)), digest.series)?.perDay;
+  return { ...digest, perDay: perDay ?? trendOfPresentFileSystem() };
 }
 
 /** Drops the trend of a series that repeatedly climbs and resets: a line through it is far flatter than any of the climbs. */
@@ -357,8 +358,9 @@ function withoutSawtoothTrend(digest: SeriesDigest, observations: readonly Obser
 }
 
 function isWanted(observation: Observation, requestedSeries: readonly SeriesSpec[] | undefined): boolean {
-  // The span already says when the measurements begin.
+  // An observation without a series is a hole. Skip the one before the first measurement, which the `span` section shows.
   if (!('series' in observation)) return !observation.isFirst;
+  // `along` has the other series that changed with it.
   const seriesNames = [observation, ...observation.along].map(({ series }) => series.name);
   return requestedSeries === undefined || requestedSeries.some(({ name }) => seriesNames.includes(name));
 }
@@ -411,7 +413,8 @@ function missingDataNotes(
   if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);
   // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
   const stoppedCount = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
-  if (target.kind === 'guest' && stoppedCount > measured.length / 100)
+  const onePercentOfPoints = measured.length / 100;
+  if (target.kind === 'guest' && stoppedCount > onePercentOfPoints)
     notes.push('The time in which this guest was stopped appears as gaps, not zeros.');
   return notes;
 }

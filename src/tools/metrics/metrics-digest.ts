@@ -32,8 +32,7 @@ const MAX_SLOTS = 20_000;
  */
 export function gridOf(points: readonly Point[]): Grid {
   const intervals = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
-  const [first] = intervals;
-  if (first === undefined)
+  if (intervals.length === 0)
     return {
       step: 0,
       slots: points,
@@ -42,19 +41,29 @@ export function gridOf(points: readonly Point[]): Grid {
   const finest = Math.max(1, Math.min(...intervals));
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const step = Math.max(finest, Math.ceil(span / MAX_SLOTS));
+  // Each point covers the time until the next point. For the last point, reuse the previous interval.
+  const intervalAt = (index: number): number => intervals[index] ?? intervals.at(-1) ?? step;
   const slots: Point[] = [];
-  const resolutions: { points: number; measured: number; step: number }[] = [];
-  points.forEach((point, index) => {
-    // Each point covers the time until the next point. For the last point, reuse the previous interval.
-    const interval = intervals[index] ?? intervals.at(-1) ?? step;
-    const last = resolutions.at(-1);
-    const current = last?.step === interval ? last : { points: 0, measured: 0, step: interval };
-    if (current !== last) resolutions.push(current);
-    current.points += 1;
-    if (isMeasured(point)) current.measured += 1;
-    for (let n = 0; n < Math.max(1, Math.round(interval / step)); n += 1) slots.push(point);
-  });
-  return { step, slots, resolutions: withoutTransitions(resolutions) };
+  for (const [index, point] of points.entries()) {
+    const slotCount = Math.max(1, Math.round(intervalAt(index) / step));
+    for (let n = 0; n < slotCount; n += 1) slots.push(point);
+  }
+  return { step, slots, resolutions: withoutTransitions(listResolutions(points, intervalAt)) };
+}
+
+/** Counts the points of each run in which the interval stays the same. */
+function listResolutions(points: readonly Point[], intervalAt: (index: number) => number): readonly Resolution[] {
+  const runs: { points: number; measured: number; step: number }[] = [];
+  for (const [index, point] of points.entries()) {
+    let run = runs.at(-1);
+    if (run === undefined || run.step !== intervalAt(index)) {
+      run = { points: 0, measured: 0, step: intervalAt(index) };
+      runs.push(run);
+    }
+    run.points += 1;
+    if (isMeasured(point)) run.measured += 1;
+  }
+  return runs;
 }
 
 /** Ignore intervals that occur only once. They appear where the series switches from one resolution to another. */
@@ -108,7 +117,11 @@ export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | und
 
 /** When the interval of a point began, given the first slot that it fills. */
 export function slotStartTime({ slots, step }: Grid, slot: number): number {
-  return slots[slot - 1]?.time ?? slots[slot]?.from ?? (slots[slot]?.time ?? 0) - step;
+  // A point's `time` is the end of its interval, so the interval begins at the previous point's.
+  const previous = slots[slot - 1];
+  if (previous !== undefined) return previous.time;
+  const point = slots[slot];
+  return point?.from ?? (point?.time ?? 0) - step;
 }
 
 /** Returns the maximum within a point's interval, or its average if no maximum was read. */

@@ -69,10 +69,14 @@ function sinceAsTimeframe({ since, until, timeframe }: PeriodArguments): Timefra
   if (since === undefined) return undefined;
   const name = resolveValue(since, TIMEFRAMES);
   const impliedTimeframe = TIMEFRAMES.find((candidate) => candidate === name);
-  if (impliedTimeframe === undefined || impliedTimeframe === since.trim().toLowerCase()) return impliedTimeframe;
-  // An age that equals its timeframe, such as `24h`, is still treated as an ordinary period.
-  const isAlone = until === undefined && timeframe === undefined;
-  return isAlone && secondsIn(since) !== TIMEFRAME_SECONDS[impliedTimeframe] ? impliedTimeframe : undefined;
+  if (impliedTimeframe === undefined) return undefined;
+  const isTimeframeName = impliedTimeframe === since.trim().toLowerCase();
+  if (isTimeframeName) return impliedTimeframe;
+  const isOnlyTimeArgument = until === undefined && timeframe === undefined;
+  if (!isOnlyTimeArgument) return undefined;
+  // `24h` is as long as its timeframe, so it can stay an ordinary period.
+  const meansSameAsPeriod = secondsIn(since) === TIMEFRAME_SECONDS[impliedTimeframe];
+  return meansSameAsPeriod ? undefined : impliedTimeframe;
 }
 
 /** Says how to get minutes, if `since=` was taken for months. */

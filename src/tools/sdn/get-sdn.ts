@@ -209,22 +209,22 @@ function objectsOf(sdn: Sdn): readonly SdnObject[] {
 }
 
 function sdnLines(sdn: Sdn, isComplete: boolean, inventory: Inventory | undefined, addressCount: number | undefined) {
-  const counts: string[] = [];
-  const add = (count: number | undefined, singular: string, plural: string) => {
-    if (count) counts.push(counted(count, singular, plural));
-  };
-  add(sdn.zones?.length, 'zone', 'zones');
-  add(sdn.vnets?.length, 'VNet', 'VNets');
-  add(sdn.subnets?.length, 'subnet', 'subnets');
-  add(sdn.controllers?.length, 'controller', 'controllers');
-  add(sdn.ipams?.length, 'IPAM', 'IPAMs');
-  add(sdn.dns?.length, 'DNS server', 'DNS servers');
-  add(sdn.fabrics?.length, 'fabric', 'fabrics');
-  add(addressCount, 'address', 'addresses');
+  const countIfAny = (count: number | undefined, singular: string, plural?: string) =>
+    count ? [counted(count, singular, plural)] : [];
+  const counts = [
+    ...countIfAny(sdn.zones?.length, 'zone'),
+    ...countIfAny(sdn.vnets?.length, 'VNet'),
+    ...countIfAny(sdn.subnets?.length, 'subnet'),
+    ...countIfAny(sdn.controllers?.length, 'controller'),
+    ...countIfAny(sdn.ipams?.length, 'IPAM'),
+    ...countIfAny(sdn.dns?.length, 'DNS server'),
+    ...countIfAny(sdn.fabrics?.length, 'fabric'),
+    ...countIfAny(addressCount, 'address', 'addresses'),
+  ];
   const objects = objectsOf(sdn);
   const unappliedIds = objects.filter((object) => object.pending !== 'applied').map(({ id }) => id);
-  if (isComplete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
-    return { headline: 'SDN is not in use.' };
+  const wereZonesAndVnetsRead = sdn.zones !== undefined && sdn.vnets !== undefined;
+  if (isComplete && wereZonesAndVnetsRead && objects.length === 0) return { headline: 'SDN is not in use.' };
   const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusByNode(zone, inventory).length > 0);
   const faults = sdn.zones === undefined || inventory === undefined ? [] : faultSentences(inventory).filter(Boolean);
   return firstLines([

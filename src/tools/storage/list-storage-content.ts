@@ -75,7 +75,7 @@ export const listStorageContent = defineTool({
     const disks = isFirstPage
       ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
       : NO_CONFIGURED_DISKS;
-    const retention = await readRetentionNote(call, isFirstPage ? args : {});
+    const retention = isFirstPage ? await readRetentionNote(call, args) : withGaps<readonly string[]>([]);
     return combineAnswer(listing, disks, retention, isFirstPage);
   },
 });
@@ -128,9 +128,9 @@ async function listVolumes(call: Call, args: ContentQuery, page: PageRequest): P
   const isReachable = candidates.some(
     ({ state, nodes }) => state === 'available' && nodes.some((name) => isOnline(inventory.nodes, name)),
   );
-  // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
-  if (candidates.length > 1 && args.node === undefined && isReachable)
-    return listSeveralStorages(call, args, inventory, withGaps(candidates, NO_GAPS));
+  const isLocalOnSeveralNodes = candidates.length > 1;
+  if (isLocalOnSeveralNodes && args.node === undefined && isReachable)
+    return listSeveralStorages(call, { ...args, canGroupBackups: false }, inventory, withGaps(candidates, NO_GAPS));
   const location = locateStorage(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
   return listOneStorage(call, filters, inventory, location, allStorages);
 }
@@ -157,8 +157,8 @@ async function listOneStorage(
   const where = storage.shared ? storage.storage : `${storage.storage} (${node})`;
   const [backupSummary] = backupsByGuestNote(reading.data);
   // If the backups' sizes are hidden, the text has one row per guest: a row per backup would add little.
-  const isCondensed =
-    args.canGroupBackups && !isFiltered && backupSummary !== undefined && reading.data.every(isBackupWithoutDetails);
+  const hasManyBackups = backupSummary !== undefined;
+  const isCondensed = args.canGroupBackups && !isFiltered && hasManyBackups && reading.data.every(isBackupWithoutDetails);
   return {
     ...firstLines([`${describeVolumes(reading, where)}${orphansClause(orphans)}`, toClauses(warning?.text)]),
     mountWarning: warning?.text,
@@ -192,56 +192,64 @@ async function listSeveralStorages(
   const { storageCount, results } = reading.data;
   const volumes = results.flatMap((result) => result.volumes);
   const essentialGaps = mergeGaps(storages, reading);
-  const readCount = countStorages(results.filter(({ isRead }) => isRead));
-  const nonEmptyResults = results.filter((result) => result.volumes.length > 0);
-  const where = args.storage ?? counted(countStorages(nonEmptyResults) || readCount, 'storage');
-  const headline =
-    readCount === 0 && storageCount > 0
-      ? `None of ${counted(storageCount, 'storage')} could be read`
-      : describeVolumes({ data: volumes, ...essentialGaps }, where);
+  const summary = summariseStorages(results, storageCount, { data: volumes, ...essentialGaps }, args.storage);
   const gaps = mergeGaps(essentialGaps, await hiddenBackupDetails(call, volumes));
-  if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
-    return {
-      headline: `${headline}.`,
-      subline: largestText(volumes),
-      essentialGaps,
-      sections: { kinds: results.flatMap((result) => kindRows(result.storage, result.volumes)) },
-      gaps,
-      next: nonEmptyResults
-        .slice(0, 1)
-        .map(({ storage }) =>
-          suggestCall(
-            'list_storage_content',
-            `storage=${storage.storage} lists its volumes, and marks orphaned disks (also: content=, vmid=)`,
-          ),
-        ),
-    };
+  const isFiltered = args.storage !== undefined || args.content !== undefined || args.vmid !== undefined;
+  if (!isFiltered) return { ...totalsListing(summary, results, volumes), essentialGaps, gaps };
 
-  const coverageSteps = stepToCoverageIfHidden(args, essentialGaps);
   const { gaps: ownerGaps, orphans, ...table } = await readVolumeTable(call, volumes, inventory);
-  const areAllBackupsHidden = volumes.length === 0 && coverageSteps.length > 0;
-  if (args.canGroupBackups === true && args.content === 'backup' && !areAllBackupsHidden) {
-    const rows = backupsByGuest(table.rows, call.now() / 1000);
-    return {
-      headline: `${headline}. ${damagedBackupsText(volumes, rows)}`,
-      subline: backupsByGuestNote(volumes)[0],
-      essentialGaps,
-      sections: { backups: rows },
-      gaps: mergeGaps(gaps, ownerGaps),
-      next: rows
-        .flatMap(({ vmid }) => vmid ?? [])
-        .slice(0, 1)
-        .map((vmid) => suggestCall('list_storage_content', `content=backup vmid=${vmid} lists the backups of that guest`)),
-    };
-  }
+  const gapFields = { essentialGaps, gaps: mergeGaps(gaps, ownerGaps) };
+  const areAllBackupsHidden = volumes.length === 0 && hidesBackups(essentialGaps);
+  if (args.canGroupBackups === true && args.content === 'backup' && !areAllBackupsHidden)
+    return { ...backupsListing(summary, volumes, backupsByGuest(table.rows, call.now() / 1000)), ...gapFields };
   return {
-    headline: `${headline}${orphansClause(orphans)}.`,
+    headline: `${summary}${orphansClause(orphans)}.`,
     subline: backupsByGuestNote(volumes)[0] ?? largestText(volumes),
-    essentialGaps,
     sections: { volumes: table },
-    gaps: mergeGaps(gaps, ownerGaps),
+    ...gapFields,
     notes: emptyNotes(results),
-    next: coverageSteps,
+    next: stepToCoverageIfHidden(args, essentialGaps),
+  };
+}
+
+/** Such as `Found 3 backups on 2 storages`. Counts the storages with a match or, if there are none, all that were read. */
+function summariseStorages(
+  results: readonly StorageVolumes[],
+  storageCount: number,
+  volumes: Reading<readonly Volume[]>,
+  requestedStorage: string | undefined,
+): string {
+  const readCount = countStorages(results.filter(({ isRead }) => isRead));
+  if (readCount === 0 && storageCount > 0) return `None of ${counted(storageCount, 'storage')} could be read`;
+  const matchCount = countStorages(results.filter((result) => result.volumes.length > 0));
+  return describeVolumes(volumes, requestedStorage ?? counted(matchCount || readCount, 'storage'));
+}
+
+function totalsListing(summary: string, results: readonly StorageVolumes[], volumes: readonly Volume[]): Omit<Listing, 'gaps'> {
+  const example = results.find((result) => result.volumes.length > 0)?.storage;
+  const effect = 'lists its volumes, and marks orphaned disks (also: content=, vmid=)';
+  return {
+    headline: `${summary}.`,
+    subline: largestText(volumes),
+    sections: { kinds: results.flatMap((result) => kindRows(result.storage, result.volumes)) },
+    next: example === undefined ? [] : [suggestCall('list_storage_content', `storage=${example.storage} ${effect}`)],
+  };
+}
+
+function backupsListing(
+  summary: string,
+  volumes: readonly Volume[],
+  rows: readonly RowOf<typeof backupColumns>[],
+): Omit<Listing, 'gaps'> {
+  const [exampleVmid] = rows.flatMap((row) => row.vmid ?? []);
+  return {
+    headline: `${summary}. ${damagedBackupsText(volumes, rows)}`,
+    subline: backupsByGuestNote(volumes)[0],
+    sections: { backups: rows },
+    next:
+      exampleVmid === undefined
+        ? []
+        : [suggestCall('list_storage_content', `content=backup vmid=${exampleVmid} lists the backups of that guest`)],
   };
 }
 
@@ -257,9 +265,13 @@ function damagedBackupsText(volumes: readonly Volume[], rows: readonly RowOf<typ
   return `Of the ${checkedCount} that could be checked, ${damagedCount || 'none'} ${damagedCount > 1 ? 'are' : 'is'} empty or damaged.`;
 }
 
-/** Suggests check_backup_coverage if the token lacks a privilege that listing backups needs. */
-function stepToCoverageIfHidden({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
-  if (!hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace')) return [];
+/** Whether the token lacks a privilege that listing backups needs. */
+function hidesBackups({ hidden }: Gaps): boolean {
+  return hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace');
+}
+
+function stepToCoverageIfHidden({ vmid }: Filters, gaps: Gaps): readonly Words[] {
+  if (!hidesBackups(gaps)) return [];
   const shows = vmid === undefined ? "shows each guest's last backup" : `vmid=${vmid} shows its last backup`;
   return [suggestCall('check_backup_coverage', `${shows}, also where this token can't list them`)];
 }
@@ -300,7 +312,8 @@ const CONTENT_NOUNS: Readonly<Record<string, string>> = {
 
 /** Counts the volumes of each kind, with their size if all have one. */
 function describeVolumes({ data: volumes, ...gaps }: Reading<readonly Volume[]>, where: string): string {
-  const isPartial = visiblePrefix(gaps) !== '' || gaps.problems.length > 0;
+  const mayBeHidden = visiblePrefix(gaps) !== '';
+  const isPartial = mayBeHidden || gaps.problems.length > 0;
   const kinds = [...groupBy(volumes, ({ content }) => content)].map(([kind, sameKind]) => {
     const sizes = sameKind.flatMap(({ size }) => size ?? []);
     // Backups on a backup server share their chunks, so their sizes don't add up.

@@ -37,10 +37,8 @@ export async function readOutageLines(
   const storageTopic = { names: [...outages.map(({ name }) => name), ...servers, ...(isOnCeph ? CEPH_CLIENT_ERRORS : [])] };
   const nodes = outages.flatMap(({ node }) => node ?? []);
   const hardware = unreachable.every(({ shared }) => shared) ? 'network' : 'disk';
-  const lines = await readLinesAbout(call, nodes, storageTopic, {
-    names: faultyParts(examined).map(({ name }) => name),
-    hardware,
-  });
+  const partsTopic = { names: faultyParts(examined).map(({ name }) => name), hardware } as const;
+  const lines = await readLinesAbout(call, nodes, storageTopic, partsTopic);
   const [latestStorageLine] = lines.data
     .filter(({ group }) => isLineAbout(group, storageTopic))
     .sort((a, b) => b.group.last - a.group.last);

@@ -49,8 +49,10 @@ export async function readVolumeUses<V extends PlacedDisk>(
   // A disk without a node is on shared storage, where any guest could use it.
   const isAnyOnSharedStorage = diskNodes.has(undefined);
   const otherGuests = guests.filter(({ vmid, node }) => !ownerVmids.has(vmid) && (isAnyOnSharedStorage || diskNodes.has(node)));
-  const otherScan = await scanGuestConfigs(call, otherGuests.length > MAX_CONFIGS ? [] : otherGuests);
-  const isCut = otherGuests.length > MAX_CONFIGS || ownerScan.stoppedAfter !== undefined || otherScan.stoppedAfter !== undefined;
+  const areTooMany = otherGuests.length > MAX_CONFIGS;
+  const otherScan = await scanGuestConfigs(call, areTooMany ? [] : otherGuests);
+  const hasStoppedEarly = [ownerScan, otherScan].some(({ stoppedAfter }) => stoppedAfter !== undefined);
+  const isCut = areTooMany || hasStoppedEarly;
   return withGaps(
     findUses([...ownerScan.configs, ...otherScan.configs]),
     ownerScan.gaps,

@@ -41,15 +41,9 @@ export async function readVolumesByStorage(
   const offlineNodes = matching.filter((storage) => !onOnlineNodes.includes(storage)).flatMap(({ nodes }) => nodes);
   const inactive = onOnlineNodes.filter(({ state }) => state === 'inactive');
   const readable = onOnlineNodes.filter(({ state }) => state !== 'inactive');
-  const listings = await fanOut(call, readable.slice(0, MAX_LOCATIONS), toWhere, async (storage) => {
-    const location = locateStorage(inventory, [storage], storage.storage, query.node, true);
-    const { data, ...gaps } = await readVolumes(call, location, query, inventory);
-    const hidden = query.storage === undefined ? gaps.hidden.map(withoutStorageName) : gaps.hidden;
-    return {
-      gaps: { ...gaps, hidden },
-      volumes: data.map((volume) => ({ ...volume, node: storage.shared ? undefined : location.node })),
-    };
-  });
+  const listings = await fanOut(call, readable.slice(0, MAX_LOCATIONS), toWhere, (storage) =>
+    readPlacedVolumes(call, storage, query, inventory),
+  );
   const results = listings.results.map(({ item, data }) => ({
     storage: item,
     volumes: data.volumes,
@@ -74,6 +68,18 @@ export async function readVolumesByStorage(
       `${readable.length - MAX_LOCATIONS} storages were not read: give storage= or node=`,
     ),
   );
+}
+
+/** Reads one of several storages, and labels its volumes with their node if it is local. */
+async function readPlacedVolumes(call: Call, storage: Storage, query: ContentQuery, inventory: Inventory) {
+  const isVisible = true;
+  const location = locateStorage(inventory, [storage], storage.storage, query.node, isVisible);
+  const { data, ...gaps } = await readVolumes(call, location, query, inventory);
+  const hidden = query.storage === undefined ? gaps.hidden.map(withoutStorageName) : gaps.hidden;
+  return {
+    gaps: { ...gaps, hidden },
+    volumes: data.map((volume) => ({ ...volume, node: storage.shared ? undefined : location.node })),
+  };
 }
 
 function matchesQuery(storage: Storage, { node, content }: ContentQuery): boolean {

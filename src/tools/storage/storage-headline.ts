@@ -35,30 +35,33 @@ interface StorageFacts {
 
 /** Leads with an outage, or else the worst finding, or else a count of the storages. */
 export function storageHeadline(facts: StorageFacts) {
-  const { storages, examined, isConfirmed, error } = facts;
-  const outages = [
+  const { examined, isConfirmed, error } = facts;
+  const [firstOutage, ...otherOutages] = outageClauses(facts);
+  // Findings about outages would only repeat those clauses.
+  const withoutOutages = { ...examined, findings: examined.findings.filter((finding) => !isStorageOutage(finding)) };
+  const worst = worstFinding(withoutOutages);
+  const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
+
+  // The headline is an opening and one highlight. A finding needs no count of storages to open for it.
+  const hasOpening = firstOutage !== undefined || worst === undefined;
+  const opening = hasOpening && capitalise(firstOutage ?? countText(facts));
+  const highlight = firstNonEmpty([findingClauses(worst, examined), toClauses(caveat), toClauses(fullestText(facts))]);
+
+  // The subline has the rest. Given the highlight, `asSentences` doesn't repeat it.
+  const loggedError = error?.group.example && `node ${error.node} logged: ${error.group.example}`;
+  const outageDetails = asSentences([loggedError, ...otherOutages, caveat], highlight);
+  const minorDetails = asSentences([...stateClauses('unknown', facts), ...stateClauses('disabled', facts), freeSpaceText(facts)]);
+  return firstLines([opening, highlight], outageDetails, otherProblems(withoutOutages, [worst]), minorDetails);
+}
+
+/** Names the storages that are inactive, then those on which all or some writes fail, then those that some nodes can't reach. */
+function outageClauses(facts: StorageFacts): readonly string[] {
+  return [
     ...['inactive', STOPPED_STATES.all, STOPPED_STATES.some].flatMap((state) => stateClauses(state, facts)),
-    ...storages.flatMap(({ storage, unreachableFrom: nodes }) =>
+    ...facts.storages.flatMap(({ storage, unreachableFrom: nodes }) =>
       nodes.length === 0 ? [] : `storage ${storage} can't be reached from ${inSentence(nodes, 'or', 3)}`,
     ),
   ];
-  // Findings about outages would only repeat the clauses above.
-  const findings = examined.findings.filter((finding) => !isStorageOutage(finding));
-  const worst = worstFinding({ ...examined, findings });
-  const worstClauses = findingClauses(worst, examined);
-  const opening = outages[0] ?? countText(facts);
-  const isFindingFirst = outages.length === 0 && worst !== undefined;
-  const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const mainClauses = firstNonEmpty([worstClauses, toClauses(caveat), toClauses(fullestText(facts))]);
-  return firstLines(
-    [!isFindingFirst && capitalise(opening), mainClauses],
-    asSentences(
-      [error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...outages.slice(1), caveat],
-      mainClauses,
-    ),
-    otherProblems({ ...examined, findings }, [worst]),
-    asSentences([...stateClauses('unknown', facts), ...stateClauses('disabled', facts), freeSpaceText(facts)]),
-  );
 }
 
 /** Whether a finding says that a storage is unreachable (PVE-S01), or a shared one is from some nodes (PVE-S02). */
@@ -113,6 +116,7 @@ function freeSpaceText({ storages, free, definitions }: StorageFacts): string | 
     ? 'at least '
     : '';
   const backups = forBackups === freeBytes ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
-  const where = visiblePrefix(definitions) === '' ? 'in total' : 'on the visible storages';
+  const seesAllStorages = visiblePrefix(definitions) === '';
+  const where = seesAllStorages ? 'in total' : 'on the visible storages';
   return `${qualifier}${formatBytes(freeBytes)} is free ${where}${backups}`;
 }

@@ -38,6 +38,7 @@ export async function examineTask(
       nodes.map((name) => ({ node: name, guest, usesNetwork: isTaskType({ type }, ...USES_NETWORK) })),
     ),
   ];
+  // Anything that isn't on the `home` node is shown with its node's name.
   const examined = await examineOperations(call, inventory, operations, { home: node });
   return withGaps(examined.data, definitionGaps, examined);
 }

@@ -234,17 +234,7 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
     log_excerpt: log.excerpt && withLineNumbers(log.excerpt),
   };
 
-  // The text doesn't repeat an error that its first lines quote.
-  const unlessQuoted = (error: string | undefined) =>
-    error !== undefined && (opening.subline ?? opening.headline).includes(error) ? undefined : error;
-  const inText = {
-    task: { ...sections.task, exit_status: unlessQuoted(task.status) },
-    why: sections.why && unlessEmpty({ ...sections.why, reason: unlessQuoted(sections.why.reason) }),
-    guests: sections.guests?.map((row) => ({ ...row, why: unlessQuoted(row.why) })),
-    ...findings?.inText,
-    // A search gets all the room for its lines.
-    ...(log.search && { why: undefined, guests: undefined }),
-  };
+  const inText = { ...shortenForText(sections, opening.subline ?? opening.headline, log), ...findings?.inText };
   const pageWith = (lines: readonly LogLine[]) => ({
     sections: { ...sections, log: lines.length === 0 ? undefined : withLineNumbers(lines) },
     inText,
@@ -262,6 +252,25 @@ function buildAnswer(call: Call, details: TaskDetails, diagnosis: Diagnosis, sho
       if (showsHead) return;
       for (const tail of shorterTails(log.lines)) yield pageWith(tail);
     },
+  };
+}
+
+interface SectionsWithErrors {
+  readonly task: ReturnType<typeof taskSection>;
+  readonly why: ReturnType<typeof whySection>;
+  readonly guests: Readonly<ReturnType<typeof backupRows>> | undefined;
+}
+
+/** Returns the sections for the text, without any error that its opening already quotes. `undefined` hides a section. */
+function shortenForText({ task, why, guests }: SectionsWithErrors, opening: string, { search }: TaskLogView) {
+  const unlessQuoted = (error: string | undefined) => (error !== undefined && opening.includes(error) ? undefined : error);
+  const shortTask = { ...task, exit_status: unlessQuoted(task.exit_status) };
+  // A search gets all the room for its lines.
+  if (search !== undefined) return { task: shortTask, why: undefined, guests: undefined };
+  return {
+    task: shortTask,
+    why: why && unlessEmpty({ ...why, reason: unlessQuoted(why.reason) }),
+    guests: guests?.map((row) => ({ ...row, why: unlessQuoted(row.why) })),
   };
 }
 

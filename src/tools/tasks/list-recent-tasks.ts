@@ -130,26 +130,50 @@ interface Grouping {
 
 /** Merges runs into rows: repeated failures in a search for problems, and routine tasks in the overview of a long period. */
 async function groupRuns(call: Call, selection: TaskSelection, page: PageRequest): Promise<Grouping> {
-  const { args, inventory, period, reading, backupEvents, candidates, tasks, isOverview, isInPeriod } = selection;
-  const isProblemSearch = asksForProblems(args.state);
-  const runs = [...candidates, ...successfulJobRuns(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
-  const allStreaks = isProblemSearch ? taskStreaks(runs, statesMeant(args.state) ?? []) : [];
-  const periodStreaks = allStreaks.filter(({ last }) => isInPeriod(last));
-  const { data: streaks, ...recoveryGaps } = await withBackupRecoveries(call, inventory, periodStreaks);
-  // These logs are read for every page, so that all pages join the same rows.
-  const joinableRuns = joinableStreaks(streaks).map(({ last }) => last);
-  const causes = backupEvents.data
-    ? withGaps(reasonsOfEvents(backupEvents.data), backupEvents)
-    : await readCauses(call, joinableRuns, inventory.guests, MAX_LOGS);
-  const overviewSeconds = isOverview && period.from !== undefined ? (period.to ?? page.asked) - period.from : 0;
-  const groups = isProblemSearch ? joinByCause(streaks, causes.data, runs) : foldRoutine(tasks, overviewSeconds);
-
-  const entries = groups.map((group) => ({ ...group, ...group.last })).sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
+  const { streaks, causes, gaps } = asksForProblems(selection.args.state)
+    ? await groupProblemRuns(call, selection)
+    : groupRoutineRuns(selection, page.asked);
+  const entries = streaks
+    .map((streak) => ({ ...streak, ...streak.last }))
+    .sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
   const { after, limit } = page;
   const pageEntries = entries
     .filter((entry) => after === undefined || compareSortKeys(sortKey(entry), after) > 0)
     .slice(0, limit);
-  return { entries, pageEntries, knownCauses: causes.data, gaps: [causes, recoveryGaps] };
+  return { entries, pageEntries, knownCauses: causes.data, gaps: [causes, ...gaps] };
+}
+
+interface GroupedRuns {
+  readonly streaks: readonly Streak[];
+  /** The causes of failure, by UPID. */
+  readonly causes: Reading<ReadonlyMap<string, string>>;
+  readonly gaps: readonly Gaps[];
+}
+
+/** Finds the streaks of problems in the period, and joins those that have the same cause. */
+async function groupProblemRuns(call: Call, selection: TaskSelection): Promise<GroupedRuns> {
+  const { args, inventory, reading, backupEvents, candidates: runsInAnyState, isInPeriod } = selection;
+  // The successful runs are needed too, because they end a streak.
+  const runs = [...runsInAnyState, ...successfulJobRuns(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
+  const periodStreaks = taskStreaks(runs, statesMeant(args.state) ?? []).filter(({ last }) => isInPeriod(last));
+  const { data: streaks, ...recoveryGaps } = await withBackupRecoveries(call, inventory, periodStreaks);
+  // These logs are read for every page, so that all pages join the same rows.
+  const joinableRuns = joinableStreaks(streaks).map(({ last }) => last);
+  const causes = guestBackupCauses(selection) ?? (await readCauses(call, joinableRuns, inventory.guests, MAX_LOGS));
+  return { streaks: joinByCause(streaks, causes.data, runs), causes, gaps: [recoveryGaps] };
+}
+
+/** Gives each run a row, except that the overview of a long period merges those of routine tasks. */
+function groupRoutineRuns(selection: TaskSelection, now: number): GroupedRuns {
+  const { tasks, period, isOverview } = selection;
+  // A length of zero keeps `foldRoutine` from merging anything.
+  const periodSeconds = isOverview && period.from !== undefined ? (period.to ?? now) - period.from : 0;
+  return { streaks: foldRoutine(tasks, periodSeconds), causes: guestBackupCauses(selection) ?? withGaps(new Map()), gaps: [] };
+}
+
+/** Returns why a guest's backups failed, if their logs were already read for the `vmid` filter. */
+function guestBackupCauses({ backupEvents }: TaskSelection): GroupedRuns['causes'] | undefined {
+  return backupEvents.data && withGaps(reasonsOfEvents(backupEvents.data), backupEvents);
 }
 
 interface Diagnosis extends TaskListFacts {
@@ -174,7 +198,8 @@ async function diagnose(
 ): Promise<Diagnosis> {
   const { args, inventory, reading, tasks, isOverview } = selection;
   const withoutCause = pageEntries.filter(({ upid }) => !knownCauses.has(upid));
-  const quotedTask = page.after === undefined && page.fields === undefined ? pickTaskToQuote(pageEntries, args.state) : undefined;
+  const isDefaultFirstPage = page.after === undefined && page.fields === undefined;
+  const quotedTask = isDefaultFirstPage ? pickTaskToQuote(pageEntries, args.state) : undefined;
   const evidence = await readEvidence(call, inventory.guests, { explain: withoutCause, max: MAX_LOGS, quote: quotedTask });
   const isUnresolved = quotedTask !== undefined && FAILURES.includes(quotedTask.state) && quotedTask.recovery === undefined;
   const examined = isUnresolved && !isOverview ? await examineListedTask(call, inventory, quotedTask) : NOT_ASKED;

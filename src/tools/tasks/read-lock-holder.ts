@@ -38,8 +38,9 @@ export async function readLockHolder(call: Call, failed: FailedTask, tasks: read
   if (!isBackupOfJob || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, runningBackup));
   const guestOutcome = log.data?.guests.find(({ vmid }) => vmid === taskVmid(failed));
-  // A job that also failed on the lock didn't hold it.
-  return withGaps(guestOutcome === undefined || isLockError(guestOutcome.why) ? undefined : runningBackup, log);
+  // The job held the lock if it came to this guest, unless it failed on that lock too.
+  const didJobHoldLock = guestOutcome !== undefined && !isLockError(guestOutcome.why);
+  return withGaps(didJobHoldLock ? runningBackup : undefined, log);
 }
 
 /** Returns the oldest task of the same guest that was running when the failed one began. */

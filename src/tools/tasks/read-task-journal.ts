@@ -40,7 +40,8 @@ export async function readTaskJournal(
   const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
   const digests = await readLastDayDigests(call, nodes);
   // Most failures are explained without the journal, so a missing privilege isn't reported as a gap.
-  if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
+  const lacksPrivilege = digests.hidden.length > 0;
+  if (digests.data.length === 0) return lacksPrivilege ? NOT_ASKED : withGaps(undefined, digests);
 
   // A task's end time is only in the node's task list, not in its status.
   const task = nodeTasks?.tasks.find((each) => each.upid === upid);
@@ -70,11 +71,22 @@ export function linesOfTask(
   const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
   const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && wasLoggedIn(group, period));
   const nodeLines = linesAtTheTime(linesByGuest[0]?.ofNode ?? [], [period]);
-  const bootTime = isTaskType(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
-  const guestTasks = nodeTasks.tasks.filter(({ id }) => id === task.id);
-  // A start that worked can be missing from a list that was cut.
-  const knownSince = nodeTasks.more ? reachesBackTo(nodeTasks.tasks) : 0;
-  const failedStarts = bootTime === undefined || bootTime < knownSince ? undefined : failedStartsSince(bootTime, guestTasks);
-  const bootLines = bootTime === undefined || failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);
+  const bootLines = isTaskType(task, 'start') ? linesOfSuspectBoot(digest, task, nodeTasks) : [];
   return [...guestLines, ...bootLines, ...nodeLines].filter((group) => !repeatsTaskStatus(group, [task]));
+}
+
+/** Returns lines from the node's last boot before a start task, if every start of that guest has failed since. */
+function linesOfSuspectBoot(
+  digest: Digest,
+  task: Task,
+  { tasks, more: isListCut }: Pick<TaskList, 'tasks' | 'more'>,
+): readonly LineGroup[] {
+  const { from: taskStart } = timeOfTask(task);
+  const bootTime = digest.boots.findLast(({ time }) => time <= taskStart)?.time;
+  if (bootTime === undefined) return [];
+  // If the list doesn't reach back to the boot, a start that worked may be missing from it.
+  if (isListCut && bootTime < reachesBackTo(tasks)) return [];
+  const guestTasks = tasks.filter(({ id }) => id === task.id);
+  const failedStarts = failedStartsSince(bootTime, guestTasks);
+  return failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);
 }

@@ -71,24 +71,37 @@ export function findStartLoop(
   { status }: Pick<Guest, 'status'>,
 ): StartLoop | undefined {
   const recent = tasks.filter(({ start = 0 }) => start > now - DAY);
-  const lastSuccessAt = recent.find((task) => isTaskType(task, 'start') && hasSucceeded(task))?.start ?? 0;
-  const failedStarts = recent.filter(
-    (task) => isTaskType(task, 'start') && task.state === 'failed' && (task.start ?? 0) > lastSuccessAt,
-  );
+  // Failed starts count only for a stopped guest, because the start of one that is already running fails too.
+  const failedStarts = status === 'stopped' ? failedStartsSinceSuccess(recent) : [];
+  if (isStillRepeating(failedStarts, now))
+    return { starts: failedStarts, since: earliestStart(failedStarts), hasFailed: true, stoppedBy: undefined };
+
+  // Take the successful starts from the tasks or from the journal, whichever has more.
   const [taskStarts = []] = findFrequentRestarts(recent);
-  const successfulStarts = journalStarts.length > taskStarts.length ? journalStarts.map((start) => ({ start })) : taskStarts;
-  // The start of a guest that is already running fails too.
-  const hasFailed = status === 'stopped' && isStillRepeating(failedStarts, now);
-  const starts = hasFailed ? failedStarts : successfulStarts;
-  const isLoop = hasFailed || (isStillRepeating(successfulStarts, now) && !isStartedOnDemand(successfulStarts, recent));
-  if (!isLoop) return undefined;
-  const since = Math.min(...sortedStartTimes(starts));
-  const stops = recent.filter(
+  const starts = journalStarts.length > taskStarts.length ? journalStarts.map((start) => ({ start })) : taskStarts;
+  if (!isStillRepeating(starts, now) || isStartedOnDemand(starts, recent)) return undefined;
+  return { starts, since: earliestStart(starts), hasFailed: false, stoppedBy: findStoppingUser(starts, recent) };
+}
+
+function failedStartsSinceSuccess(tasks: readonly Task[]): readonly Task[] {
+  const starts = tasks.filter((task) => isTaskType(task, 'start'));
+  const lastSuccessAt = starts.find(hasSucceeded)?.start ?? 0;
+  return starts.filter(({ state, start = 0 }) => state === 'failed' && start > lastSuccessAt);
+}
+
+/** Returns the user who stopped the guest between the starts, if there is a stop for each restart and all are that user's. */
+function findStoppingUser(starts: readonly Run[], tasks: readonly Task[]): string | undefined {
+  const since = earliestStart(starts);
+  const stops = tasks.filter(
     (task) => isTaskType(task, 'stop', 'shutdown', 'reboot') && hasSucceeded(task) && (task.start ?? 0) > since,
   );
   const [user, ...otherUsers] = new Set(stops.map((stop) => stop.user));
-  const isStoppedByOneUser = !hasFailed && otherUsers.length === 0 && stops.length >= starts.length - 1;
-  return { starts, since, hasFailed, stoppedBy: isStoppedByOneUser ? user : undefined };
+  const restartCount = starts.length - 1;
+  return otherUsers.length === 0 && stops.length >= restartCount ? user : undefined;
+}
+
+function earliestStart(runs: readonly Run[]): number {
+  return Math.min(...sortedStartTimes(runs));
 }
 
 /**
@@ -98,11 +111,12 @@ export function findStartLoop(
 function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): boolean {
   if (isRegular(starts)) return false;
   // If the list of tasks was cut, count only the starts in the time that it covers.
-  const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : Math.min(...sortedStartTimes(tasks));
+  const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : earliestStart(tasks);
   const knownStarts = sortedStartTimes(starts).filter((time) => time >= knownSince);
   const stops = tasks.filter((task) => isTaskType(task, 'stop', 'shutdown', 'reboot'));
   const manualStarts = tasks.filter((task) => isTaskType(task, 'start') && isPerson(task.user));
-  return knownStarts.length - Math.max(stops.length, manualStarts.length) < MIN_REPEATS;
+  const unexplainedCount = knownStarts.length - Math.max(stops.length, manualStarts.length);
+  return unexplainedCount < MIN_REPEATS;
 }
 
 /** Whether a user is probably a person. HA and cron run as root, and monitoring uses an API token (`user@realm!name`). */
@@ -110,9 +124,13 @@ function isPerson(user: string | undefined): boolean {
   return user !== undefined && user !== 'root@pam' && !user.includes('!');
 }
 
-/** Whether frequent runs continue until now. One run can be late, but two that are missed end a loop. */
+/** A loop is over after this many of its usual intervals without a run, plus a minute: two runs have then been missed. */
+const MAX_QUIET_INTERVALS = 3;
+
 function isStillRepeating(runs: readonly Run[], now: number): boolean {
-  return isFrequent(runs) && now - Math.max(...sortedStartTimes(runs)) <= 3 * median(intervalsOf(runs)) + MINUTE;
+  if (!isFrequent(runs)) return false;
+  const quietSeconds = now - Math.max(...sortedStartTimes(runs));
+  return quietSeconds <= MAX_QUIET_INTERVALS * median(intervalsOf(runs)) + MINUTE;
 }
 
 /** Such as `32 times, about every 5 min`. */

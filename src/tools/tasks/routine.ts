@@ -25,30 +25,36 @@ export interface Runs extends Streak {
  * @param span the length of the period in seconds
  */
 export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs[] {
-  const foldable = span > MAX_UNFOLDED_PERIOD_S ? tasks.filter(({ state }) => state !== 'running') : [];
-  const recurring = [...groupBy(foldable, ({ node, type, id, user }) => [node, type, id, user].join(' ')).values()].filter(
-    isRoutine,
-  );
-  const routine = recurring.flatMap((runs) => {
-    const [newest, ...older] = runs.filter(({ state }) => state === 'ok');
-    const successes = newest === undefined ? [] : [streakOf([newest, ...older])];
-    return [...taskStreaks(runs, FAILURES), ...taskStreaks(runs, ['warning']), ...successes];
-  });
-  const folded = new Set(recurring.flat());
+  const routineGroups = span > MAX_UNFOLDED_PERIOD_S ? groupRoutineRuns(tasks) : [];
+  const routineRuns = new Set(routineGroups.flat());
+  const oneOffTasks = tasks.filter((task) => !routineRuns.has(task));
+  // Maps the last failure of each streak to the later run that succeeded.
   const recoveries = new Map(taskStreaks(tasks, FAILURES).map(({ last, recovery }) => [last, recovery]));
   return [
-    ...tasks.flatMap((task) =>
-      folded.has(task) ? [] : [{ ...streakOf([task]), recovery: recoveries.get(task), isRoutine: false }],
-    ),
-    ...routine.map((streak) => ({ ...streak, isRoutine: true })),
+    ...oneOffTasks.map((task) => ({ ...streakOf([task]), recovery: recoveries.get(task), isRoutine: false })),
+    ...routineGroups.flatMap(mergeByResult).map((streak) => ({ ...streak, isRoutine: true })),
   ];
+}
+
+/** Returns the finished runs of each routine task. */
+function groupRoutineRuns(tasks: readonly Task[]): readonly (readonly Task[])[] {
+  const finished = tasks.filter(({ state }) => state !== 'running');
+  const runsByTask = groupBy(finished, ({ node, type, id, user }) => [node, type, id, user].join(' '));
+  return [...runsByTask.values()].filter(isRoutine);
+}
+
+function mergeByResult(runs: readonly Task[]): readonly Streak[] {
+  const [newest, ...older] = runs.filter(({ state }) => state === 'ok');
+  const successes = newest === undefined ? [] : [streakOf([newest, ...older])];
+  return [...taskStreaks(runs, FAILURES), ...taskStreaks(runs, ['warning']), ...successes];
 }
 
 /** Whether the runs of one task come from Proxmox VE's own schedule, or from a script. */
 function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const [{ type, id, user = '' }] = runs;
-  const isScheduled = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
-  if (user === 'root@pam' && isScheduled && id === undefined) return true;
+  const hasScheduledType = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
+  const isForWholeNode = id === undefined;
+  if (user === 'root@pam' && hasScheduledType && isForWholeNode) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
   const isRootOrToken = user === 'root@pam' || user.includes('!');
   return isRootOrToken && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;

@@ -74,7 +74,8 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
     vmid !== undefined && wantsBackups ? await readBackupEvents(call, inventory, { vmid, node, from, to }) : NOT_ASKED;
   const backupUpids = new Set(tasksOfEvents(backupEvents.data).map(({ upid }) => upid));
   const concernsGuest = (task: Task): boolean => vmid === undefined || taskVmid(task) === vmid || backupUpids.has(task.upid);
-  const candidates = reading.data.tasks.filter(concernsGuest).filter(taskMatcher({ ...args, state: undefined }));
+  const matchesTypeAndUser = taskMatcher({ type: args.type, user: args.user });
+  const candidates = reading.data.tasks.filter(concernsGuest).filter(matchesTypeAndUser);
   const isInPeriod = (task: Task): boolean => from === undefined || wasActiveAfter(task, from);
   const tasks = candidates.filter(taskMatcher(args)).filter(isInPeriod);
   const isOverview = [state, args.type, vmid].every((filter) => filter === undefined);

@@ -84,5 +84,6 @@ function describeResult({ type, status, cause, errors, guests }: TaskFacts): { e
   if (state === 'ok' && BULK_TYPES_IGNORING_RESULTS.has(type))
     return { ending: "finished, and each guest's own task has its result", quote: cause };
   const isStatusInformative = warningCount === undefined && exitStatus !== '' && exitStatus !== 'OK';
-  return { ending, quote: cause ?? (isStatusInformative ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
+  const statusText = /^\d+$/.test(exitStatus) ? `exit status ${exitStatus}` : exitStatus;
+  return { ending, quote: cause ?? (isStatusInformative ? statusText : undefined) };
 }

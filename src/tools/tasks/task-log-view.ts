@@ -64,23 +64,39 @@ export async function readTaskLogView(
   const wentWrong = hasProblem(status) || errorsDespiteSuccess.length > 0;
 
   const allowsExcerpt = call.logExcerpts && args.grep === undefined;
-  const needsExcerpt = allowsExcerpt && wentWrong && allLines.length > MAX_EXCERPT_LINES;
-  const errorLines = errorsDespiteSuccess.map(({ line }) => line);
-  const excerpt = needsExcerpt ? taskExcerpt(allLines, errorLines) : undefined;
+  const excerpt = allowsExcerpt && wentWrong ? excerptIfLong(allLines, errorsDespiteSuccess) : undefined;
+  const showsTailByDefault = allowsExcerpt && excerpt === undefined;
+  const selection = await selectLines(call, node, args, { fullLog, showsTailByDefault });
+  return { fullLog, survived, errorsDespiteSuccess, wentWrong, excerpt, ...selection };
+}
 
+function excerptIfLong(lines: readonly LogLine[], errors: readonly SurvivedError[]): readonly LogLine[] | undefined {
+  const errorLines = errors.map(({ line }) => line);
+  return lines.length > MAX_EXCERPT_LINES ? taskExcerpt(lines, errorLines) : undefined;
+}
+
+/** Chooses the lines for the `log` section: the matches of a search, or else the head or tail. */
+async function selectLines(
+  call: Call,
+  node: string,
+  args: LogQuery,
+  { fullLog, showsTailByDefault }: { readonly fullLog: LogReading | undefined; readonly showsTailByDefault: boolean },
+) {
   const lineCount = args.lines ?? DEFAULT_LINES;
   const isLogRequested = [args.log, args.lines, args.grep].some((option) => option !== undefined);
-  const isTailOmitted = !isLogRequested && (excerpt !== undefined || !allowsExcerpt);
-  // Thin out progress lines, so that they don't push the task's opening lines out of the default tail.
-  const source =
-    fullLog?.data && !isLogRequested && allLines.length > lineCount
-      ? { ...fullLog, data: { ...fullLog.data, lines: withoutLongRuns(allLines) } }
-      : fullLog;
+  const isTailOmitted = !isLogRequested && !showsTailByDefault;
+  const source = isLogRequested ? fullLog : thinOutProgress(fullLog, lineCount);
   const logPart = isTailOmitted ? undefined : await readHeadOrTail(call, node, args, lineCount, source);
-  const search = args.grep === undefined ? undefined : await grepLines(allLines, args.grep);
+  const search = args.grep === undefined ? undefined : await grepLines(fullLog?.data?.lines ?? [], args.grep);
   const maxChars = isLogRequested ? MAX_REQUESTED_LINE_CHARS : MAX_DEFAULT_LINE_CHARS;
   const lines = search?.lines.slice(-lineCount) ?? logPart?.data?.lines.map(shortenTo(maxChars)) ?? [];
-  return { fullLog, logPart, survived, errorsDespiteSuccess, wentWrong, excerpt, search, lines, isLogRequested, isTailOmitted };
+  return { logPart, search, lines, isLogRequested, isTailOmitted };
+}
+
+/** Thins out a long log's progress lines, so that they don't push the task's opening lines out of the default tail. */
+function thinOutProgress(log: LogReading | undefined, tailLength: number): LogReading | undefined {
+  if (log?.data === undefined || log.data.lines.length <= tailLength) return log;
+  return { ...log, data: { ...log.data, lines: withoutLongRuns(log.data.lines) } };
 }
 
 async function readHeadOrTail(
