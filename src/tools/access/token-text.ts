@@ -1,4 +1,8 @@
-/** Words what an API token can and can't read. A `core` read is one that the PVEAuditor role allows. */
+/**
+ * Words what an API token can and can't read. An *area*, such as backups, consists of *reads*.
+ * - A read needs `any` one of its privileges `on` a path. It is `core` if the PVEAuditor role allows it.
+ * - `held` says where the token has that privilege: `some` means only on `paths`, and `except` everywhere but there.
+ */
 
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
@@ -14,7 +18,6 @@ export function expiryText(expires: number | 'never' | undefined, nowMs: number)
 export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   const texts = reads.flatMap(({ read, held, paths }) => {
     const [privilege] = read.any;
-    // `except` means that the token has the privilege everywhere but on `paths`.
     const missingOn = held === 'except' ? paths : [read.on];
     return missingOn.map((path) => `${privilege} on ${path}`);
   });

@@ -1,4 +1,7 @@
-/** The tables of get_backup_server about datastores, namespaces, jobs and hosts. */
+/**
+ * The tables of get_backup_server about datastores, namespaces, jobs and hosts. A server's report holds its `survey`, the
+ * lists that it returned, and a verdict on each job and group. A group holds the snapshots of one guest or host.
+ */
 
 import { bytes, duration, forecast, int, list, number, percent, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';

@@ -1,4 +1,7 @@
-/** Finds the groups and snapshots for one page of `list_backup_snapshots`. A group holds the snapshots of one guest or host. */
+/**
+ * Finds the groups and snapshots for one page of `list_backup_snapshots`. A *group* holds the snapshots of one guest or
+ * host. The *survey* lists the servers' groups, without their snapshots. A *verdict* is a group with its snapshots judged.
+ */
 
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
@@ -102,7 +105,7 @@ export async function findBackups(
   const verdicts = groupFilter === undefined ? nameMatches : nameMatches.filter((verdict) => groupFilter(verdict, survey));
   const matches = snapshotFilter && selectSnapshots(verdicts, snapshotFilter);
 
-  // A guest's group is worth showing even if it is empty.
+  // Drop the groups without a matching snapshot. If all of one guest's backups were asked for, even an empty group is kept.
   const keepsAllGroups = matches === undefined || (isOneGuest(wanted) && state === 'any');
   const backups = {
     snapshots: page.snapshots,

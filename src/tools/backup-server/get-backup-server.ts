@@ -1,3 +1,8 @@
+/**
+ * The tool get_backup_server. In its data, `survey` holds the lists that the servers returned, and `reports` the verdicts
+ * on each server's datastores, jobs and backup groups. A *claim* says that a configured cluster backs up into a group.
+ */
+
 import { inSentence } from '../../answer/units.ts';
 import type { CallContext } from '../../api/call.ts';
 import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
@@ -69,11 +74,13 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
   async run(args, context) {
     const servers = chosenServers(context, args.server);
     const selection = parseSelection(args);
+    // A datastore whose backups have vanished counts as a gap too.
     const serverData = withLossGaps(await readReports(backupServersOf(context), selection));
     requireSelected(serverData.survey, selection);
     const claims = await readClaimsIfNeeded(context, serverData);
     const judgement = await judgeReports(serverData, servers[0].session.health, serverData.survey.now, claims.data);
 
+    // A problem is a finding together with its causes and effects.
     const problems = problemsIn(judgement.findings);
     const crashedCheckGaps = judgement.failed.map(({ error }) => gapFrom(error, {}));
     const readGaps = mergeGaps(...Object.values(serverData.gaps));

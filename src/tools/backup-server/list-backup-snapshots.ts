@@ -1,3 +1,10 @@
+/**
+ * The tool list_backup_snapshots.
+ * - A *group* holds the snapshots of one guest or host, and a *verdict* is a group with its snapshots judged.
+ * - The *survey* lists the servers' datastores, jobs and groups, without the snapshots.
+ * - A *claim* says that a configured cluster backs up into a group.
+ */
+
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
@@ -134,7 +141,7 @@ function hasSnapshotNotes({ matches = [] }: FoundBackups): boolean {
   return matches.some(({ verdict, snapshot: { comment } }) => comment !== undefined && comment !== verdict.name);
 }
 
-/** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
+/** Finds the clusters' guests with the wanted name. Failures are ignored here, because `readClaims` reports the same ones. */
 async function readGuestsWithName(context: CallContext, { name }: BackupFilters): Promise<readonly Guest[]> {
   if (name === undefined) return [];
   const reads = clusterCallsIn(context).map((call) => withTimeout(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));

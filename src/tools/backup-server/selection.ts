@@ -1,4 +1,7 @@
-/** The arguments that the backup server's tools share, and the errors and advice that go with them. */
+/**
+ * The arguments that the backup server's tools share, and the errors and advice that go with them. A *survey* holds what the
+ * servers listed: `datastores` are the names, and `stores` the details, such as their namespaces.
+ */
 
 import { z } from 'zod';
 import { inSentence } from '../../answer/units.ts';
@@ -47,7 +50,7 @@ export async function requireAnswer(chosen: readonly ServerCall[], answered: Ite
   if (chosen.some(({ session }) => names.has(session.name))) return;
   const problems = gaps.problems.filter(({ where }) => chosen.some(({ session }) => session.name === where.server));
   const [first] = chosen;
-  // Get the original error from the reader's cache, because it has the advice that a recorded problem lacks.
+  // Repeat the failed read, which the cache answers, to get its original error. That has advice, which a gap lacks.
   const error = first && (await readFailureOf(first));
   const message = problems.map(({ where, message: text }) => `Backup server ${where.server}: ${text}`).join(' ');
   throw new ApiError(

@@ -6,6 +6,7 @@ import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
  * doubtful would hide the one that is known to be damaged.
  */
 export function sharedChunkNotes(verdicts: readonly GroupVerdict[]): readonly string[] {
+  // A damaged snapshot that counts as finished has a readable manifest, so its damage is in a chunk.
   const withBadChunk = verdicts.filter(({ damaged }) => damaged.some(({ finished }) => finished));
   const datastores = [...new Set(withBadChunk.map(({ group }) => group.datastore))];
   if (datastores.length === 0) return [];

@@ -1,4 +1,10 @@
-/** The two tables of `list_backup_snapshots`. */
+/**
+ * The two tables of `list_backup_snapshots`.
+ * - A *group* holds the snapshots of one guest or host, and a *verdict* is a group with its snapshots judged.
+ * - A sync job copies a group, its *origin*, to another place.
+ * - The *survey* lists the servers' datastores, jobs and groups.
+ * - A *claim* says that a configured cluster backs up into a group.
+ */
 
 import { bool, bytes, duration, extra, int, list, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { formatDuration, isoTime, shortList } from '../../answer/units.ts';

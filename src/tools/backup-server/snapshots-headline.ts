@@ -1,4 +1,4 @@
-/** The first two lines of list_backup_snapshots. */
+/** The first two lines of list_backup_snapshots. A group holds the snapshots of one guest or host. */
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';

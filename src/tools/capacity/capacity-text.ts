@@ -1,4 +1,8 @@
-/** The first lines and notes of check_capacity: which storage fills up, and what the loss of a node would do. */
+/**
+ * The first lines and notes of check_capacity: which storage fills up, and what the loss of a node would do. A node's
+ * *outlook* describes that loss: `down` says whether its guests fit elsewhere, `quorum` whether that is lost, and `ceph`
+ * whether Ceph would stop.
+ */
 
 import { FORECAST_REACH, formatForecast, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Forecast, type StorageForecast, soonestFull } from '../../models/metrics/forecast.ts';
@@ -101,7 +105,7 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
       `Can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`,
     nodesWithVerdict('no-other-node').length > 0 && 'There is no other node to take over',
   ];
-  // Free memory is irrelevant if no guest can run.
+  // Don't say that memory suffices if the cluster would stop, since no guest could run then.
   const isAllClear = !memorySentences.some(Boolean) && !online.some(lossStopsCluster);
   return [
     ifFails(neededForQuorum, 'quorum is lost and no guest can start'),

@@ -152,12 +152,14 @@ interface Overview {
   readonly onNode: string | undefined;
   /** False if the caller asked about one storage. `model` is then undefined, and `outlooks` empty. */
   readonly includesNodes: boolean;
+  /** The nodes, guests and HA rules, from which failovers are worked out. */
   readonly model: Model | undefined;
   /** Each node's load, and what its failure would do. */
   readonly outlooks: readonly NodeOutlook[];
   readonly storages: readonly Storage[];
   readonly forecasts: readonly StorageForecast[];
   readonly storageRows: readonly RowOf<typeof storageColumns>[];
+  /** The faults that make some or all writes to a storage fail. */
   readonly writeStops: readonly WriteStop[];
   readonly thinPools: readonly ThinPoolUse[];
   /** Says whether guests may be hidden from the token. */
@@ -177,7 +179,7 @@ async function readOverview(
     nodeCoverage(call, inventory),
   ]);
   const includesNodes = onStorage === undefined;
-  // Include other storages on the same file system, because they use up the same free space.
+  // Measure their neighbours on the same file system too, because those use up the same free space.
   const fileSystems = byFileSystem(allStorages).filter((group) => group.some((entry) => wanted.includes(entry)));
   const wantedAndNeighbours = [...new Set([...fileSystems.flat(), ...wanted])];
   const hasThinPools = includesNodes || wanted.some((entry) => entry.plugin === 'lvmthin');
@@ -273,6 +275,7 @@ function clusterRecord(nodes: readonly NodeOutlook[]) {
     online.reduce((sum, outlook) => sum + (pick(outlook) ?? 0), 0);
   const memory = total((outlook) => outlook.memory);
   const cores = total((outlook) => outlook.cores);
+  // A node is `blind` if it seems to have no guests, but some may be hidden from the token.
   const mayHideAllGuests = online.every((outlook) => outlook.blind);
   const vcpus = total((outlook) => outlook.vcpus);
   const usedMemory = total((outlook) => outlook.memUsed);

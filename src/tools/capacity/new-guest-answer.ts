@@ -1,4 +1,7 @@
-/** The answer of check_capacity with memory= or disk=: on which nodes and storages a new guest of that size fits. */
+/**
+ * The answer of check_capacity with memory= or disk=: on which nodes and storages a new guest of that size fits. A
+ * *candidate* is a node, and a *space* is a storage, each with its verdict for that guest.
+ */
 
 import { bool, bytes, list, percent, table, text } from '../../answer/spec.ts';
 import { formatBytes, shareOf, shortList } from '../../answer/units.ts';
@@ -92,7 +95,8 @@ export async function newGuestAnswer(
   });
   const { model } = data;
   const { free, silent: unresponsive } = data.live;
-  // Only the storages on which the disk fits, or may just fit (`isTight`), are checked for failing writes.
+  // The storages are ranked twice. First by their reported free space, to find those on which the disk fits or may just fit
+  // (`isTight`). Only these are checked for failing writes and missing mounts.
   const withRoom = rankStoragesForDisk(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
@@ -101,6 +105,7 @@ export async function newGuestAnswer(
   const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
   const writable = writableBytes(free, withRoom, unmounted, writeFailures.data);
 
+  // Then by the space that can really be written.
   const spaces = disk === undefined ? [] : rankStoragesForDisk(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
   const candidates = rankNodesForGuest(model, hosts, guestSize, spaces);

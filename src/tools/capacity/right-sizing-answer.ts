@@ -24,6 +24,7 @@ import { gridOf } from '../metrics/metrics-digest.ts';
 const MAX_GUESTS_PER_PAGE = 150;
 /** A guest with a shorter history is reported as too new to assess. */
 const MIN_HISTORY_DAYS = 3;
+/** Paging by guest expects sort keys of the form `[prefix, vmid]`. All rows here share one prefix. */
 const SORT_KEY_PREFIX = 0;
 
 export const sizingColumns = {

@@ -46,6 +46,7 @@ export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): P
   });
 }
 
+/** Lists what Ceph's health checks say about a pool, what its placement rule lacks, and its risky settings. */
 function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
   const reported = map.status.checks.flatMap((check) => {
     const { parts } = affectedCephParts(check, map.pools);
@@ -62,6 +63,7 @@ function poolProblems(map: CephMap, pool: CephPool): readonly string[] {
 export function poolRows(map: CephMap, users: PoolUsers | undefined) {
   return map.pools?.map((pool) => {
     const problems = poolProblems(map, pool);
+    // Ask whether I/O would stop for a storage that lies wholly on this pool.
     const isStopped = stoppagesOf(map, { kind: 'rbd', pool: pool.name, dataPool: pool.name }).some(({ isCertain }) => isCertain);
     const storages = storagesOnPools(users?.definitions ?? [], [pool]);
     const vmids = users === undefined ? [] : guestsOnStorages(users, storages).map(({ guest }) => guest.vmid);

@@ -19,6 +19,7 @@ const MAX_NAMES = 3;
 /** The subline names this many problems, and only counts the rest. */
 const MAX_SUBLINE_PROBLEMS = 4;
 
+/** A problem, with its description (`happened`) and what to do about it (`remark`, `command` and `change`). */
 interface Problem extends CodeAdvice {
   /** Ceph's code, or a flag. */
   readonly key: string;
@@ -34,7 +35,7 @@ export function listCephProblems(map: CephMap, flags: readonly string[] = []): r
   const checks = status.checks
     .filter(({ check }) => check !== 'OSDMAP_FLAGS' || flags.length === 0)
     .sort((a, b) => urgencyOf(a) - urgencyOf(b));
-  // Ceph stops reporting an OSD that is down once it is out.
+  // Take these from the list of OSDs, because Ceph's health checks stop reporting an OSD that is down once it is out.
   const downAndOut = osds.filter((osd) => osd.up === false && osd.in === false);
   const draining = osds.filter((osd) => osd.up !== false && osd.in === false);
   return [

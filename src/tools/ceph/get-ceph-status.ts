@@ -138,6 +138,7 @@ export const getCephStatus = defineTool({
       attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(catchCephSilence)),
       optional(() => readCephFlags(call)),
     ]);
+    // If the monitors don't respond, `catchCephSilence` has returned a `CephSilent` in place of the status.
     if (statusReading.data instanceof CephSilent) return monitorsDownAnswer(call, statusReading.data, inventory);
     if (statusReading.data?.state === 'absent') return absentAnswer(statusReading.data, inventory);
 

@@ -117,6 +117,7 @@ export const getHaStatus = defineTool({
 });
 
 interface HaData {
+  /** What HA itself reports: its live status, and its rules or groups. */
   readonly overview: HaOverview;
   /** Undefined if it couldn't be read. HA's own status is still shown then. */
   readonly inventory: Inventory | undefined;
@@ -124,6 +125,7 @@ interface HaData {
   readonly review: HaReview | undefined;
   /** The obstacles that the review found, in words. */
   readonly outlook: HaOutlook | undefined;
+  /** The guests' recent moves between nodes. */
   readonly moves: Awaited<ReturnType<typeof readRecentMoves>>['data'];
   readonly resources: readonly (ResourceRow & NodePreference)[];
   readonly managers: readonly ManagerRow[];

@@ -173,7 +173,10 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
 type JobRow = ReturnType<typeof toRow>;
 type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'interval' | 'running_for'>;
 
-/** Returns the longest-running job that holds up a late job of the same node. A long run alone is normal for a first copy. */
+/**
+ * Returns the longest-running job that holds up a late job of the same node, by running for longer than that job's interval.
+ * A long run that makes no job late is ignored, because it is normal for a first copy.
+ */
 function longestOverrun(rows: readonly JobState[]): JobState | undefined {
   const late = rows.filter(({ state }) => state === 'late');
   const overrunning = rows.filter(({ source, running_for: runningSeconds }) => {
@@ -230,6 +233,7 @@ function operationsToExamine({ state, vmid, target, error }: JobRow, { guests }:
   return nodes.flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
 }
 
+/** A row's `state` is the verdict, such as `late`. `syncState` is what the source node reports about the job's runs. */
 function toRow({ job, state: syncState, interval }: Replication, inventory: Inventory, now: number, lateAfterIntervals: number) {
   const name = inventory.guests.find((guest) => guest.vmid === job.vmid)?.name;
   const lag = syncState?.lastSync === undefined ? undefined : Math.max(0, now - syncState.lastSync);

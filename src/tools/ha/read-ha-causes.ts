@@ -61,8 +61,8 @@ export function reasonClause(lines: readonly PickedLine[], failingGuests: readon
 const MAX_TASKS_PER_NODE = 1_000;
 
 /**
- * Returns the last week's fencings, oldest first. Unless a node crashed or is offline, it reads only the tasks of the nodes
- * that have booted in that time.
+ * Returns the last week's fencings, oldest first. A fenced node has either crashed or is still offline, so the tasks of all
+ * nodes are read only if there is such a node.
  */
 export async function readRecentFencings(
   call: Call,
@@ -141,7 +141,7 @@ export async function readHaCauses(call: Call, inventory: Inventory, guests: rea
       return { service, node, state: `${verdict} on ${inSentence(group.map((entry) => entry.node))}` };
     },
   );
-  // A node's own row would repeat its services.
+  // Drop the nodes with a service that is down from the dependencies, because their rows would only repeat that.
   const dependencies = examined.data.dependencies.filter(
     ({ kind, name }) => kind !== 'node' || downServices.every(({ node }) => node !== name),
   );

@@ -139,11 +139,12 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     reach,
   } = await searchJournal(call, search);
   const { since, grep, service } = search;
-  // `reach` says how far back the search got, and why it stopped.
+  // `reach.reached` is the time back to which the journal was read. `reach.stop` says why it stopped there: at the start of
+  // the `period` or of the journal, with `enough` lines, or for some other reason.
   const isComplete = reach.stop === 'period' || reach.stop === 'journal-start';
   const isSearch = grep !== undefined || service !== undefined;
   const isSearchCutShort = isSearch && !isComplete && reach.stop !== 'enough';
-  // A read of only the kernel's lines doesn't show where the journal begins.
+  // Note if the journal begins later than `since`. Not for the kernel, whose lines alone don't show where it begins.
   const beginsAfterSince = reach.stop === 'journal-start' && since !== undefined && reach.reached > since && service !== 'kernel';
   const counts = { searched: searchedCount, found: matchCount, shown: shown.length, total: isComplete ? matchCount : undefined };
   const title = titleOf(
@@ -179,10 +180,7 @@ function problemText(shown: readonly JournalEntry[]): string {
   return `${length === 0 ? 'None' : 'One'} of those shown looks like an error or a warning`;
 }
 
-/**
- * Suggests the call that continues with the `following` line. `until` takes only whole seconds, so that line's second is
- * read again, unless all the shown lines are from it, which would give the same answer.
- */
+/** Suggests the call that continues with the `following` line. `until` takes only whole seconds. */
 function stepToOlderLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
   const second = Math.floor(following.time);
   const areAllInThatSecond = shown.every(({ time }) => Math.floor(time) === second);

@@ -128,6 +128,7 @@ interface SectionChoice {
 /** Each part is undefined if it wasn't wanted or couldn't be read. */
 type Settings = Awaited<ReturnType<typeof readSettings>>['data'];
 
+/** Reads the wanted sections in parallel. `hiddenAs` names the data for the gap, in case the token can't see it. */
 function readSettings(call: Call, { wanted, named }: SectionChoice) {
   const ifWanted = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
   return gather({

@@ -1,3 +1,8 @@
+/**
+ * The tool get_metrics. An *observation* is something that stands out in the history, such as a peak. A *hole* is a time
+ * without measurements; answers and `isGap` call that a gap, but `Gaps` are, as everywhere, data that couldn't be read.
+ */
+
 import { z } from 'zod';
 import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
 import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
@@ -123,7 +128,7 @@ async function readTargetHistory(call: Call, args: TargetHistory['args']): Promi
 
 interface Analysis {
   readonly inventory: Inventory;
-  /** Everything that stands out, such as peaks, steps and gaps. */
+  /** Everything that stands out, such as peaks, steps and holes. */
   readonly observations: readonly Observation[];
   /** The observations that get a row. */
   readonly shown: readonly Observation[];
@@ -143,7 +148,7 @@ async function explainHistory(call: Call, history: TargetHistory): Promise<Analy
   const observations = observe(recorded.data, target.kind, range.period).filter((observation) =>
     isWanted(observation, requestedSeries),
   );
-  // The `span` section lists the gaps, so they needn't crowd out the other observations.
+  // Keep only a few holes, so that they don't crowd out the other observations. The `span` section lists them anyway.
   const surplusHoles = observations.filter(isGap).slice(MAX_HOLE_OBSERVATIONS);
   const shown = observations.filter((observation) => !surplusHoles.includes(observation)).slice(0, MAX_OBSERVATIONS);
 
@@ -158,7 +163,7 @@ async function explainHistory(call: Call, history: TargetHistory): Promise<Analy
   const onset = unexplained && onsetOf(unexplained.observation, call.now() / 1000);
   const journal = unexplained === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, unexplained);
 
-  // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
+  // Read a VM's live status too: the history doesn't record the balloon, so in it a starved VM seems to have plenty.
   const asksBalloon = showsMemory && nodeOnline && args.until === undefined && vm !== undefined && reportsOwnMemory(vm);
   const live = asksBalloon ? await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm)) : NOT_ASKED;
   const balloon = live.data && describeBalloon(live.data);
@@ -175,6 +180,7 @@ async function explainHistory(call: Call, history: TargetHistory): Promise<Analy
 }
 
 interface Summary {
+  /** The points, resampled to even intervals. */
   readonly grid: Grid;
   /** The statistics of each series that has values. */
   readonly digests: readonly SeriesDigest[];
@@ -282,8 +288,8 @@ function nextSteps(call: Call, { target, range }: TargetHistory, analysis: Analy
 }
 
 /**
- * Picks the observations for the headline: the first severe one, then the first in the list. They differ if the severe one
- * recurs daily and the first is mild. Gaps are left out, because the headline counts them separately.
+ * Picks the observations for the headline: the first severe one, and also the top of the list, if that is another. Holes are
+ * left out, because the headline counts them separately.
  */
 function headlineObservations(observed: readonly Circumstances[]): readonly Circumstances[] {
   const changes = observed.filter(({ observation }) => !isGap(observation));
@@ -343,6 +349,7 @@ function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: rea
 
 /** Takes a storage's growth from its forecast, where there is one, so that check_capacity says the same. */
 function withStorageGrowth(digest: SeriesDigest, points: readonly Point[]): SeriesDigest {
+  // Only the growth is needed, so the free space is given as zero.
   const { perDay } = forecast(fillPoints(points), digest.limit ?? 0, 0);
   const trendOfPresentFileSystem = () => digestSeries(gridOf(sinceReplaced(points)), digest.series)?.perDay;
   return { ...digest, perDay: perDay ?? trendOfPresentFileSystem() };
@@ -370,10 +377,7 @@ function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
   return `${resolutionText(grid)}${first.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
 }
 
-/**
- * Counts the gaps in the history. The time before the first measurement is no gap: the node or guest may not have existed
- * yet.
- */
+/** Counts the holes, except the one before the first measurement: the node or guest may not have existed yet. */
 function holesText(holes: readonly MetricsHole[]): Sentence {
   const innerHoles = holes.filter(({ isFirst }) => !isFirst);
   if (innerHoles.length === 0) return undefined;

@@ -54,7 +54,7 @@ export async function resolvePeriod(call: Call, target: MetricsTarget, args: Per
 
   const parsed = parsePeriod({ since, until: args.until }, clocks);
   const to = Math.min(now, parsed.to ?? now);
-  // Times up to the epoch can't be shown.
+  // Start no earlier than second 1, because a time of 0 or less can't be formatted.
   const from = Math.max(1, parsed.from ?? to - TIMEFRAME_SECONDS[timeframe]);
   if (from >= to) throw new ApiError('bad-argument', 'since must be in the past.');
   const finest = timeframe === 'decade' ? timeframe : finestTimeframe(await call.release(), from, now);
@@ -99,7 +99,10 @@ export function pointsIn(points: readonly Point[], period: Period | undefined): 
   return period === undefined ? points : during(intervalsOf(points), period).map(({ from, point }) => ({ ...point, from }));
 }
 
-/** Such as `over the past day`. Before 9.0 every timeframe has 70 points, so a "day" is 35 hours and a "year" is 16 months. */
+/**
+ * Such as `over the past day`, or the real length if that differs by over a tenth. Before 9.0 every timeframe has 70 points,
+ * so a "day" is 35 hours and a "year" is 16 months.
+ */
 export function periodText({ timeframe, period }: MetricsRange, points: readonly Point[]): string {
   if (period !== undefined) return `from ${minuteOf(period.from)} to ${minuteOf(period.to)}`;
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);

@@ -259,6 +259,7 @@ function countStorages(results: readonly StorageVolumes[]): number {
 }
 
 function damagedBackupsText(volumes: readonly Volume[], rows: readonly RowOf<typeof backupColumns>[]): string {
+  // Only the backups from a storage's own list of content come with their size and verification state.
   const checkedCount = volumes.filter(({ backup }) => backup?.source === 'content').length;
   if (checkedCount === 0) return 'Their size and verification state are hidden.';
   const damagedCount = sum(rows.map((row) => row.issues?.length));

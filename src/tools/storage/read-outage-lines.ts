@@ -34,6 +34,7 @@ export async function readOutageLines(
   // The place of a network storage begins with its server, as in `nas:/export`.
   const servers = unreachable.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
   const isOnCeph = unreachable.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  // A topic says which lines to look for: those that mention one of its names, or its kind of hardware.
   const storageTopic = { names: [...outages.map(({ name }) => name), ...servers, ...(isOnCeph ? CEPH_CLIENT_ERRORS : [])] };
   const nodes = outages.flatMap(({ node }) => node ?? []);
   const hardware = unreachable.every(({ shared }) => shared) ? 'network' : 'disk';

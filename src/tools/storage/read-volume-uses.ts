@@ -24,10 +24,12 @@ export async function readVolumeUses<V extends PlacedDisk>(
   const owners = guests.filter(({ vmid }) => ownerVmids.has(vmid));
   if (owners.length > MAX_CONFIGS) return withGaps(new Map(), tooManyGuestsGaps(true));
   const nodeByVmid = new Map(inventory.guests.map(({ vmid, node }) => [vmid, node]));
+  // A local disk on another node than its guest's may be a replica, which only the replication jobs can confirm.
   const mayHaveReplicas = volumes.some(({ vmid, node }) => {
     const guestNode = nodeByVmid.get(vmid ?? 0);
     return node !== undefined && guestNode !== undefined && guestNode !== node;
   });
+  // First round: the guests that the disks are named after.
   const [ownerScan, guestGaps, definitions, replication] = await Promise.all([
     scanGuestConfigs(call, owners),
     guestCoverage(call),
@@ -44,6 +46,7 @@ export async function readVolumeUses<V extends PlacedDisk>(
     });
     return new Map(volumes.map((volume) => [volume, useOf(volume)]));
   };
+  // Second round: any other guest that could reach a disk for which the first found no use.
   const unexplained = [...findUses(ownerScan.configs)].filter(([, { kind }]) => kind === 'unknown' || kind === 'elsewhere');
   const diskNodes = new Set(unexplained.map(([{ node }]) => node));
   // A disk without a node is on shared storage, where any guest could use it.

@@ -88,6 +88,7 @@ function countText({ storages, allStorages, stateOf, state, definitions, isConfi
   if (storages.length === 0) return state === undefined ? `no ${noun} was found` : `no ${noun} was found to be ${state}`;
   const wantedState = state ?? 'available';
   const total = countByName(storages);
+  // Subtract the others, so that a local storage counts only if it is in the wanted state on all its nodes.
   const count = total - countByName(storages.filter((storage) => stateOf(storage) !== wantedState));
   const predicate = `${count === 1 ? 'is' : 'are'} ${isConfirmed ? '' : 'listed as '}${wantedState}`;
   if (count < total) return `${count} of ${counted(total, noun)} ${predicate}`;

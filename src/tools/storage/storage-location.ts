@@ -15,6 +15,7 @@ export interface StorageLocation {
 }
 
 export async function seesStorage(call: Call, id: string): Promise<boolean> {
+  // Either privilege lets the token see the storage.
   return (
     (await call.rights.has('Datastore.Audit', `/storage/${id}`)) || call.rights.has('Datastore.AllocateSpace', `/storage/${id}`)
   );
@@ -60,6 +61,7 @@ export function locateStorage(
     const onlineNode = storage.nodes.find((node) => !storage.unreachableFrom.includes(node) && isOnline(inventory.nodes, node));
     if (onlineNode !== undefined) return { node: onlineNode, storage };
   }
+  // No node can read the storage. If its state explains that, `requireAvailable` throws the more specific error.
   const [first] = candidates;
   if (first !== undefined) {
     // Name only the nodes that reported a failure. We don't know whether offline nodes can reach the storage.

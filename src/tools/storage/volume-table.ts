@@ -44,6 +44,8 @@ export async function readVolumeTable(call: Call, volumes: readonly PlacedVolume
   );
   const backups = volumes.flatMap(({ backup }) => backup ?? []);
   const guestsWithBackups = [...new Set(backups.flatMap(({ vmid }) => guests.get(vmid ?? 0) ?? []))];
+  // `readVolumeUses` needs each disk's node, so it gets copies with the node filled in. Its result is keyed by those very
+  // objects, so keep the way from each volume to its copy.
   const diskByVolume = new Map(
     volumes
       .filter(({ content, vmid }) => vmid !== undefined && (content === 'images' || content === 'rootdir'))

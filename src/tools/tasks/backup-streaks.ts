@@ -15,8 +15,10 @@ import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 const MAX_STREAKS = 10;
 
 /**
- * Returns the multi-guest runs that end a guest's streak of failures. A run that failed only for other guests is returned as
- * `ok`.
+ * Returns the runs of backup jobs that can end one guest's streak of failures. A run that saved this guest is relabelled
+ * `ok`, even if it failed for others.
+ *
+ * @param events that guest's results in the runs; undefined if the call isn't about one guest
  */
 export function successfulJobRuns(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
   if (events === undefined) return [];
@@ -34,7 +36,8 @@ export async function withBackupRecoveries(
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
   const failedBackups = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
-  // A recovery with "job errors" needs no look-up: it was chosen because its log shows that it saved the guest.
+  // A run ends with "job errors" if it failed for some guests. It can be a recovery only through `successfulJobRuns`, whose
+  // log has already shown that it saved this guest, so it needs no look-up.
   const streaksToLookUp = failedBackups.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
   if (streaksToLookUp.length === 0) return withGaps(streaks);
   const nodes = streaksToLookUp.map(({ last }) => last.node);

@@ -26,12 +26,14 @@ export async function examineTask(
 ): Promise<Reading<Examined>> {
   const nodes = migrationTarget === undefined ? [node] : [node, migrationTarget];
   const { data: definitions = [], ...definitionGaps } = await attemptReading(() => readStorageDefinitions(call));
+  // A log may give only a storage's path or server, and not its name.
   const mentionedByLocation = definitions.filter(
     (definition) =>
       possibleStorages.some(({ storage }) => storage === definition.storage) &&
       (mentionsPlace(log, definition) || mentionsServer(log, definition)),
   );
   const storageNames = [...namedStorages, ...mentionedByLocation].map(({ storage }) => storage);
+  // An operation tells the checks what was used on a node: the storages on the task's own, and each guest at both ends.
   const operations: Operation[] = [
     { node, storages: storageNames },
     ...guests.flatMap((guest) =>

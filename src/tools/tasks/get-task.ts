@@ -114,7 +114,9 @@ export const getTask = defineTool({
 
 interface FoundTask {
   readonly inventory: Inventory;
+  /** Its `state` is a word such as `failed`, and its own `status` is the text with which it ended. */
   readonly task: Task & { readonly id: string; readonly start: number };
+  /** The node's whole response about the task, from which those two are taken. */
   readonly status: TaskStatus;
 }
 
@@ -196,7 +198,7 @@ async function suggestNextSteps(call: Call, details: TaskDetails, diagnosis: Dia
   const { examined, config, journal, haOutcome } = diagnosis;
   const { node, start } = task;
   const isCauseUnknown = failure !== undefined && leavesCauseOpen(failure, outcomes);
-  // What a migration's target logged is not in the task's log.
+  // What a migration's target logged is not in the task's log, so suggest its timeline, unless the answer has journal lines.
   const migrationTarget = failure !== undefined && journal === undefined ? involved.target : undefined;
   const timelineNodes = [isCauseUnknown ? node : undefined, migrationTarget]
     .filter((name) => name !== undefined)
@@ -210,7 +212,7 @@ async function suggestNextSteps(call: Call, details: TaskDetails, diagnosis: Dia
   return [
     ...outcomeSteps(haOutcome),
     ...(seeksCause ? await readServerSideSteps(call, [task]) : []),
-    // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
+    // If the log says what went wrong, the guest's settings come first: a fault nearby is then likelier to be chance.
     ...(isCauseUnknown ? [...surroundingsSteps, ...settingsSteps] : [...settingsSteps, ...surroundingsSteps]),
     ...(BULK_TYPES_IGNORING_RESULTS.has(task.type)
       ? [suggestCall('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]

@@ -1,3 +1,8 @@
+/**
+ * The tool list_recent_tasks. A *run* is one execution of a task. A *streak* is a series of runs that ended alike and share
+ * a row, and its *recovery* is the later run that succeeded. The *quoted* task is the one whose log gets an excerpt.
+ */
+
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
@@ -258,7 +263,7 @@ function buildSections(
   });
   const rows = entries.map(toRow);
   const everyRun = tasks.map((task) => toRow({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
-  // Who started a task doesn't tell why it failed, and its upid has the user.
+  // In a search for problems, the text drops the `user` column: it explains no failure, and the upid includes it.
   const omitsUser = asksForProblems(args.state) && page.fields === undefined;
   return {
     sections: {
@@ -280,7 +285,7 @@ function buildNotes(call: Call, selection: TaskSelection, diagnosis: Diagnosis, 
   if (quotedTask !== undefined && excerpt !== undefined) notes.push(`log_excerpt is from ${quotedTask.upid}`);
   notes.push(...unmatchedFilterNotes(args, reading, call.missing));
   if (isOverview && hasMergedRows) notes.push('Recurring tasks come last, one row for each result; type= lists every run.');
-  // If `omitsJobRuns` holds, the headline says this already.
+  // If the caller asked for just a guest's backups (`omitsJobRuns`), the headline has this caveat already.
   if (args.vmid !== undefined && !omitsJobRuns(args) && matchesType('vzdump', args.type))
     notes.push('A backup of several guests is listed only if it failed for this one.');
   if (unreadLogCount > 0)
@@ -349,6 +354,7 @@ function stepToSettings(user: string, since: number): Words {
     'get_incident_timeline',
     `grep=${shellWord(user)} since=${isoTime(since)} also shows the settings that this user changed.`,
   );
+  // Offer the step only to a caller who can read the journals of all nodes.
   return withJournal(undefined, step);
 }
 

@@ -47,18 +47,20 @@ export async function readLockHolder(call: Call, failed: FailedTask, tasks: read
 export function lockHolderOf(failed: FailedTask, tasks: readonly Task[]): Task | undefined {
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;
-  // A request to HA only waits for the task that HA starts.
+  // Skip consoles, and requests to HA, which only wait for the task that HA starts.
   const candidates = tasks.filter((task) => !isTaskType(task, 'console') && !isHaRequest(task));
   return candidates.findLast((task) => taskVmid(task) === vmid && wasRunningAt(task, failed));
 }
 
 function wasRunningAt({ upid, state, start, end }: Task, failed: FailedTask): boolean {
   if (upid === failed.upid || start === undefined || start > failed.start) return false;
-  // A task can start one of its own within the second, as a backup does to shut its guest down.
+  // Within one second, the clock ticks in the UPIDs decide which began first. The failed task may itself have started the
+  // other, as a backup does to shut its guest down.
   if (start === failed.start && startTicks(upid) > startTicks(failed.upid)) return false;
   return state === 'running' || (end !== undefined && end > failed.start);
 }
 
+/** Describes the holder. A task's `id` is its guest, so a backup job has none. */
 export function lockHolderText({ type, id, user = 'someone', start = 0, state }: Task, failed: FailedTask): string {
   const span = `for ${formatDuration(failed.start - start)}${state === 'running' ? ', and still is' : ''}`;
   if (BACKUP_LOCK.test(failed.status ?? ''))

@@ -38,6 +38,7 @@ export async function readTaskJournal(
 ): Promise<Reading<string | undefined>> {
   if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
   const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
+  // A digest is a node's journal, with similar lines grouped.
   const digests = await readLastDayDigests(call, nodes);
   // Most failures are explained without the journal, so a missing privilege isn't reported as a gap.
   const lacksPrivilege = digests.hidden.length > 0;
@@ -56,8 +57,7 @@ export async function readTaskJournal(
 }
 
 /**
- * Picks the lines about the task's guests and node while it ran, except those that only repeat its result. If every start
- * has failed since the node booted, adds lines from that boot.
+ * Picks the lines about the task's guests and node while it ran, except those that only repeat its result.
  *
  * @param nodeTasks the tasks of its node, up to and including this one
  */
@@ -69,6 +69,7 @@ export function linesOfTask(
 ): readonly LineGroup[] {
   const period = timeOfTask(task);
   const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
+  // A provoked line is only the effect of some client's request.
   const guestLines = linesByGuest.flatMap(({ own }) => own).filter((group) => !group.isProvoked && wasLoggedIn(group, period));
   const nodeLines = linesAtTheTime(linesByGuest[0]?.ofNode ?? [], [period]);
   const bootLines = isTaskType(task, 'start') ? linesOfSuspectBoot(digest, task, nodeTasks) : [];

@@ -63,7 +63,8 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
   const { from, to } = period;
   // Look further back for problems, because a run of failures may have begun before the requested time span.
   const since = from !== undefined && asksForProblems(state) ? from - STREAK_LOOKBACK_S : from;
-  // Without a period, the answer is about all that the nodes have kept.
+  // The time from which the lists must be complete. Running tasks need no history at all, and without a period the answer is
+  // about all that the nodes have kept.
   const completeSince = state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0);
   // A lower limit wouldn't be faster, because a node scans its whole list anyway.
   const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, perNode: ALL_TASKS_LIMIT });
@@ -84,6 +85,7 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
 
 /** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
 function noResponseError({ problems, why }: Gaps, { nodes }: Inventory): ApiError {
+  // Prefer the problem of a node that is online.
   const problem =
     problems.find((candidate) => nodes.some((row) => row.status === 'online' && row.node === candidate.where.node)) ??
     problems[0];

@@ -69,11 +69,12 @@ function describeHaRequest({ task, cause }: RequestOutcome): { ending: string; q
 }
 
 function describeResult({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
+  // `state` is this program's word for the result, and `exitStatus` the task's own text, such as `OK` or `WARNINGS: 2`.
   const { state, exitStatus = '' } = status;
   const warningCount = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
   const ending = warningCount === undefined ? ENDINGS[state] : `ended with ${counted(Number(warningCount), 'warning')}`;
   const [worstError] = errors;
-  // A harmless error matters less than the warning that the status counts.
+  // Quote the worst logged error, unless it is harmless and the log gives a cause for the task's warning.
   if (worstError !== undefined && (cause === undefined || isHarmful(worstError))) {
     const guestPrefix = worstError.vmid === undefined ? '' : `${labelled(worstError.vmid, guests)}: `;
     return {

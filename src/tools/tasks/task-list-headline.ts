@@ -64,6 +64,7 @@ export function taskListHeadline(selection: TaskSelection, facts: TaskListFacts,
     args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
     facts.hasMergedRows ? 'repeats share a row' : undefined,
   ];
+  // Given the `lead`, `asSentences` leaves it out of the subline.
   return firstLines([openingSentence(selection, page.asked), toClauses(caveat), lead], asSentences(details, lead));
 }
 
@@ -77,6 +78,7 @@ function openingSentence(selection: TaskSelection, now: number): string {
   const needsBreakdown = state === undefined || (state === 'problem' && tasks.some((task) => task.state !== 'failed'));
   const breakdown = needsBreakdown ? countsByState(tasks) : '';
   const withoutResult = tasks.length === 0 ? withoutResultClause(args, candidates.filter(isInPeriod)) : '';
+  // The clause before may already begin with "but".
   const conjunction = withoutResult === '' ? 'but' : 'and';
   const droppedClause = hasDroppedTasks(selection) ? `, ${conjunction} older tasks of this period are no longer listed` : '';
   return `${total}${nodesClause}${breakdown}${withoutResult}${droppedClause}`;
