@@ -144,8 +144,8 @@ function describeAreaLimits(area: TokenAccess['areas'][number]): string {
   const missing = missingText(area.lacks);
   const optional = missingText(area.couldSee.filter(({ read }) => read.kind === 'optional'));
   const discouraged = missingText(area.couldSee.filter(({ read }) => read.kind === 'discouraged'));
-  const reach = reachText(area);
-  const clauses = reach === undefined ? [] : [reach];
+  const visiblePart = reachText(area);
+  const clauses = visiblePart === undefined ? [] : [visiblePart];
   if (missing.length > 0) clauses.push(`needs ${missing.join(', ')}`);
   if (optional.length > 0) {
     const extraData = new Set(area.couldSee.map(({ read }) => read.opens));

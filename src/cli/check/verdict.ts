@@ -43,15 +43,19 @@ interface TokenSummary {
 }
 
 export function clusterVerdictOf(report: ClusterReport): Verdict {
-  const { access, writes = [], heldBack: partlyReadNodes = [] } = report;
+  const { access, writes: probes = [], heldBack: partlyReadNodes = [] } = report;
   const writePrivileges = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
-  const unneeded = writePrivileges.filter(({ justified }) => !justified).length;
+  const unneededCount = writePrivileges.filter(({ justified }) => !justified).length;
   // With `--check-write-denied`, any write privilege fails. The probes are only samples: a token that can delete backups is
   // denied all ten.
   const failsWriteCheck = report.writes !== undefined && access?.canWrite === true;
-  const allowedCount = writes.filter((probe) => probe.outcome === 'allowed').length;
-  const inconclusiveCount = writes.filter((probe) => probe.outcome === 'inconclusive').length;
-  const token = access && { areas: access.areas, unneeded, hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access) };
+  const allowedCount = probes.filter((probe) => probe.outcome === 'allowed').length;
+  const inconclusiveCount = probes.filter((probe) => probe.outcome === 'inconclusive').length;
+  const token = access && {
+    areas: access.areas,
+    unneeded: unneededCount,
+    hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access),
+  };
   const verdict = judgeConnection(report, token, [
     ...partlyReadNodes.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
     ...(allowedCount === 0 ? [] : [`${allowedCount} ${allowedCount === 1 ? 'write' : 'writes'} would be allowed`]),
@@ -108,8 +112,9 @@ function judgeConnection(report: ConnectionReport, token: TokenSummary | undefin
   const hasNoPermissions = token?.hasNoPermissions === true;
   if (hasNoPermissions) reasons.push('the token has no audit permissions');
   else if (incompleteAreas.length > 0) reasons.push(`the token can't see all of: ${incompleteAreas.join(', ')}`);
-  const unneeded = token?.unneeded ?? 0;
-  if (unneeded > 0) reasons.push(`the token holds ${unneeded} ${unneeded === 1 ? 'privilege' : 'privileges'} that no tool needs`);
+  const unneededCount = token?.unneeded ?? 0;
+  if (unneededCount > 0)
+    reasons.push(`the token holds ${unneededCount} ${unneededCount === 1 ? 'privilege' : 'privileges'} that no tool needs`);
   reasons.push(...extraReasons);
   const isUnverified = report.targets.some(({ tls }) => tls.state === 'unchecked');
   return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons, hasNoPermissions, isUnverified };

@@ -48,7 +48,7 @@ export async function backupAndWrite(path: string, text: string, options: WriteO
 }
 
 async function replace(path: string, text: string, options: WriteOptions): Promise<string | undefined> {
-  const { mode, newMode = 0o666, protect, now = new Date(systemClock.now()) } = options;
+  const { mode: enforcedMode, newMode: modeIfNew = 0o666, protect, now = new Date(systemClock.now()) } = options;
   await mkdir(dirname(path), { recursive: true });
   const target = await realpath(path).catch((thrown: unknown) => {
     if (codeOf(thrown) === 'ENOENT') return path;
@@ -58,13 +58,13 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
   const backup = oldStats === undefined ? undefined : await copyBeside(target, formatTimestamp(now));
   if (backup !== undefined) {
     // Restrict access to the backup too. It was copied with the old file's permissions, which could expose a secret to other users.
-    if (mode !== undefined) await chmod(backup, mode);
+    if (enforcedMode !== undefined) await chmod(backup, enforcedMode);
     await protect?.(backup);
   }
   const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
-  const defaultMode = oldStats === undefined ? newMode : oldStats.mode & 0o777;
+  const defaultMode = oldStats === undefined ? modeIfNew : oldStats.mode & 0o777;
   try {
-    await writeFile(draftPath, text, { flag: 'wx', mode: mode ?? defaultMode });
+    await writeFile(draftPath, text, { flag: 'wx', mode: enforcedMode ?? defaultMode });
     await protect?.(draftPath);
     await rename(draftPath, target);
   } catch (thrown) {

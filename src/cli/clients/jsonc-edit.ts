@@ -7,7 +7,7 @@ import { createScanner, getNodeValue, type Node, type ParseError, parseTree } fr
 /** Parses JSON with comments and trailing commas. @throws SyntaxError with the line number */
 export function parseJsonc(text: string): unknown {
   // Copy the result, because the parser's objects have no prototype, which makes them unequal to ordinary ones.
-  return JSON.parse(JSON.stringify(getNodeValue(parse(text))));
+  return JSON.parse(JSON.stringify(getNodeValue(parseToTree(text))));
 }
 
 /**
@@ -16,7 +16,7 @@ export function parseJsonc(text: string): unknown {
  * @throws SyntaxError if the text isn't JSON, TypeError if a parent isn't an object
  */
 export function setJsonc(text: string, path: readonly string[], value: unknown): string {
-  let node = parse(text);
+  let node = parseToTree(text);
   for (const [depth, key] of path.entries()) {
     if (node.type !== 'object') throw new TypeError(`${path.slice(0, depth).join('.') || 'the file'} is not an object`);
     const member = findMemberValue(node, key);
@@ -88,7 +88,7 @@ function findCommaAfter(text: string, node: Node): number | undefined {
 }
 
 function findNode(text: string, path: readonly string[]): Node | undefined {
-  return path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parse(text));
+  return path.reduce<Node | undefined>((parent, key) => parent && findMemberValue(parent, key), parseToTree(text));
 }
 
 /**
@@ -139,7 +139,7 @@ function detectIndentUnit(text: string): string {
   return /^([ \t]+)"/m.exec(text)?.[1] ?? '  ';
 }
 
-function parse(text: string): Node {
+function parseToTree(text: string): Node {
   const errors: ParseError[] = [];
   // A space in place of the byte order mark keeps every position.
   const root = parseTree(text.replace(/^\uFEFF/, ' '), errors, { allowTrailingComma: true });

@@ -36,8 +36,8 @@ export function mergeClientFile(client: ClientDefinition, snippet: ClientSnippet
 
 function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text: string): Merged {
   const { name, inputs } = snippet;
-  const read = (contents: string): unknown => parseClientFile({ format }, contents);
-  const oldDocument = asRecord(read(text));
+  const parseFile = (contents: string): unknown => parseClientFile({ format }, contents);
+  const oldDocument = asRecord(parseFile(text));
   if (oldDocument === undefined) throw new TypeError('the file is not an object');
   const servers = asRecord(oldDocument[root]);
   const entry = withUsersSettings(snippet.entry, asRecord(servers?.[name]) ?? {});
@@ -58,7 +58,7 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
     ...(missingInputs.length === 0 ? {} : { inputs: [...existingInputs, ...missingInputs] }),
     [root]: { ...servers, [name]: entry },
   };
-  if (!parsesTo(read, mergedText, expectedDocument))
+  if (!parsesTo(parseFile, mergedText, expectedDocument))
     throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
   return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced' };
 }
@@ -68,9 +68,9 @@ export function parseClientFile({ format }: Pick<ClientDefinition, 'format'>, te
   return format === 'toml' ? parseToml(text) : parseJsonc(text);
 }
 
-function parsesTo(read: (text: string) => unknown, text: string, expectedDocument: Fields): boolean {
+function parsesTo(parseFile: (text: string) => unknown, text: string, expectedDocument: Fields): boolean {
   try {
-    return isDeepStrictEqual(read(text), expectedDocument);
+    return isDeepStrictEqual(parseFile(text), expectedDocument);
   } catch (thrown) {
     if (thrown instanceof SyntaxError) return false;
     throw thrown;

@@ -78,13 +78,13 @@ const checkCluster = defineTool({
   ifGuestElsewhere: 'follow the guest',
   output: healthOutput,
   async run(args, call, page) {
-    const segment = segmentAt(page.after);
-    const id = JSON.stringify([args, segment.from, page.asked]);
-    const cached = segment.end === undefined ? undefined : lastAnswers.get(call);
+    const range = parseCursor(page.after);
+    const id = JSON.stringify([args, range.from, page.asked]);
+    const cached = range.end === undefined ? undefined : lastAnswers.get(call);
     if (cached?.id === id && call.now() / 1000 - page.asked < PAGES_KEPT_S) return asLaterPage(cached.answer);
-    const answer = await runHealthCheck(args, call, segment, page.fields !== undefined);
+    const answer = await runHealthCheck(args, call, range, page.fields !== undefined);
     lastAnswers.set(call, { id, answer });
-    return segment.end === undefined ? answer : asLaterPage(answer);
+    return range.end === undefined ? answer : asLaterPage(answer);
   },
 });
 
@@ -100,14 +100,14 @@ function asLaterPage({ sections, inText, ...answer }: HealthAnswer): HealthAnswe
 const OPEN_END = 0;
 
 /** A range of guests by vmid, from `from` (exclusive) to `end` (inclusive). The findings for one range may span several pages. */
-interface Segment {
+interface GuestRange {
   readonly from: number;
   /** The last vmid in the range, or `OPEN_END`. Undefined on the range's first page, where the end isn't known yet. */
   readonly end: number | undefined;
 }
 
 /** A cursor with an `end` continues the previous page's range of guests; any other starts a new range. */
-function segmentAt(after: SortKey | undefined): Segment {
+function parseCursor(after: SortKey | undefined): GuestRange {
   const [from, end] = after ?? [];
   return { from: typeof from === 'number' ? from : 0, end: typeof end === 'number' ? end : undefined };
 }
@@ -130,9 +130,9 @@ interface Plan {
 }
 
 /** @param picksColumns true if the call has `fields=` */
-async function runHealthCheck(args: Args, call: Call, segment: Segment, picksColumns: boolean): Promise<HealthAnswer> {
-  const { from, end } = segment;
-  const plan = await planPage(call, args, segment);
+async function runHealthCheck(args: Args, call: Call, range: GuestRange, picksColumns: boolean): Promise<HealthAnswer> {
+  const { from, end } = range;
+  const plan = await planPage(call, args, range);
   const { checks, base } = plan;
   const examination = await runChecks(call, args, plan);
   const { verdict, facts } = examination;
@@ -181,7 +181,7 @@ async function runHealthCheck(args: Args, call: Call, segment: Segment, picksCol
 }
 
 /** Validates the arguments, and decides which checks run on which guests. */
-async function planPage(call: Call, args: Args, { from, end }: Segment): Promise<Plan> {
+async function planPage(call: Call, args: Args, { from, end }: GuestRange): Promise<Plan> {
   const checks = selectChecks(args);
   if (args.node !== undefined) await readInventoryAbout(call, args.node);
   const base = await readHealthBase(call);

@@ -63,9 +63,9 @@ export const checkServers = defineToolFor(pbs, {
 });
 
 /** Returns the checks with these ids, or all checks if there are no ids. Later pages run only the checks of backup groups. */
-function selectServerChecks(ids: readonly string[], from: number): readonly Check[] {
+function selectServerChecks(ids: readonly string[], pageStart: number): readonly Check[] {
   const checks = ids.length > 0 ? [...new Set(ids.map(requireServerCheck))] : backupServerChecks;
-  return from === 0 ? checks : checks.filter(isPerGroupCheck);
+  return pageStart === 0 ? checks : checks.filter(isPerGroupCheck);
 }
 
 function requireServerCheck(id: string): Check {

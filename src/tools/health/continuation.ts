@@ -45,17 +45,17 @@ export function pageAfterGuests({ facts }: Examination, from: number): NextPage 
 export function lateSteps(
   { verdict, facts }: Examination,
   requestedChecks: readonly Check[],
-  host?: string,
+  requestedNode?: string,
   nextPage?: NextPage,
 ): readonly Words[] {
   const onNextPage = nextPage === undefined ? [] : checksForPage(nextPage.from, requestedChecks);
-  const lacksBackups = facts.backups.data?.server.stoppedAfter !== undefined;
+  const hasUnreadBackups = facts.backups.data?.server.stoppedAfter !== undefined;
   const lateGaps = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
-    .filter(({ check }) => !lacksBackups || check.area !== 'backups');
-  const scope = narrowerScope(lateGaps, requestedChecks, host);
+    .filter(({ check }) => !hasUnreadBackups || check.area !== 'backups');
+  const scope = narrowerScope(lateGaps, requestedChecks, requestedNode);
   return [
-    ...(lacksBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : []),
+    ...(hasUnreadBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : []),
     ...(scope === undefined ? [] : [suggestCall('check_health', `${scope} reads what time left out`)]),
   ];
 }
@@ -64,14 +64,14 @@ export function lateSteps(
 function narrowerScope(
   lateGaps: readonly CheckGap[],
   requestedChecks: readonly Check[],
-  host: string | undefined,
+  requestedNode: string | undefined,
 ): string | undefined {
   if (lateGaps.length === 0) return undefined;
   const ids = unique(lateGaps.map(({ check }) => shortId(check)));
   const areas = unique(lateGaps.map(({ check }) => check.area));
   const selection = ids.length <= MAX_NAMED_CHECKS ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
-  if (ids.length < requestedChecks.length) return host === undefined ? selection : `${selection} node=${host}`;
+  if (ids.length < requestedChecks.length) return requestedNode === undefined ? selection : `${selection} node=${requestedNode}`;
   const [node] = lateGaps.flatMap(({ nodes = [] }) => nodes);
-  const canNarrow = host === undefined && node !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
+  const canNarrow = requestedNode === undefined && node !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
   return canNarrow ? `${selection} node=${node}` : undefined;
 }

@@ -76,10 +76,10 @@ function joinVerdicts(
   const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
 
   const attemptedChecks = new Set([...healthVerdict.run, ...healthVerdict.checkGaps.map(({ check }) => check)]);
-  const isAdded = (check: CheckInfo): boolean => isWanted(check) && !attemptedChecks.has(check);
-  const addedChecks = getGuestResult.run.filter(isAdded);
+  const isOnlyInGetGuest = (check: CheckInfo): boolean => isWanted(check) && !attemptedChecks.has(check);
+  const addedChecks = getGuestResult.run.filter(isOnlyInGetGuest);
   const addedGaps = [...getGuestResult.checkGaps, ...poolCheckGaps(getGuestResult)].filter(
-    ({ check, skipped }) => isAdded(check) && skipped !== 'asked',
+    ({ check, skipped }) => isOnlyInGetGuest(check) && skipped !== 'asked',
   );
   return {
     ...healthVerdict,

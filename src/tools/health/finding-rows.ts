@@ -71,8 +71,8 @@ type NamingStyle = (on: FindingTarget) => string;
 const idOf: NamingStyle = ({ name }) => name;
 
 /** Names an object. A guest's name follows its vmid: `100 web`. */
-export function labelOf(on: FindingTarget, { names }: RowContext, nameOf: NamingStyle = titleOf): string {
-  return [nameOf(on), names.get(on.vmid)].filter(Boolean).join(' ');
+export function labelOf(on: FindingTarget, { names }: RowContext, style: NamingStyle = titleOf): string {
+  return [style(on), names.get(on.vmid)].filter(Boolean).join(' ');
 }
 
 /** The maximum lengths to try for a cell that lists several items, in characters, longest first. */
@@ -82,10 +82,10 @@ export function dataRows(groups: readonly FindingGroup[], context: RowContext): 
   return groups.map((group) => dataRow(group, context, idOf));
 }
 
-function dataRow(group: FindingGroup, context: RowContext, nameOf: NamingStyle): FindingRow {
+function dataRow(group: FindingGroup, context: RowContext, style: NamingStyle): FindingRow {
   const { causes, related } = linkedChecks(group.members);
   return {
-    ...buildRow(group, context, Number.POSITIVE_INFINITY, nameOf),
+    ...buildRow(group, context, Number.POSITIVE_INFINITY, style),
     caused_by: nonEmpty(causes),
     related: nonEmpty(related),
   };
@@ -129,7 +129,7 @@ export function splitGroupsByObject(groups: readonly FindingGroup[]): readonly F
 export function explainedRows(
   groups: readonly FindingGroup[],
   context: RowContext,
-  nameOf: NamingStyle = idOf,
+  style: NamingStyle = idOf,
 ): readonly FindingRow[] {
   return groups.map((group) => {
     const { check, members } = group;
@@ -138,7 +138,7 @@ export function explainedRows(
     const namedMembers = members.length > MAX_INDIVIDUAL_OBJECTS ? [] : members;
     const targets = namedMembers.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
     return {
-      ...dataRow(group, context, nameOf),
+      ...dataRow(group, context, style),
       change: change && changeText(change),
       accept: acceptLine(check.id, targets, context.cluster),
     };
@@ -170,7 +170,7 @@ function buildRow(
   { check, severity, priority, members }: FindingGroup,
   context: RowContext,
   cellChars: number,
-  nameOf: NamingStyle,
+  style: NamingStyle,
 ) {
   const { missing } = context;
   const findings = members.map(({ finding }) => finding);
@@ -181,8 +181,8 @@ function buildRow(
   const stepKind = command === undefined ? 'call' : 'command';
   const remarks = [textFor(missing, remark), variants > 1 && `the ${stepKind} is for the first of ${variants}`];
   const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
-    name: nameOf(on),
-    label: labelOf(on, context, nameOf),
+    name: style(on),
+    label: labelOf(on, context, style),
     evidence,
   }));
   // OSDs come by the dozen, and in a cell of limited length their names would leave no room for the evidence.
@@ -191,7 +191,7 @@ function buildRow(
     severity,
     priority,
     id: check.id,
-    what: nameOf === idOf ? check.what : whatHappenedTo(members),
+    what: style === idOf ? check.what : whatHappenedTo(members),
     names,
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,

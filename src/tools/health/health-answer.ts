@@ -116,13 +116,13 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
   const summary = summarise(result, problems, options);
   const hasEssentialGaps = areGapsEssential(verdict, options);
   const gaps = mergeGaps(healthGaps(result, hasEssentialGaps), options.gaps ?? NO_GAPS);
-  const findingCounts = describeFindingCounts(foldsIntoCauses ? problems : groups, verdict);
-  const counts = options.isPart ? `On this page: ${findingCounts}` : findingCounts;
+  const countsText = describeFindingCounts(foldsIntoCauses ? problems : groups, verdict);
+  const countsSentence = options.isPart ? `On this page: ${countsText}` : countsText;
   const splitsByObject = isDetailed && !picksColumns;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailedOutput : undefined,
-    ...firstLines([summary.lead], summary.besides, hasCounts && counts, fewChecksRun(verdict)),
+    ...firstLines([summary.lead], summary.besides, hasCounts && countsSentence, fewChecksRun(verdict)),
     priority: worstPriority(problems),
     sections: {
       verdict: verdictRecord(result, summary, minimum),

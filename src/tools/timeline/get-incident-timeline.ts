@@ -88,8 +88,8 @@ export const getIncidentTimeline = defineTool({
   output,
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'keep the node',
-  async run(args, call, { asked, after, limit }) {
-    const { inventory, query, isOpenEnded, periodNotes } = await resolveScope(call, args, asked);
+  async run(args, call, { asked: firstAskedAt, after: cursor, limit }) {
+    const { inventory, query, isOpenEnded, periodNotes } = await resolveScope(call, args, firstAskedAt);
     if (args.grep !== undefined || args.service !== undefined)
       return searchAnswer(call, inventory, { ...args, ...query, isNewestFirst: isOpenEnded }, periodNotes);
 
@@ -109,13 +109,13 @@ export const getIncidentTimeline = defineTool({
       next: suggestNextCalls(analysis, args, serverSteps, events),
     };
     const answer =
-      after === undefined
+      cursor === undefined
         ? { ...firstPage, inView: whatWasRead(sources, inventory, query, gaps, { title, notes }) }
         : { ...firstPage, sections: tables };
     if (args.severity !== undefined || limit !== undefined) return answer;
 
     // Every page is shortened as the first one is, so that they show the same events.
-    const { shown, ...brief } = shortenTimeline(firstPage, events, incidents, asked * 1000);
+    const { shown, ...brief } = shortenTimeline(firstPage, events, incidents, firstAskedAt * 1000);
     return { ...answer, ...brief, next: suggestNextCalls(analysis, args, serverSteps, shown) };
   },
 });
@@ -199,28 +199,33 @@ function selectHeadlineGaps({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   };
 }
 
-function collectEvents(data: TimelineSources, inventory: Inventory, query: TimelineQuery, call: Call): readonly TimelineEvent[] {
+function collectEvents(
+  sources: TimelineSources,
+  inventory: Inventory,
+  query: TimelineQuery,
+  call: Call,
+): readonly TimelineEvent[] {
   const { guest } = query;
-  const { tasks = [], digests, crashes } = data;
+  const { tasks = [], digests, crashes } = sources;
   const nodeBoots = inventory.nodes
     .flatMap((host) => {
       const boots = digests.find(({ node }) => node === host.node)?.boots ?? [];
       return nodeBootEvents(host, { logged: boots, crashes: crashes.get(host.node) ?? [] }, inventory.readAt);
     })
-    .filter((boot) => guest === undefined || bootConcernsGuest(boot, data))
+    .filter((boot) => guest === undefined || bootConcernsGuest(boot, sources))
     .map((boot) => withTasksBefore(boot, tasks));
   const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
   const otherEvents = [
-    ...taskEvents(tasks, query, data.causes, data.origins),
-    ...(query.guest ? jobBackupEvents(data.backups, query.guest.vmid, query) : []),
+    ...taskEvents(tasks, query, sources.causes, sources.origins),
+    ...(query.guest ? jobBackupEvents(sources.backups, query.guest.vmid, query) : []),
     ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt, [
       ...tasks,
-      ...data.origins.migrations,
+      ...sources.origins.migrations,
     ]),
-    ...deathEvents(data.deaths),
-    ...data.hangs.map((hang) => hangEvent(hang, query, inventory)),
-    ...replicationEvents(data.replication ?? [], query),
-    ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
+    ...deathEvents(sources.deaths),
+    ...sources.hangs.map((hang) => hangEvent(hang, query, inventory)),
+    ...replicationEvents(sources.replication ?? [], query),
+    ...(sources.ha === undefined ? [] : haEvents(sources.ha, inventory.nodes, call.now() / 1000)),
   ];
   const eventsInScope = otherEvents.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
   return mergeEvents(
@@ -228,10 +233,10 @@ function collectEvents(data: TimelineSources, inventory: Inventory, query: Timel
     eventsInScope,
     logged,
     nodeBoots,
-    data.fencings.map(fencingEvent),
-    data.updates.map(updateEvent),
-    logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
-    ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged, deaths: data.deaths })),
+    sources.fencings.map(fencingEvent),
+    sources.updates.map(updateEvent),
+    logEvents(sources.log ?? [], tasks, call.journal === 'allowed'),
+    ...sources.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged, deaths: sources.deaths })),
   )
     .filter(({ node }) => query.node === undefined || node === query.node)
     .map((event) => withNames(event, inventory));
@@ -243,8 +248,8 @@ function bootConcernsGuest({ node = '', time, lastSeen }: TimelineEvent, { wasOn
 }
 
 /** In a guest's timeline, returns the problems of its node that were left out because nothing ties them to the guest. */
-function findOtherProblems(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
-  const withProblems = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
+function findOtherProblems(sources: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
+  const withProblems = sources.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
   const digest = withProblems.find(({ node }) => node === guest?.node) ?? withProblems[0];
   const [first, ...others] = digest?.otherProblems ?? [];
   return digest && first && { node: digest.node, lines: [first, ...others] };
@@ -285,14 +290,14 @@ function periodArguments({ since = DEFAULT_SPAN, until }: ScopeArgs): string {
   return until === undefined ? start : `${start} until=${ownWord(until)}`;
 }
 
-function timelineNotes(data: TimelineSources, query: TimelineQuery): readonly string[] {
+function timelineNotes(sources: TimelineSources, query: TimelineQuery): readonly string[] {
   const { guest, node } = query;
-  const haStates = data.ha === undefined ? [] : listHaProblemStates(data.ha, { vmid: guest?.vmid, node });
+  const haStates = sources.ha === undefined ? [] : listHaProblemStates(sources.ha, { vmid: guest?.vmid, node });
   return [
-    ...journalNotes(data),
+    ...journalNotes(sources),
     ...(haStates.length > 0 ? [`HA's states now: ${shortList(haStates, MAX_HA_STATES)}.`] : []),
-    ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
-    ...(guest !== undefined && data.hosts.length > 1
+    ...(sources.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
+    ...(guest !== undefined && sources.hosts.length > 1
       ? [`Backup jobs are shown only for ${guest.node}, where this guest is now.`]
       : []),
   ];

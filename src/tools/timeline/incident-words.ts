@@ -31,8 +31,8 @@ const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
 /** Returns a short name, such as `fenced` or `reboot`. The name quotes no log, so a report can save it. */
 export function incidentName(incident: Incident): string {
   if (incident.events.some(({ fencing }) => fencing !== undefined)) return 'fenced';
-  const after = incident.boot?.after;
-  return after === undefined ? causeName(incident) : BOOT_NAMES[after];
+  const howNodeWentDown = incident.boot?.after;
+  return howNodeWentDown === undefined ? causeName(incident) : BOOT_NAMES[howNodeWentDown];
 }
 
 /** Like {@link incidentName}, without regard to a boot. */
@@ -114,9 +114,9 @@ export function guestsIn(events: readonly TimelineEvent[]): readonly number[] {
 /** Lists the devices, units and addresses named in those journal lines that aren't about a guest. */
 export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
   const nodeLines = events.flatMap(({ lines }) => (lines === undefined || lines.vmids.length > 0 ? [] : [lines]));
-  const names = nodeLines.flatMap(({ names, alike, family, example = '' }) => {
+  const names = nodeLines.flatMap(({ names, alike: namesInSimilarLines, family, example = '' }) => {
     const unit = family === 'systemd' ? SYSTEMD_UNIT.exec(example)?.[0] : undefined;
-    return unit === undefined ? [...names, ...alike] : [unit, ...alike];
+    return unit === undefined ? [...names, ...namesInSimilarLines] : [unit, ...namesInSimilarLines];
   });
   // corosync's `host: 2` and `link: 0` mean nothing outside their lines.
   return unique(names).filter((name) => !name.includes(': '));

@@ -35,17 +35,21 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
 }
 
 /** Returns the event of a hanging VM, dated to its last activity or, if that is unknown, to the present. */
-export function hangEvent({ guest, found, since, storages }: Hang, span: Period, inventory: Inventory): TimelineEvent {
+export function hangEvent(
+  { guest, found, since: lastActiveAt, storages }: Hang,
+  span: Period,
+  inventory: Inventory,
+): TimelineEvent {
   const { check, finding, severity } = found;
   const guestStorages = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
   const usage = guestStorages.flatMap(({ storage, used, total }) => {
     const share = shareOf(used, total);
     return share === undefined || guest.status !== 'io-error' ? [] : [`storage ${storage} is ${wholePercent(share)} used`];
   });
-  const when = since === undefined ? "it isn't known since when" : `it was last active at ${minuteOf(since)}`;
+  const when = lastActiveAt === undefined ? "it isn't known since when" : `it was last active at ${minuteOf(lastActiveAt)}`;
   const reason = [finding.evidence, ...usage, when].join('; ');
   return {
-    time: Math.max(since ?? Math.floor(inventory.readAt), span.from),
+    time: Math.max(lastActiveAt ?? Math.floor(inventory.readAt), span.from),
     source: 'guest',
     grade: severity === 'critical' ? 'error' : 'warning',
     node: guest.node,

@@ -53,18 +53,18 @@ export async function readDeaths(
   );
   const hasJournal = (node: string): boolean => digests.some((digest) => digest.node === node);
   const digestsInScope = digests.filter((digest) => nodes.some(({ node }) => node === digest.node));
-  const bootTimes = new Map(
+  const bootTimesWithoutJournal = new Map(
     nodes.filter(({ node }) => !hasJournal(node)).map(({ node, uptime = 0 }) => [node, inventory.readAt - uptime]),
   );
   const readings = await Promise.all([
     ...digestsInScope.map((digest) =>
       attemptReading(() => readLoggedDeaths(call, inventory, scope, digest), { node: digest.node }),
     ),
-    attemptReading(() => readDeathsFromMetrics(call, inventory, scope, bootTimes)),
+    attemptReading(() => readDeathsFromMetrics(call, inventory, scope, bootTimesWithoutJournal)),
   ]);
-  const ends = readings.flatMap(({ data }) => data ?? []);
-  const { byItem: configs, gaps } = await eachGuest(call, unique(ends.map(({ guest }) => guest)), readGuestConfig);
-  const deaths = ends.map((end) => ({ ...end, grade: gradeUnexpectedStop(end.guest, configs.get(end.guest)) }));
+  const stops = readings.flatMap(({ data }) => data ?? []);
+  const { byItem: configs, gaps } = await eachGuest(call, unique(stops.map(({ guest }) => guest)), readGuestConfig);
+  const deaths = stops.map((stop) => ({ ...stop, grade: gradeUnexpectedStop(stop.guest, configs.get(stop.guest)) }));
   return withGaps(deaths, ...readings, gaps);
 }
 
@@ -79,14 +79,14 @@ async function readLoggedDeaths(
   { guests, from, to }: Scope,
   { node, guestEnds }: NodeDigest,
 ): Promise<Reading<readonly GuestStop[]>> {
-  const ends = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
-  if (ends.length === 0) return withGaps([]);
+  const stops = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
+  if (stops.length === 0) return withGaps([]);
   const taskList = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
   const { tasks: nodeTasks, answered: nodesAnswered, more: hasOlderTasks, keptSince } = taskList.data;
   // "No task" can be said only of a time whose tasks were all read.
   const oldestRead = hasOlderTasks ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;
   const knownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
-  const deaths = ends.filter(({ end, guest }) => {
+  const deaths = stops.filter(({ end, guest }) => {
     const tasks = nodeTasks.filter((task) => taskVmid(task) === guest.vmid);
     return (
       end.time > knownSince && endedUnexpectedly(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to)
@@ -112,13 +112,13 @@ async function readDeathsFromMetrics(
   { guests, tasks, from, to }: Scope,
   bootTimes: ReadonlyMap<string, number>,
 ): Promise<Reading<readonly GuestStop[]>> {
-  const stopped = guests.filter(
+  const suspects = guests.filter(
     (guest) => guest.status === 'stopped' && bootTimes.has(guest.node) && !wasShutDown(guest, tasks, to),
   );
-  const histories = await eachGuest(call, stopped.slice(0, MAX_HISTORIES), (_, guest) =>
+  const histories = await eachGuest(call, suspects.slice(0, MAX_HISTORIES), (_, guest) =>
     readLastActivity(call, guest, { from, to: inventory.readAt }, (values) => values.has('cpu')),
   );
-  const ends = histories.results.flatMap(({ item: guest, data: activity }): GuestStop[] => {
+  const stops = histories.results.flatMap(({ item: guest, data: activity }): GuestStop[] => {
     if (activity === undefined || activity.from <= (bootTimes.get(guest.node) ?? 0)) return [];
     if (ranOnlyForBackup(guest, activity, tasks)) return [];
     return from <= activity.to && activity.to <= to ? [{ guest, node: guest.node, time: activity.to }] : [];
@@ -126,16 +126,16 @@ async function readDeathsFromMetrics(
   const starts = await readLastStarts(
     call,
     inventory,
-    ends.map(({ guest }) => guest),
+    stops.map(({ guest }) => guest),
   );
-  const why = `without the journal, only ${MAX_HISTORIES} of ${stopped.length} stopped guests were checked for a crash`;
+  const why = `without the journal, only ${MAX_HISTORIES} of ${suspects.length} stopped guests were checked for a crash`;
   return withGaps(
-    ends.filter((end) =>
+    stops.filter((end) =>
       starts.data.some(({ guest, task }) => guest === end.guest && isTaskType(task, 'start') && hasSucceeded(task)),
     ),
     deniedAsHidden(histories.gaps, 'metrics'),
     starts,
-    capGaps(stopped.length > MAX_HISTORIES, 'the other stopped guests', why),
+    capGaps(suspects.length > MAX_HISTORIES, 'the other stopped guests', why),
   );
 }
 

@@ -27,10 +27,10 @@ export async function readLastActivity(
   const release = await call.release();
   async function readAtResolution(timeframe: Timeframe): Promise<LastActivity | undefined> {
     const intervals = intervalsOf(await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe));
-    const last = intervals.findLast(({ point }) => showsActivity(point.values));
-    if (last === undefined) return undefined;
-    const lastIdleIndex = intervals.findLastIndex(({ from, point }) => from < last.from && !showsActivity(point.values));
-    return { from: last.from, to: Math.min(last.to, now), first: intervals[lastIdleIndex + 1] ?? last };
+    const lastActive = intervals.findLast(({ point }) => showsActivity(point.values));
+    if (lastActive === undefined) return undefined;
+    const lastIdleIndex = intervals.findLastIndex(({ from, point }) => from < lastActive.from && !showsActivity(point.values));
+    return { from: lastActive.from, to: Math.min(lastActive.to, now), first: intervals[lastIdleIndex + 1] ?? lastActive };
   }
   const coarseResult = await readAtResolution(finestTimeframe(release, from, now));
   if (coarseResult === undefined || coarseResult.to - coarseResult.from <= MINUTE) return coarseResult;

@@ -126,14 +126,15 @@ export async function readTimelineSources(
   const { digests, hosts, fencings, wasOn } = whereabouts;
 
   const hostDigests = digests.filter(({ node }) => hosts.includes(node));
-  const identities = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
+  const guestIdentifiersByNode =
+    guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
   const deathScope = { ...query, guests, tasks: [...tasks, ...backupJobTasks(details.backups)] };
   const deaths = await readDeaths(call, inventory, deathScope, guest === undefined ? digests : hostDigests);
   const focusedDigests = digests.map((digest) => {
     if (guest === undefined) return digest;
     return narrowDigestToGuest(digest, {
       guest,
-      subject: identities.data?.get(digest.node) ?? { vmid: guest.vmid },
+      subject: guestIdentifiersByNode.data?.get(digest.node) ?? { vmid: guest.vmid },
       tasks: tasks.filter(({ node }) => node === digest.node),
       isDueAtBoot: digest.node === guest.node && startsByItself(config.data, guest),
       wasThere: (time) => wasOn(digest.node, time),
@@ -160,7 +161,7 @@ export async function readTimelineSources(
       deaths: deaths.data,
       updates: [...updates.values()].flat(),
     },
-    ...mergeGaps(detailGaps, configGaps, identities, deaths, nodeSources),
+    ...mergeGaps(detailGaps, configGaps, guestIdentifiersByNode, deaths, nodeSources),
   };
 }
 
@@ -244,11 +245,11 @@ async function readAllMetrics(
     'the other nodes',
     `only the metrics of the first ${MAX_METRICS_NODES} of ${nodes.length} nodes were read (use node= for the others)`,
   );
-  const hasGap = (points: readonly Point[]): boolean =>
+  const isInterrupted = (points: readonly Point[]): boolean =>
     observe(points, 'guest', query).some((observation) => isGap(observation) && !observation.isFirst);
   const readings = fanOut.results.map(({ data }) => data);
   const hostHistory =
-    guest !== undefined && readings.some(({ data }) => hasGap(data))
+    guest !== undefined && readings.some(({ data }) => isInterrupted(data))
       ? await attemptReading(() => readHistory(call, { kind: 'node', node: guest.node }, timeframe), { node: guest.node })
       : NOT_ASKED;
   const histories = fanOut.results.map(({ item: target, data: { data } }) => ({

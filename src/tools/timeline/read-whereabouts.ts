@@ -62,12 +62,12 @@ export async function readWhereabouts(
   const taskList = needsAllTasks
     ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, perNode: MAX_TASKS }))
     : NOT_ASKED;
-  const tasks = taskList.data?.tasks ?? [];
-  const takeovers = await readTakeovers(call, inventory, tasks, from);
-  const moves = [...takeoversIn(tasks), ...takeovers.data];
+  const allTasks = taskList.data?.tasks ?? [];
+  const takeovers = await readTakeovers(call, inventory, allTasks, from);
+  const moves = [...takeoversIn(allTasks), ...takeovers.data];
   const visitedNodes = guest && [
-    nodeAt(guest, from, tasks, moves),
-    nodeAt(guest, to, tasks, moves),
+    nodeAt(guest, from, allTasks, moves),
+    nodeAt(guest, to, allTasks, moves),
     ...periodTasks.map(({ node }) => node),
   ];
 
@@ -98,7 +98,7 @@ export async function readWhereabouts(
     ),
     wasOn(node, time) {
       if (guest === undefined) return true;
-      return nodeAt(guest, time, tasks, [...moves, ...loggedRecoveries]) === node || hadTaskRunning(periodTasks, node, time);
+      return nodeAt(guest, time, allTasks, [...moves, ...loggedRecoveries]) === node || hadTaskRunning(periodTasks, node, time);
     },
   };
   return withGaps(whereabouts, taskList, takeovers, journals, fencedJournals);

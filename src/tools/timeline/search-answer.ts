@@ -72,7 +72,7 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
     next: [
       ...continueSearchStep(results, query),
       ...(hasWords(search) ? contextStep(events) : []),
-      ...(events.length === 0 ? noMatchStep(results, search) : withheldStep(events, search)),
+      ...(events.length === 0 ? noMatchStep(results, search) : cutLineStep(events, search)),
     ],
   };
 }
@@ -141,20 +141,20 @@ function contextStep(events: readonly FoundEvent[]): readonly Words[] {
 }
 
 /** Suggests a journalctl command for the administrator, which also searches the text that isn't quoted here. */
-function noMatchStep([result]: readonly NodeResult[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
+function noMatchStep([result]: readonly NodeResult[], { grep: [firstTerm], vmid, from, to }: LineSearch): readonly Words[] {
   // The command takes literal text, so a regular expression is reduced to one of its words.
-  const word = first?.pattern === undefined ? splitSearchWords(first?.text ?? '')[0] : first.pattern.word;
+  const word = firstTerm?.pattern === undefined ? splitSearchWords(firstTerm?.text ?? '')[0] : firstTerm.pattern.word;
   const grep = word || vmid?.toString();
   if (result === undefined || grep === undefined) return [];
   return [journalctlStep({ node: result.node, grep, from, to }, "any matches that aren't quoted")];
 }
 
 /** Suggests a journalctl command that shows the full text of a line that was cut. */
-function withheldStep(events: readonly FoundEvent[], search: LineSearch): readonly Words[] {
-  const withheld = events.filter(({ first }) => first.isCut && hasOwnName(first));
+function cutLineStep(events: readonly FoundEvent[], search: LineSearch): readonly Words[] {
+  const cutEvents = events.filter(({ first }) => first.isCut && hasOwnName(first));
   // An ordinary line is worth the step only if the search asked for particular words or a service.
   const isAskedFor = hasWords(search) || search.service !== undefined;
-  const event = withheld.find(({ severity }) => severity !== 'info') ?? (isAskedFor ? withheld[0] : undefined);
+  const event = cutEvents.find(({ severity }) => severity !== 'info') ?? (isAskedFor ? cutEvents[0] : undefined);
   if (event === undefined) return [];
   return [
     journalctlStep(

@@ -55,7 +55,7 @@ function toTaskEvent(
   causes: ReadonlyMap<string, string>,
   origins: TaskOrigins,
 ): TimelineEvent | undefined {
-  const { last: task, count, recovery } = runs;
+  const { last: task, count, recovery: laterSuccess } = runs;
   const { start, upid } = task;
   if (start === undefined) return undefined;
   const subject = describeTask(task, origins);
@@ -67,12 +67,12 @@ function toTaskEvent(
   const grade = TASK_GRADES[task.state];
   const reason = findFailureReason(runs, causes);
   const reasonText = reason === undefined ? '' : `: ${reason}`;
-  const recoveryText = recovery === undefined ? '' : ` (succeeded later, at ${minuteOf(recovery.start ?? 0)})`;
+  const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${minuteOf(laterSuccess.start ?? 0)})`;
   return {
     ...commonFields,
     episodes: occurrences.map((at) => ({ from: at, to: at })),
     runs: count,
-    keepsFailing: count > 1 && grade === 'error' && recovery === undefined,
+    keepsFailing: count > 1 && grade === 'error' && laterSuccess === undefined,
     what: shortenError(`${subject} ${outcome}${recoveryText}${reasonText}`, MAX_STATUS_CHARS),
     name: `${actionName(task)} ${RESULTS[task.state]}`,
     reason: reason && `${reason}${recoveryText}`,
@@ -174,7 +174,7 @@ export function replicationEvents(jobs: readonly Replication[], span: Period): r
 /** Returns events for a failing job's last success and last run. Its state shows only those, and that all runs between failed. */
 function failingJobEvents({ job, state }: Replication, span: Period): readonly TimelineEvent[] {
   if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
-  const { lastTry, lastSync, failCount, error } = state;
+  const { lastTry, lastSync: lastSuccess, failCount, error } = state;
   const toEvent = (time: number, grade: Grade, what: string): TimelineEvent => ({
     time,
     source: 'replication',
@@ -184,21 +184,24 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
     what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
   });
   const failures = counted(failCount, 'failure');
-  const history = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
+  const history =
+    lastSuccess === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSuccess)}`;
   const lastFailure: TimelineEvent = {
     ...toEvent(lastTry, 'error', `failed (${history})${error === undefined ? '' : `: ${error}`}`),
     reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${history})`,
     runs: failCount,
     keepsFailing: true,
-    failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
+    failingSince: lastSuccess === undefined || failCount < 2 ? undefined : Math.max(lastSuccess, span.from),
   };
-  if (lastSync === undefined) return [lastFailure];
+  if (lastSuccess === undefined) return [lastFailure];
   // A failing job counts as one error. The last success carries that grade only if the last run falls after the period.
   const isLastRunAfterPeriod = lastTry > span.to;
-  if (lastSync >= span.from)
+  if (lastSuccess >= span.from)
     return [
-      toEvent(lastSync, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
+      toEvent(lastSuccess, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
       lastFailure,
     ];
-  return isLastRunAfterPeriod ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSync)}`)] : [lastFailure];
+  return isLastRunAfterPeriod
+    ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSuccess)}`)]
+    : [lastFailure];
 }

@@ -73,26 +73,28 @@ interface TimelineLines {
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context): TimelineLines {
   const { incidents, vmid, otherProblems, crashPatterns = [] } = context;
-  const leading = leadingIncidents(incidents, vmid);
-  const worst = findLatestFencing(incidents) ?? worstIncident(leading);
+  const headlineCandidates = leadingIncidents(incidents, vmid);
+  const worst = findLatestFencing(incidents) ?? worstIncident(headlineCandidates);
   if (worst === undefined) return quietLines(events, period, context);
 
   const formatTime = timeFormatter(period);
   const journalStart = describeJournalStart(context, formatTime);
   // In a guest's timeline, the guest's problem takes the headline, and its node's goes to the subline.
   const guestPart = guestPartOf(worst, vmid);
-  const mainIncident = guestPart ?? worst;
-  const nodeIncident = guestPart ? worst : worstIncident(incidents.filter((incident) => !leading.includes(incident)));
-  const [story, reason] = describeIncident(mainIncident, formatTime);
+  const headlineIncident = guestPart ?? worst;
+  const sublineIncident = guestPart
+    ? worst
+    : worstIncident(incidents.filter((incident) => !headlineCandidates.includes(incident)));
+  const [story, reason] = describeIncident(headlineIncident, formatTime);
   const isMild = otherProblems === undefined && events.every(showsNoHarm);
   return {
     title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
     headline: sentences([isMild && `No errors found${journalStart.clause}`, story, unreadSentence(context)]),
     subline: sentences([
       reason,
-      nodeIncident && describeIncident(nodeIncident, formatTime)[0],
+      sublineIncident && describeIncident(sublineIncident, formatTime)[0],
       ...crashPatterns,
-      ...outageSentences(events, mainIncident.lead),
+      ...outageSentences(events, headlineIncident.lead),
       bootSentence(events, worst, formatTime),
       restartSentence(context),
       countsText(events, period, context),
