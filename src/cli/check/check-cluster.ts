@@ -96,11 +96,9 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
   }
 }
 
-/**
- * Returns a problem for each online node that still has lost requests after a retry. A request is lost if we gave up waiting
- * for it, although the node may still be working on it.
- */
+/** Returns a problem for each online node that still has lost requests after a retry. */
 async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly ReadProblem[]> {
+  // The ledger is the record of lost requests. `noticeRestarts` drops those that a node's restart has ended.
   const { ledger } = call.session;
   await noticeRestarts(call, inventory);
   const nodes = await Promise.all(onlineNodes(inventory).map(async (node) => ({ node, lost: await retryLost(call, node) })));

@@ -1,6 +1,7 @@
 /**
  * The text that `mcp-proxmox check` prints for a cluster. An area is a part of the cluster that the token can see fully,
  * partly or not at all. A grant is a set of commands that gives it more access, and `opens` lists what it could then read.
+ * A grant's kind is `core` if the recommended token has that access, and otherwise `optional` or `discouraged`.
  */
 
 import { PROXMOX_VE } from '../../config/products.ts';

@@ -44,11 +44,13 @@ interface TokenSummary {
 
 export function clusterVerdictOf(report: ClusterReport): Verdict {
   const { access, writes: probes = [], heldBack: partlyReadNodes = [] } = report;
+  // `excess` lists the token's privileges beyond auditing.
   const writePrivileges = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
   const unneededCount = writePrivileges.filter(({ justified }) => !justified).length;
-  // With `--check-write-denied`, any write privilege fails. The probes are only samples: a token that can delete backups is
-  // denied all ten.
-  const failsWriteCheck = report.writes !== undefined && access?.canWrite === true;
+  // With `--check-write-denied`, any write privilege fails, even if every probe (a harmless trial write) was denied. The
+  // probes are only samples: a token that can delete backups is denied all ten.
+  const hasWriteCheck = report.writes !== undefined;
+  const failsWriteCheck = hasWriteCheck && access?.canWrite === true;
   const allowedCount = probes.filter((probe) => probe.outcome === 'allowed').length;
   const inconclusiveCount = probes.filter((probe) => probe.outcome === 'inconclusive').length;
   const token = access && {
@@ -79,8 +81,8 @@ export function describeWritePrivileges({ writePrivileges = [] }: Verdict, token
  */
 function readsOnlySystemLog({ areas, excess }: TokenAccess): boolean {
   if (excess.length !== 1 || excess[0]?.privilege !== 'Sys.Syslog') return false;
-  const coreReads = areas.flatMap(({ reads }) => reads).filter(({ read }) => read.kind === 'core');
-  return coreReads.every(({ held }) => held === 'none');
+  const auditorReads = areas.flatMap(({ reads }) => reads).filter(({ read }) => read.kind === 'core');
+  return auditorReads.every(({ held }) => held === 'none');
 }
 
 export function serverVerdictOf(report: ServerReport): Verdict {

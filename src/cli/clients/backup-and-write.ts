@@ -20,7 +20,7 @@ export async function readIfExists(path: string): Promise<Buffer | undefined> {
 }
 
 export interface WriteOptions extends ReplaceOptions {
-  /** File mode. Defaults to the existing file's mode, or `newMode` for a new file. */
+  /** The mode to enforce. Without it, an existing file keeps its mode, and a new file gets `newMode`. */
   readonly mode?: number;
   /**
    * Applies access restrictions that can't be set with `mode`. Called for the backup, and for the new file before it is renamed

@@ -1,6 +1,6 @@
 /**
- * Sets one value in a JSON file while preserving comments, order, indentation and trailing commas. People edit these files by hand.
- * The parser's own `modify` isn't used: it reformats the neighbouring entry, and moves that entry's comment to ours.
+ * Edits a JSON file's text while preserving comments, order, indentation and trailing commas, because people edit these
+ * files by hand. jsonc-parser's `modify` isn't used: it reformats the neighbouring entry, and moves its comment to ours.
  */
 import { createScanner, getNodeValue, type Node, type ParseError, parseTree } from 'jsonc-parser';
 
@@ -21,13 +21,18 @@ export function setJsonc(text: string, path: readonly string[], value: unknown):
     if (node.type !== 'object') throw new TypeError(`${path.slice(0, depth).join('.') || 'the file'} is not an object`);
     const member = findMemberValue(node, key);
     if (member === undefined) {
-      const nested = path.slice(depth + 1).reduceRight((inner, outer) => ({ [outer]: inner }), value);
-      return appendChildren(text, node, `${JSON.stringify(key)}: `, [nested]);
+      const nestedValue = nestUnderKeys(path.slice(depth + 1), value);
+      return appendChildren(text, node, `${JSON.stringify(key)}: `, [nestedValue]);
     }
     node = member;
   }
   const print = createPrinter(text, lineIndent(text, node.offset));
   return text.slice(0, node.offset) + print(value) + text.slice(endOf(node));
+}
+
+/** Wraps a value in one object per key: `['a', 'b']` gives `{ a: { b: value } }`. */
+function nestUnderKeys(keys: readonly string[], value: unknown): unknown {
+  return keys.reduceRight((inner, key) => ({ [key]: inner }), value);
 }
 
 /** Appends values to the array at a key path and returns the new text. A missing array is created. */
@@ -53,38 +58,62 @@ export function removeJsonc(text: string, path: readonly string[], indices: Read
     // The item that becomes the last loses its comma, unless the list had a trailing one.
     return item === lastKept && !hasTrailingComma ? commaRanges(text, item) : [];
   });
-  const keptTexts = removedRanges.map(({ start }, index) => text.slice(removedRanges[index - 1]?.end ?? 0, start));
-  return keptTexts.join('') + text.slice(removedRanges.at(-1)?.end ?? 0);
+  return deleteRanges(text, removedRanges);
 }
 
 interface TextRange {
   readonly start: number;
+  /** Exclusive. */
   readonly end: number;
+}
+
+/** @param ranges in the order in which they occur in the text */
+function deleteRanges(text: string, ranges: readonly TextRange[]): string {
+  let keptText = '';
+  let position = 0;
+  for (const { start, end } of ranges) {
+    keptText += text.slice(position, start);
+    position = end;
+  }
+  return keptText + text.slice(position);
 }
 
 /** Returns the ranges to delete for an item and its comma. If nothing else is on the item's lines, they are deleted whole. */
 function itemRanges(text: string, item: Node): readonly TextRange[] {
-  let start = item.offset;
-  while (text[start - 1] === ' ' || text[start - 1] === '\t') start -= 1;
   const comma = commaRanges(text, item);
-  const restOfLine = /[ \t]*(?:,[ \t]*)?\r?\n/y;
-  restOfLine.lastIndex = endOf(item);
-  const hasOwnLines = text[start - 1] === '\n' && restOfLine.test(text);
-  if (!hasOwnLines) return [{ start: item.offset, end: endOf(item) }, ...comma];
-  const end = restOfLine.lastIndex;
-  return [{ start, end }, ...comma.filter((range) => range.start >= end)];
+  const wholeLines = findWholeLines(text, item);
+  if (wholeLines === undefined) return [{ start: item.offset, end: endOf(item) }, ...comma];
+  const commaOnLaterLine = comma.filter(({ start }) => start >= wholeLines.end);
+  return [wholeLines, ...commaOnLaterLine];
 }
 
+/** Matches the rest of a line, with its line break, if it holds only blanks and at most one comma. */
+const EMPTY_REST_OF_LINE = /^[ \t]*(?:,[ \t]*)?\r?\n/;
+
+/** Returns the range of an item's lines, or undefined if they hold more than the item and its comma. */
+function findWholeLines(text: string, item: Node): TextRange | undefined {
+  let indentStart = item.offset;
+  while (text[indentStart - 1] === ' ' || text[indentStart - 1] === '\t') indentStart -= 1;
+  const isFirstOnLine = text[indentStart - 1] === '\n';
+  if (!isFirstOnLine) return undefined;
+  const restOfLine = EMPTY_REST_OF_LINE.exec(text.slice(endOf(item)))?.[0];
+  return restOfLine === undefined ? undefined : { start: indentStart, end: endOf(item) + restOfLine.length };
+}
+
+/** Returns the range of the comma after an item, or an empty list if it has none. */
 function commaRanges(text: string, item: Node): readonly TextRange[] {
   const start = findCommaAfter(text, item);
   return start === undefined ? [] : [{ start, end: start + 1 }];
 }
 
+/** Returns the position of the next token after a node, if that token is a comma. */
 function findCommaAfter(text: string, node: Node): number | undefined {
-  const scanner = createScanner(text, true);
+  const skipsBlanksAndComments = true;
+  const scanner = createScanner(text, skipsBlanksAndComments);
   scanner.setPosition(endOf(node));
   scanner.scan();
-  return text[scanner.getTokenOffset()] === ',' ? scanner.getTokenOffset() : undefined;
+  const nextTokenStart = scanner.getTokenOffset();
+  return text[nextTokenStart] === ',' ? nextTokenStart : undefined;
 }
 
 function findNode(text: string, path: readonly string[]): Node | undefined {
@@ -111,8 +140,10 @@ function appendChildren(text: string, parent: Node, keyPrefix: string, values: r
   const indent = lastChild === undefined ? parentIndent + detectIndentUnit(text) : lineIndent(text, lastChild.offset);
   const childrenEnd = lastChild === undefined ? parent.offset + 1 : endOf(lastChild);
   const closingBracket = endOf(parent) - 1;
+  // Between the last child and the bracket, there can be comments and a trailing comma. Both are kept.
   const trailingText = text.slice(childrenEnd, closingBracket).trimEnd();
-  const needsComma = lastChild !== undefined && !trailingText.replace(COMMENT, '').includes(',');
+  const hasTrailingComma = trailingText.replace(COMMENT, '').includes(',');
+  const needsComma = lastChild !== undefined && !hasTrailingComma;
 
   const eol = detectLineEnding(text);
   const print = createPrinter(text, indent);
@@ -131,7 +162,8 @@ function createPrinter(text: string, indent: string): (value: unknown) => string
 
 /** Returns the indentation of the line containing `position`. */
 function lineIndent(text: string, position: number): string {
-  return /^[ \t]*/.exec(text.slice(text.lastIndexOf('\n', position - 1) + 1))?.[0] ?? '';
+  const lineStart = text.lastIndexOf('\n', position - 1) + 1;
+  return /^[ \t]*/.exec(text.slice(lineStart))?.[0] ?? '';
 }
 
 /** Detects the file's indentation unit from its first key. */

@@ -80,11 +80,13 @@ const checkCluster = defineTool({
   async run(args, call, page) {
     const range = parseCursor(page.after);
     const id = JSON.stringify([args, range.from, page.asked]);
-    const cached = range.end === undefined ? undefined : lastAnswers.get(call);
+    const continuesRange = range.end !== undefined;
+    const cached = continuesRange ? lastAnswers.get(call) : undefined;
+    // `page.asked` is when the first page was requested.
     if (cached?.id === id && call.now() / 1000 - page.asked < PAGES_KEPT_S) return asLaterPage(cached.answer);
     const answer = await runHealthCheck(args, call, range, page.fields !== undefined);
     lastAnswers.set(call, { id, answer });
-    return range.end === undefined ? answer : asLaterPage(answer);
+    return continuesRange ? asLaterPage(answer) : answer;
   },
 });
 
@@ -139,8 +141,9 @@ async function runHealthCheck(args: Args, call: Call, range: GuestRange, picksCo
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
 
   const remainder = findRemainder(plan, examination, from);
-  // Only a scheduled report has a backlog, and a report has no later pages.
-  const nextPage = call.backlog === undefined ? remainder : undefined;
+  // A scheduled report has no later pages.
+  const isScheduledReport = call.backlog !== undefined;
+  const nextPage = isScheduledReport ? undefined : remainder;
   const hitRequestBudget = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
   const noJournalReason = whyNoJournal(examination);
   const namesJournalCheck = namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
@@ -152,6 +155,7 @@ async function runHealthCheck(args: Args, call: Call, range: GuestRange, picksCo
     ongoingErrors,
     gaps: lacksRequiredJournal ? NOT_ASKED : journalGaps(call, examination),
     isPart: remainder !== undefined || from > 0,
+    // A cursor is a row's sort key, so `parseCursor` gets these two values back as the next page's range.
     keyPrefix: [from, end ?? nextPage?.from ?? OPEN_END],
     unfinished: nextPage && { after: [nextPage.from], why: nextPage.why },
     inView: {
@@ -255,10 +259,11 @@ function deepAdvice(checks: readonly Check[], guestCount: number): Words {
 function scopeNotes({ node, vmid }: Args, checks: readonly Check[], from: number): readonly string[] {
   const scope = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
   const comparingCheckIds = comparingIds(checks);
+  const isGuestPage = from < GROUP_PAGES;
   const comparisonAdvice =
-    comparingCheckIds === '' || from >= GROUP_PAGES
-      ? ''
-      : ` ${comparingCheckIds} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(checks)}.`;
+    isGuestPage && comparingCheckIds !== ''
+      ? ` ${comparingCheckIds} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(checks)}.`
+      : '';
   return [
     ...(scope === undefined ? [] : [`This covers only ${scope}, not the cluster as a whole.`]),
     ...(from > 0 ? [`The first page covers the cluster and its nodes.${comparisonAdvice}`] : []),

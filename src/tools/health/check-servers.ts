@@ -1,4 +1,7 @@
-/** check_health for someone who has backup servers, but no cluster. */
+/**
+ * check_health for someone who has backup servers, but no cluster. If time runs out before all backup groups are read, the
+ * next page continues at the position where reading stopped.
+ */
 
 import { z } from 'zod';
 import type { CallContext } from '../../api/call.ts';
@@ -22,6 +25,10 @@ import { rowContext } from './finding-rows.ts';
 import { type HealthResult, healthAnswer, healthOutput } from './health-answer.ts';
 import { serverSections, serverTables } from './server-tables.ts';
 
+const NO_GUESTS = [] as const;
+/** The position at which the first page starts. */
+const FIRST_PAGE = 0;
+
 export const checkServers = defineToolFor(pbs, {
   name: 'check_health',
   title: 'Health check',
@@ -41,23 +48,25 @@ export const checkServers = defineToolFor(pbs, {
   },
   paged: true,
   output: { ...healthOutput, ...serverTables },
-  async run(args, context, page) {
-    // The first page starts at 0. Later pages continue with the backup groups that time didn't reach.
-    const from = Number(page.after?.[0] ?? 0);
-    const checks = selectServerChecks(args.check ?? [], from);
-    const { stoppedAt, reports, ...result } = await examineServers(context, checks, from);
-    const answer = healthAnswer(result, {
+  async run(args, call, page) {
+    // The cursor, `page.after`, begins with the position that the previous page put in `keyPrefix` or `unfinished`.
+    const pageStart = Number(page.after?.[0] ?? FIRST_PAGE);
+    const checks = selectServerChecks(args.check ?? [], pageStart);
+    const { stoppedAt: nextPageStart, reports: serverDetails, ...healthResult } = await examineServers(call, checks, pageStart);
+    const hasNextPage = nextPageStart !== undefined;
+    const answer = healthAnswer(healthResult, {
       ...args,
-      isPart: from > 0 || stoppedAt !== undefined,
-      keyPrefix: [from],
-      unfinished: stoppedAt === undefined ? undefined : { after: [stoppedAt], why: MORE_GROUPS },
-      context: rowContext([], context.missing),
+      isPart: pageStart > FIRST_PAGE || hasNextPage,
+      keyPrefix: [pageStart],
+      unfinished: hasNextPage ? { after: [nextPageStart], why: MORE_GROUPS } : undefined,
+      context: rowContext(NO_GUESTS, call.missing),
       picksColumns: page.fields !== undefined,
-      inView: serverSections(reports, context.now() / 1000),
+      inView: serverSections(serverDetails, call.now() / 1000),
       notes: [],
       next: [suggestCall('get_backup_server', 'shows the datastores and jobs')],
-      now: context.now(),
+      now: call.now(),
     });
+    // An unreachable server is one of this answer's findings, so it must not make the call fail.
     return { ...answer, reportsUnreachable: true };
   },
 });
@@ -65,7 +74,7 @@ export const checkServers = defineToolFor(pbs, {
 /** Returns the checks with these ids, or all checks if there are no ids. Later pages run only the checks of backup groups. */
 function selectServerChecks(ids: readonly string[], pageStart: number): readonly Check[] {
   const checks = ids.length > 0 ? [...new Set(ids.map(requireServerCheck))] : backupServerChecks;
-  return pageStart === 0 ? checks : checks.filter(isPerGroupCheck);
+  return pageStart === FIRST_PAGE ? checks : checks.filter(isPerGroupCheck);
 }
 
 function requireServerCheck(id: string): Check {
@@ -76,38 +85,42 @@ function requireServerCheck(id: string): Check {
   });
 }
 
-/**
- * Runs checks on all configured backup servers.
- *
- * @param from the `stoppedAt` of the previous page, which is set if some backup groups remain unread
- */
+interface ServersExamination extends HealthResult {
+  /** The position at which the next page starts. Undefined if all backup groups were read. */
+  readonly stoppedAt: number | undefined;
+  /** Each server's datastores, jobs and backup groups. */
+  readonly reports: readonly ServerReport[];
+}
+
+/** Runs checks on all configured backup servers. */
 export async function examineServers(
-  context: CallContext,
+  call: CallContext,
   checks: readonly Check[],
-  from = 0,
-): Promise<HealthResult & { readonly stoppedAt: number | undefined; readonly reports: readonly ServerReport[] }> {
-  const servers = backupServersOf(context);
+  pageStart = FIRST_PAGE,
+): Promise<ServersExamination> {
+  const servers = backupServersOf(call);
   const [firstServer] = servers;
   if (firstServer === undefined) throw new Error('the call has no backup server');
-  const facts = await readServerFacts(servers, from);
-  const { health } = firstServer.session;
-  const { entries: acceptances, skipped, fault: acceptedFileError } = await entriesFor(health, undefined);
-  const checkSettings = checkContext(context.now(), health.thresholds);
-  const focus = { node: undefined, vmid: undefined };
-  const verdict = judgeHealth(checks, withOtherFactsAbsent(facts), {
-    context: checkSettings,
-    focus,
-    guests: [],
-    acceptances,
-    skipped,
+  const serverFacts = await readServerFacts(servers, pageStart);
+  // The first server's thresholds and accepted findings apply to them all.
+  const healthSettings = firstServer.session.health;
+  const noCluster = undefined;
+  const acceptedFindings = await entriesFor(healthSettings, noCluster);
+  const context = checkContext(call.now(), healthSettings.thresholds);
+  const verdict = judgeHealth(checks, withOtherFactsAbsent(serverFacts), {
+    context,
+    focus: { node: undefined, vmid: undefined },
+    guests: NO_GUESTS,
+    acceptances: acceptedFindings.entries,
+    skipped: acceptedFindings.skipped,
   });
   return {
     verdict,
     outages: [],
-    cluster: undefined,
+    cluster: noCluster,
     gaps: NO_GAPS,
-    acceptedFileError,
-    stoppedAt: facts.nextGroupPage.data,
-    reports: facts.serverDatastores.data ?? [],
+    acceptedFileError: acceptedFindings.fault,
+    stoppedAt: serverFacts.nextGroupPage.data,
+    reports: serverFacts.serverDatastores.data ?? [],
   };
 }

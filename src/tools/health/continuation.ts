@@ -50,6 +50,7 @@ export function lateSteps(
 ): readonly Words[] {
   const onNextPage = nextPage === undefined ? [] : checksForPage(nextPage.from, requestedChecks);
   const hasUnreadBackups = facts.backups.data?.server.stoppedAfter !== undefined;
+  // Unread backups get a suggestion of their own below, so their checks are left out here.
   const lateGaps = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
     .filter(({ check }) => !hasUnreadBackups || check.area !== 'backups');
@@ -70,8 +71,11 @@ function narrowerScope(
   const ids = unique(lateGaps.map(({ check }) => shortId(check)));
   const areas = unique(lateGaps.map(({ check }) => check.area));
   const selection = ids.length <= MAX_NAMED_CHECKS ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
-  if (ids.length < requestedChecks.length) return requestedNode === undefined ? selection : `${selection} node=${requestedNode}`;
-  const [node] = lateGaps.flatMap(({ nodes = [] }) => nodes);
-  const canNarrow = requestedNode === undefined && node !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
-  return canNarrow ? `${selection} node=${node}` : undefined;
+  const selectsFewerChecks = ids.length < requestedChecks.length;
+  if (selectsFewerChecks) return requestedNode === undefined ? selection : `${selection} node=${requestedNode}`;
+  // Every requested check was late, so only limiting the call to one node can make it smaller.
+  const [lateNode] = lateGaps.flatMap(({ nodes = [] }) => nodes);
+  const canLimitToNode =
+    requestedNode === undefined && lateNode !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
+  return canLimitToNode ? `${selection} node=${lateNode}` : undefined;
 }

@@ -31,7 +31,8 @@ export async function examineGuest(call: Call, base: HealthBase, request: GuestR
   const wantsDependencyChecks = wanted === undefined || wanted.some(isOfInfrastructure);
   if (guest.template || !wantsDependencyChecks) return examine(call, base, request);
 
-  // The guest's own checks come first, in case time runs out or a request hangs. Which findings concern it is decided afterwards.
+  // The guest's own checks come first, in case time runs out or a request hangs. `includes` keeps every finding for now:
+  // `joinVerdicts` picks those that concern the guest.
   const examination = await examine(call, base, { ...request, includes: () => true });
   const getGuestResult = await examineAsGetGuest(call, guest, base);
   const skippedGaps = wanted === undefined ? skippedOnNode(getGuestResult, ` (see check_health node=${guest.node})`) : NO_GAPS;
@@ -52,12 +53,14 @@ async function examineAsGetGuest(call: Call, listedGuest: Guest, base: HealthBas
     skip: call.session.health.skip,
   };
   const { data: details, problems } = await readGuestDetails(assumingFullView(call), question);
-  // The checks report the gaps that bear on a verdict. The others concern sections that only get_guest shows.
+  // Only the data is kept. The checks report the gaps that bear on a verdict; the others concern get_guest's own sections.
   const { examination } = (await readGuestReview(call, withGaps({ ...question, details }))).data;
   if (examination === undefined) throw new Error('get_guest did not examine a guest that is no template');
   // Without the guest's configuration its dependencies are unknown, so a failure to read it counts as a gap in those.
   const configProblems =
-    details.config === undefined ? problems.filter(({ where, needs }) => where.vmid !== undefined && !needs) : [];
+    details.config === undefined
+      ? problems.filter(({ where, needs: missingPrivilege }) => where.vmid !== undefined && !missingPrivilege)
+      : [];
   return { ...examination, dependencyGaps: mergeGaps(examination.dependencyGaps, problemGaps(configProblems)) };
 }
 
@@ -73,13 +76,15 @@ function joinVerdicts(
   const findings = keepLastOfEach([...healthVerdict.findings, ...getGuestResult.findings].filter(isShown));
   const openFindingKeys = new Set(findings.map(findingKey));
   const accepted = keepLastOfEach([...healthVerdict.accepted, ...getGuestResult.accepted].filter(isShown));
-  const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
+  // Causes are linked afresh, because a finding's cause may come from the other verdict.
+  const knownCauses = findings.flatMap(({ causes }) => causes);
+  const findCauses = linksAmong(keepLastOfEach([...knownCauses, ...findings]));
 
   const attemptedChecks = new Set([...healthVerdict.run, ...healthVerdict.checkGaps.map(({ check }) => check)]);
   const isOnlyInGetGuest = (check: CheckInfo): boolean => isWanted(check) && !attemptedChecks.has(check);
   const addedChecks = getGuestResult.run.filter(isOnlyInGetGuest);
   const addedGaps = [...getGuestResult.checkGaps, ...poolCheckGaps(getGuestResult)].filter(
-    ({ check, skipped }) => isOnlyInGetGuest(check) && skipped !== 'asked',
+    (gap) => isOnlyInGetGuest(gap.check) && !isInapplicable(gap),
   );
   return {
     ...healthVerdict,
@@ -108,7 +113,12 @@ function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGa
   );
 }
 
-/** Relabels `spared` data as out of reach. Otherwise check_health's own answer would say that it is "left to check_health". */
+/** Whether the data was skipped because it doesn't apply to this call, release or cluster. */
+function isInapplicable({ skipped }: CheckGap): boolean {
+  return skipped === 'asked';
+}
+
+/** Relabels data that was left to check_health (`spared`) as out of reach (`unable`), since this is check_health's answer. */
 function asOutOfReach(gap: CheckGap): CheckGap {
   return gap.skipped === 'spared' ? { ...gap, skipped: 'unable' } : gap;
 }

@@ -64,22 +64,26 @@ export function rowContext(guests: readonly Guest[], missing?: MissingTools, clu
 }
 
 /**
- * How a row names things. With `titleOf`, for people, it gives an object's title and what happened. With `idOf`, for
- * programs, it gives the object's id and the check's title, which stay the same.
+ * How a row names things:
+ * - `titles`, for people: an object's title, and what happened
+ * - `ids`, for programs: the object's id and the check's title, which stay the same
  */
-type NamingStyle = (on: FindingTarget) => string;
-const idOf: NamingStyle = ({ name }) => name;
+type NamingStyle = 'titles' | 'ids';
+
+function nameObject(on: FindingTarget, style: NamingStyle): string {
+  return style === 'ids' ? on.name : titleOf(on);
+}
 
 /** Names an object. A guest's name follows its vmid: `100 web`. */
-export function labelOf(on: FindingTarget, { names }: RowContext, style: NamingStyle = titleOf): string {
-  return [style(on), names.get(on.vmid)].filter(Boolean).join(' ');
+export function labelOf(on: FindingTarget, { names }: RowContext, style: NamingStyle = 'titles'): string {
+  return [nameObject(on, style), names.get(on.vmid)].filter(Boolean).join(' ');
 }
 
 /** The maximum lengths to try for a cell that lists several items, in characters, longest first. */
 export const CELL_LIMITS = [550, 300, MAX_CELL_CHARS, 150, 110, 80] as const;
 
 export function dataRows(groups: readonly FindingGroup[], context: RowContext): readonly FindingRow[] {
-  return groups.map((group) => dataRow(group, context, idOf));
+  return groups.map((group) => dataRow(group, context, 'ids'));
 }
 
 function dataRow(group: FindingGroup, context: RowContext, style: NamingStyle): FindingRow {
@@ -101,9 +105,10 @@ export function textRows(
     const relations = group.members.map(relationsOf);
     const causes = relations.flatMap(({ causes }) => causes);
     const effects = relations.flatMap(({ effects }) => effects);
+    // A related finding is left out if the row itself says the same of the same object.
     const related = relations.flatMap(({ related }) => related).filter((result) => !rowStatements.has(statementOf(result)));
     return {
-      ...buildRow(group, context, cellChars, titleOf),
+      ...buildRow(group, context, cellChars, 'titles'),
       caused_by: nonEmpty(fitInCell(causeTexts(causes, context), cellChars)),
       leads_to: nonEmpty(describeFoldedFindings(group.members, effects, cellChars)),
       related: nonEmpty(describeFoldedFindings(group.members, related, cellChars)),
@@ -129,12 +134,12 @@ export function splitGroupsByObject(groups: readonly FindingGroup[]): readonly F
 export function explainedRows(
   groups: readonly FindingGroup[],
   context: RowContext,
-  style: NamingStyle = idOf,
+  style: NamingStyle = 'ids',
 ): readonly FindingRow[] {
   return groups.map((group) => {
     const { check, members } = group;
     const change = members[0] && adviceFor(check, members[0].finding).change;
-    // Without names, `accept` shows all the check's findings and asks.
+    // With too many objects, the `accept` command names none. It then shows all the check's findings, and asks.
     const namedMembers = members.length > MAX_INDIVIDUAL_OBJECTS ? [] : members;
     const targets = namedMembers.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
     return {
@@ -153,10 +158,15 @@ function needsRowEach({ check, members }: FindingGroup): boolean {
   const findings = members.map(({ finding }) => finding);
   const allEvidence = unique(findings.map(({ evidence }) => evidence)).join();
   if (allEvidence.length <= MAX_CELL_CHARS) return false;
-  // One object's faults often share most of their words, and then all fit in one row.
-  const [firstObject, secondObject] = evidenceByObject(findings);
-  const isOneRow = secondObject === undefined && firstObject?.unnamed === 0 && firstObject.evidence.length <= MAX_CELL_CHARS;
-  return !isOneRow || countAdviceVariants(advice) > 1;
+  return !fitsOnceMerged(findings) || countAdviceVariants(advice) > 1;
+}
+
+/** Whether the findings are on one object, and all fit in a cell once the words that their evidence shares are merged. */
+function fitsOnceMerged(findings: readonly RankedFinding['finding'][]): boolean {
+  const [object, ...otherObjects] = evidenceByObject(findings);
+  if (object === undefined || otherObjects.length > 0) return false;
+  const namesEveryFault = object.unnamed === 0;
+  return namesEveryFault && object.evidence.length <= MAX_CELL_CHARS;
 }
 
 /** How many different commands and calls the findings of a row have. */
@@ -181,7 +191,7 @@ function buildRow(
   const stepKind = command === undefined ? 'call' : 'command';
   const remarks = [textFor(missing, remark), variants > 1 && `the ${stepKind} is for the first of ${variants}`];
   const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
-    name: style(on),
+    name: nameObject(on, style),
     label: labelOf(on, context, style),
     evidence,
   }));
@@ -191,7 +201,7 @@ function buildRow(
     severity,
     priority,
     id: check.id,
-    what: style === idOf ? check.what : whatHappenedTo(members),
+    what: style === 'ids' ? check.what : whatHappenedTo(members),
     names,
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
@@ -238,6 +248,7 @@ function causeTexts(causes: readonly RankedFinding[], context: RowContext): read
 
 /** Evidence up to this length stands beside a finding that has no row of its own. */
 const MAX_INLINE_EVIDENCE_CHARS = 80;
+const MAX_FOLDED_NAMES = 3;
 
 /** Describes the findings that have no row of their own, in as much detail as fits in a cell. */
 function describeFoldedFindings(
@@ -255,7 +266,7 @@ function describeFoldedFindings(
     return {
       id: `${shortId(check)} `,
       title: whatHappenedTo(group),
-      where: otherObjects.length === 0 ? '' : `: ${shortList(otherObjects, 3)}`,
+      where: otherObjects.length === 0 ? '' : `: ${shortList(otherObjects, MAX_FOLDED_NAMES)}`,
       evidence: isBrief ? ` (${firstObject.evidence})` : '',
     };
   });

@@ -1,4 +1,8 @@
-/** Words the unexpected gaps of a health check for its headline: the data that is normally there, but couldn't be read. */
+/**
+ * Words the unexpected gaps of a health check for its headline: the data that is normally there, but is missing now. Such
+ * data is *hidden* if the token lacks a privilege, and otherwise *unread*: its node is down (`isDown`), time ran out
+ * (`isLate`), its request failed, or it was skipped.
+ */
 
 import { counted, inSentence } from '../../answer/units.ts';
 import { dataOn, hiddenSentences, namesOrCount, placeName, unreadSentence } from '../../answer/unread-words.ts';
@@ -40,34 +44,63 @@ interface GapSummary {
  */
 export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, hasEssentialGaps = false): GapSummary {
   if (outages.includes(NO_PRIVILEGES)) return {};
-  const lostNodes = nodesLostTo(outages);
-  const isCoveredByOutage = ({ broken, nodes }: CheckGap): boolean =>
-    broken !== undefined || nodes?.every((node) => lostNodes.has(node)) === true;
-  const unexpectedGaps = verdict.checkGaps.filter(
-    (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasEssentialGaps) && !isCoveredByOutage(gap),
+  const unexpectedGaps = withoutOutageGaps(verdict.checkGaps, outages).filter(
+    (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasEssentialGaps),
   );
-  const hiddenData = [...gaps.hidden, ...unexpectedGaps.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
-  // Only the first few are named, so data that is missing altogether leads.
-  const unreadGaps = unexpectedGaps
-    .filter(({ needs }) => needs === undefined)
-    .sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
+  const hiddenData = [...gaps.hidden, ...unexpectedGaps.flatMap(toHiddenData)];
+  const unreadGaps = unexpectedGaps.filter((gap) => !lacksPrivilege(gap)).sort(byImportance);
   if (unreadGaps.length === 0) return { sentence: hiddenSentences(hiddenData, pve)[0] };
-  const excusedStorages = findExcusedStorages(verdict);
-  const isOfExcusedStorage = ({ places }: CheckGap): boolean =>
-    places?.every(({ storage }) => excusedStorages.has(storage)) === true;
-  const isFailure = unreadGaps.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isOfExcusedStorage(gap)));
+
+  const isFailure = includesFailure(unreadGaps, verdict);
   const tokenRemark = hiddenData.length > 0 ? ", and this token's view is limited" : '';
   return { sentence: describeUnreadData(unreadGaps, isFailure, verdict) + tokenRemark, isFailure };
 }
 
+/** Drops the gaps that an outage caused, or whose nodes are all cut off by one. */
+function withoutOutageGaps(gaps: readonly CheckGap[], outages: readonly Outage[]): readonly CheckGap[] {
+  const cutOffNodes = nodesLostTo(outages);
+  const isExplained = ({ broken: causingOutage, nodes }: CheckGap): boolean =>
+    causingOutage !== undefined || nodes?.every((node) => cutOffNodes.has(node)) === true;
+  return gaps.filter((gap) => !isExplained(gap));
+}
+
+function lacksPrivilege({ needs }: CheckGap): boolean {
+  return needs !== undefined;
+}
+
+function toHiddenData({ needs: missingPrivilege, what }: CheckGap): Gaps['hidden'] {
+  return missingPrivilege && what ? [{ ...missingPrivilege, what }] : [];
+}
+
+/** Puts wholly missing data before partly missing data, and then severe checks first, since only a few gaps are named. */
+function byImportance(a: CheckGap, b: CheckGap): number {
+  const rank = ({ isUnread: isWhollyMissing }: CheckGap): number => (isWhollyMissing ? 0 : 1);
+  return rank(a) - rank(b) || bySeverity(a.check, b.check);
+}
+
+/** Whether something that normally answers didn't. */
+function includesFailure(unreadGaps: readonly CheckGap[], verdict: HealthVerdict): boolean {
+  const excusedStorages = findExcusedStorages(verdict);
+  const isOfExcusedStorage = ({ places }: CheckGap): boolean =>
+    places?.every(({ storage }) => excusedStorages.has(storage)) === true;
+  return unreadGaps.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isOfExcusedStorage(gap)));
+}
+
 function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean, { findings }: HealthVerdict): string {
-  const [reason, secondReason] = unique(unreadGaps.map(({ why }) => String(why)));
-  const isOneNodeDown = secondReason === undefined && unreadGaps.every(({ isDown }) => isDown);
-  if (isOneNodeDown && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${reason}, so it couldn't be checked`;
-  const lateGaps = unreadGaps.filter(({ isLate }) => isLate).map((gap) => ({ ...gap, isUnread: true }));
-  if (lateGaps.length === unreadGaps.length) return unreadSentence(nameUnreadData(lateGaps), 'late');
-  if (lateGaps.length > 0) return unreadSentence(nameUnreadData(unreadGaps), 'failed and late');
-  return unreadSentence(nameUnreadData(unreadGaps), isFailure ? 'failed' : 'skipped');
+  // A reason names its node (`pve3 is offline`), so a single reason means a single node.
+  const reasons = unique(unreadGaps.map(({ why }) => String(why)));
+  const isOneNodeDown = reasons.length === 1 && unreadGaps.every(({ isDown }) => isDown);
+  const saysNodeIsOffline = ({ check }: HealthVerdict['findings'][number]): boolean => check.id === NODE_OFFLINE;
+  if (isOneNodeDown && !findings.some(saysNodeIsOffline)) return `${reasons[0]}, so it couldn't be checked`;
+
+  if (unreadGaps.every(({ isLate }) => isLate)) {
+    // Treating the data as wholly missing keeps its names plain, with no remark that a part was read.
+    const whollyMissing = unreadGaps.map((gap) => ({ ...gap, isUnread: true }));
+    return unreadSentence(namePlacesAndData(whollyMissing), 'late');
+  }
+  const names = namePlacesAndData(unreadGaps);
+  if (unreadGaps.some(({ isLate }) => isLate)) return unreadSentence(names, 'failed and late');
+  return unreadSentence(names, isFailure ? 'failed' : 'skipped');
 }
 
 /**
@@ -81,19 +114,32 @@ function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet
   );
 }
 
-function nameUnreadData(gaps: readonly CheckGap[]): string {
-  const listNames = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
-  // A node, guest or storage that wasn't read lacks every kind of data, so it is named instead of those kinds.
+/** Names the nodes, guests and storages that weren't read at all, and then the kinds of data that are missing elsewhere. */
+function namePlacesAndData(gaps: readonly CheckGap[]): string {
+  const places = nameUnreadPlaces(gaps);
+  const dataGaps = gaps.filter(({ isDown, problem: storageError }) => !isDown && storageError === undefined);
+  const concernsAllNodes = ({ nodes }: CheckGap): boolean => nodes === undefined;
+  if (places.length > 0 || dataGaps.some(concernsAllNodes)) return joinNames([...places, ...nameMissingData(dataGaps)]);
+  // Every gap is on particular nodes, so those are named too.
+  const dataNames = dataGaps.flatMap(({ what }) => what ?? []);
+  return dataOn(joinNames(dataNames), nameNodes(dataGaps));
+}
+
+function nameUnreadPlaces(gaps: readonly CheckGap[]): readonly string[] {
   const downNodeGaps = gaps.filter(({ isDown }) => isDown);
-  const places = [
-    ...(downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)]),
-    ...nameMissingData(gaps.filter(({ guests }) => guests !== undefined)),
-    ...gaps.flatMap(({ problem }) => placeName({ storage: problem?.where.storage }) ?? []),
-  ];
-  const otherGaps = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
-  if (places.length > 0 || otherGaps.some(({ nodes }) => nodes === undefined))
-    return listNames([...places, ...nameMissingData(otherGaps)]);
-  return dataOn(listNames(otherGaps.flatMap(({ what }) => what ?? [])), nameNodes(otherGaps));
+  const nodes = downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)];
+  const guests = nameMissingData(gaps.filter(countsUnreadGuests));
+  const storages = gaps.flatMap(({ problem: storageError }) => placeName({ storage: storageError?.where.storage }) ?? []);
+  return [...nodes, ...guests, ...storages];
+}
+
+/** Joins the first few names. If there is none, the inventory is meant: only its gaps have no name. */
+function joinNames(names: readonly string[]): string {
+  return inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
+}
+
+function countsUnreadGuests({ guests }: CheckGap): boolean {
+  return guests !== undefined;
 }
 
 function nameNodes(gaps: readonly CheckGap[]): string {
@@ -104,5 +150,5 @@ function nameNodes(gaps: readonly CheckGap[]): string {
 export function nameMissingData(gaps: readonly CheckGap[]): readonly string[] {
   const guests = gaps.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
   const details = guests === 0 ? [] : [`details of ${counted(guests, 'guest')}`];
-  return [...details, ...missingDataNames(gaps.filter(({ guests }) => guests === undefined))];
+  return [...details, ...missingDataNames(gaps.filter((gap) => !countsUnreadGuests(gap)))];
 }

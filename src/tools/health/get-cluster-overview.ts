@@ -170,7 +170,7 @@ function buildOverview(
 }
 
 function suggestNextCalls(examination: Examination, problems: Problems): readonly Words[] {
-  const skippedJournal = examination.facts.journal.factGaps.some(({ skipped }) => skipped === 'spared');
+  const skippedJournal = examination.facts.journal.factGaps.some(isLeftToCheckHealth);
   const cause = worstCause(problems);
   const detailsCall = cause && detailsCallFor(cause);
   return [
@@ -180,6 +180,10 @@ function suggestNextCalls(examination: Examination, problems: Problems): readonl
     ...optionalSteps(examination.verdict.findings),
     ...(problems.length === 0 && skippedJournal ? [JOURNAL_STEP] : []),
   ];
+}
+
+function isLeftToCheckHealth({ skipped }: Pick<CheckGap, 'skipped'>): boolean {
+  return skipped === 'spared';
 }
 
 function nodeLimitNotes(call: Call, nodeCount: number): readonly string[] {
@@ -219,10 +223,14 @@ function* shorterForms(overview: Overview, problems: Problems, context: RowConte
  */
 function selectOverviewGaps(examination: Examination): Gaps {
   const { verdict, outages } = examination;
-  const isPressing = (gap: CheckGap): boolean => gap.skipped === 'spared' || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
-  const checkGaps = outages.every(({ isLag }) => isLag) ? verdict.checkGaps : verdict.checkGaps.filter(isPressing);
+  const staysDuringOutage = (gap: CheckGap): boolean =>
+    isLeftToCheckHealth(gap) || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
+  // A lag only means that some data is a little old.
+  const hasOutage = outages.some(({ isLag }) => !isLag);
+  const checkGaps = hasOutage ? verdict.checkGaps.filter(staysDuringOutage) : verdict.checkGaps;
   const gaps = healthGaps({ ...examination, verdict: { ...verdict, checkGaps } });
   const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
+  // Whether the answer is complete depends on all gaps, including those dropped above.
   const { coverage } = healthGaps(examination);
   return withFallbackReason('check_health says why some data was not checked', { ...gaps, hidden, coverage });
 }
@@ -253,8 +261,10 @@ function describeGuests({ base, inventory }: Examination): string {
 
 function describeFigures(examination: Examination): readonly (string | false)[] {
   const { facts } = examination;
-  const failedTasks = facts.ended.data?.filter((task) => task.state === 'failed').length;
-  const isLowerBound = failedTasks !== 0 && facts.ended.factGaps.some(({ nodes }) => nodes === undefined);
+  const { data: endedTasks, factGaps: taskGaps } = facts.ended;
+  const failedTasks = endedTasks?.filter((task) => task.state === 'failed').length;
+  const hasClusterWideGap = taskGaps.some(({ nodes }) => nodes === undefined);
+  const isLowerBound = failedTasks !== 0 && hasClusterWideGap;
   const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
   return [
     describeNodes(examination),

@@ -48,8 +48,10 @@ export function areGapsEssential({ run }: HealthVerdict, question: CheckSelectio
 export function summarise(outcome: Outcome, problems: Problems, question: Question): Summary {
   const { verdict, outages } = outcome;
   const { sentence: gapSentence, isFailure = false } = summariseUnexpectedGaps(outcome, areGapsEssential(verdict, question));
-  const readFailure = isFailure && gapSentence;
-  const caveats = sentences([...lagSentences(outages), !isFailure && gapSentence]);
+  // The sentence about the gaps is either a failure, which rules out an all-clear, or a mere caveat.
+  const readFailure = isFailure ? gapSentence : undefined;
+  const gapCaveat = isFailure ? undefined : gapSentence;
+  const caveats = sentences([...lagSentences(outages), gapCaveat]);
   const outageTexts = outageSentences(outages);
   if (verdict.run.length === 0) {
     const nothingRan = verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked';
@@ -91,11 +93,12 @@ function quorumRiskSentence(problems: Problems): string | undefined {
  * @param isComplete true if there are only expected gaps
  */
 function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Question, isComplete: boolean): string {
-  // A guest that has failed in the last day gets no all-clear, even if the finding is only for information.
+  // A journal finding on the requested guest means that it failed in the last day, so even an `info` prevents the all-clear.
   const journalFinding =
     question.vmid === undefined ? undefined : infos.find(({ check }) => journalChecks.some(({ id }) => id === check.id));
   const info = namesChecks(question) ? infos[0] : journalFinding;
   if (info !== undefined) return `For information: ${sentenceAbout(info, question)}`;
+  // Warnings can exist here if `severity=critical` has hidden them.
   const hasWarnings = verdict.findings.some(({ severity }) => severity === 'warning');
   if (hasWarnings) return `Nothing critical found${isComplete ? '' : ' in what could be checked'}, but there are warnings`;
   if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';
@@ -110,7 +113,9 @@ function describeScope({ run }: HealthVerdict, question: Question): string {
   const checks = namesChecks(question) ? inSentence(run.map(shortId), 'or', MAX_NAMED) : '';
   const areas = inSentence(area, 'or', MAX_NAMED);
   const place = guest ?? node;
-  return [checks ? ` by check ${checks}` : areas && ` by the checks for ${areas}`, place && ` on ${place}`].join('');
+  const onPlace = place ? ` on ${place}` : '';
+  if (checks !== '') return ` by check ${checks}${onPlace}`;
+  return areas === '' ? onPlace : ` by the checks for ${areas}${onPlace}`;
 }
 
 /** `2 critical, 1 warning, 3 accepted`. Empty if there is nothing to count. */

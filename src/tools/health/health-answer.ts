@@ -10,7 +10,6 @@ import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
 import { adviceFor } from '../../findings/advice.ts';
 import { linkedChecks, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
-import { titleOf } from '../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { rankOf } from '../../findings/severity.ts';
 import { isReportedElsewhere, uncheckedRows, withFallbackReason } from '../../health/run/check-gaps.ts';
@@ -109,6 +108,7 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
   const isDetailed = namesChecks(options);
   // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
   const foldsIntoCauses = !picksColumns && !isDetailed;
+  // A group holds the findings of one check. A problem is a cause together with the findings that follow from it.
   const groups = groupsOf(verdict.findings, minimum);
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
@@ -134,8 +134,9 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
       ignored: options.ignored === true ? acceptedRows(verdict) : undefined,
     },
     inText: {
-      ...(splitsByObject && { findings: paged(explainedRows(splitGroupsByObject(groups), context, titleOf), options) }),
-      // The Hidden lines name what a missing privilege hides, so this table needn't repeat it.
+      ...(splitsByObject && { findings: paged(explainedRows(splitGroupsByObject(groups), context, 'titles'), options) }),
+      // The text has this table only if the call named its checks, or none ran. Gaps for lack of a privilege (`needs`) are
+      // left out, because the answer's "Hidden" lines name them.
       incomplete_checks: hasEssentialGaps
         ? uncheckedRows(incompleteChecks.filter(({ needs }) => needs === undefined))
         : undefined,
@@ -195,14 +196,15 @@ function* shorterForms(answer: HealthAnswer, problems: readonly FindingGroup<Pro
     inText: { ...answer.inText, findings: paged(rows, options) },
     notes: [...(rows.length < problems.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
   });
-  yield withRows(textRows(problems, context, CELL_LIMITS[0]));
+  const [longestCellChars, secondLongestCellChars] = CELL_LIMITS;
+  yield withRows(textRows(problems, context, longestCellChars));
   yield withRows(textRows(problems, context, MAX_CELL_CHARS));
   const critical = problems.filter(({ severity }) => severity === 'critical');
   const warnings = problems.filter(({ severity }) => severity === 'warning');
   const isUnfiltered = options.severity === undefined && options.area === undefined;
   if (!isUnfiltered || critical.length + warnings.length === 0) return;
   // The last form is used if none fits. It has long cells again, because evidence is then worth more than a few characters.
-  for (const cellChars of [...CELL_LIMITS, CELL_LIMITS[1]]) {
+  for (const cellChars of [...CELL_LIMITS, secondLongestCellChars]) {
     const criticalRows = textRows(critical, context, Math.max(cellChars, MAX_CELL_CHARS));
     yield withRows([...criticalRows, ...textRows(warnings, context, cellChars)]);
   }

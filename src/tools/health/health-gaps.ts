@@ -18,16 +18,28 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { nameMissingData, type Outcome } from './gap-sentences.ts';
 
-/** @param hasEssentialGaps true if the call named its checks, or none could run. A table then says what each lacked. */
+const MAX_NAMES_PER_REASON = 3;
+const MAX_NAMES_PER_AGE = 2;
+
+const lacksPrivilege = ({ needs }: CheckGap): boolean => needs !== undefined;
+const isInapplicable = ({ skipped }: CheckGap): boolean => skipped === 'asked';
+const isLeftToCheckHealth = ({ skipped }: CheckGap): boolean => skipped === 'spared';
+
+/**
+ * Returns the answer's gaps: failed and refused reads, then the other unexpected gaps by reason, then the expected gaps.
+ *
+ * @param hasEssentialGaps true if the call named its checks, or none could run. A table then says what each check lacked,
+ * so only the failed and refused reads are returned.
+ */
 export function healthGaps({ gaps, verdict: { checkGaps } }: Outcome, hasEssentialGaps = false): Gaps {
   const reportedGaps = mergeGaps(gaps, summariseCheckGaps(checkGaps, hiddenDataText, gaps.hidden));
   if (hasEssentialGaps) return reportedGaps;
   const unexplained = checkGaps.filter((gap) => isUnexpectedGap(gap) && !isReportedElsewhere(gap));
   const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, group]) => {
-    const names = inSentence(nameMissingData(group), 'and', 3);
+    const names = inSentence(nameMissingData(group), 'and', MAX_NAMES_PER_REASON);
     return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
   });
-  const expectedGaps = checkGaps.filter((gap) => !isUnexpectedGap(gap) && gap.skipped !== 'asked');
+  const expectedGaps = checkGaps.filter((gap) => !isUnexpectedGap(gap) && !isInapplicable(gap));
   return mergeGaps(reportedGaps, ...reasons, { ...NO_GAPS, expectedGaps: describeExpectedGaps(expectedGaps) });
 }
 
@@ -50,8 +62,8 @@ export function healthGapFields(
 }
 
 function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly ExpectedGap[] {
-  const leftToFullCheck = unique(expectedGaps.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
-  const programLimits = expectedGaps.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
+  const leftToFullCheck = unique(expectedGaps.filter(isLeftToCheckHealth).flatMap(({ what = [] }) => what));
+  const programLimits = expectedGaps.filter((gap) => !lacksPrivilege(gap) && !isLeftToCheckHealth(gap));
   // Everything that is hidden for lack of VM.Config.Options follows from the guest's settings, so only those are named.
   const deniedGaps = expectedGaps.flatMap((gap) => {
     if (gap.needs === undefined) return [];
@@ -79,11 +91,12 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
 
 /** Names the missing data, and adds the reason only if nothing else says which part is missing. */
 function describeMissingData(gap: CheckGap): string {
-  const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
+  const { skipped, what = INVENTORY, why, isUnread: isWhollyMissing, nodes, places } = gap;
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
-  const needsNoReason = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
-  if (!needsNoReason) return `${what} (${why})`;
-  return isUnread ? what : `${what} (partly)`;
+  const isOnCertainNodes = nodes !== undefined;
+  const isNormallyUnreadable = skipped === 'unable' && what !== UNKNOWN_RULES;
+  if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : `${what} (partly)`;
+  return `${what} (${why})`;
 }
 
 /** Why the journal is closed to this call, if its checks would have read it. */
@@ -106,7 +119,7 @@ export function journalGapRows(examination: Examination) {
 /** Says how old the data from the cache is. */
 export function ageNote(cachedData: readonly ReusedData[]): readonly string[] {
   const ages = [...groupBy(cachedData, ({ age }) => age > RECENT_S)].map(([isOld, group]) => {
-    const what = inSentence([...new Set(group.flatMap(({ what }) => what ?? []))], 'and', 2);
+    const what = inSentence([...new Set(group.flatMap(({ what }) => what ?? []))], 'and', MAX_NAMES_PER_AGE);
     const age = formatDuration(Math.max(...group.map(({ age }) => age)));
     return `${what} up to ${age} ago${isOld ? ' (deep=true reads them again)' : ''}`;
   });

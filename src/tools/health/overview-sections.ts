@@ -152,8 +152,10 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
  * Whether a node's pvestatd is silent or late. The node can then list tasks that have ended, because it is pvestatd that
  * closes the entry of a worker that has died.
  */
-function hasStaleReports({ reports, reportedAgo }: Node): boolean {
-  return !reports || reportedAgo !== undefined;
+function hasStaleReports(node: Node): boolean {
+  const isSilent = !node.reports;
+  const isLate = node.reportedAgo !== undefined;
+  return isSilent || isLate;
 }
 
 function truncateList(items: readonly string[]): readonly string[] | undefined {

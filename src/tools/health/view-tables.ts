@@ -140,21 +140,30 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
   };
 }
 
-/** Lists the data that the checks lacked, one row per cause. Failed nodes are left out: the answer's problems name them. */
+/** Returns the kind of error if the read failed. Undefined if it lacked a privilege (`needs`) or was skipped. */
+function findErrorKind({ kind, needs, skipped }: CheckGap): CheckGap['kind'] {
+  return needs === undefined && skipped === undefined ? kind : undefined;
+}
+
+/** Whether a node is down, or a read failed on particular nodes. */
+function isNodeProblem(gap: CheckGap): boolean {
+  return gap.isDown === true || (gap.nodes !== undefined && findErrorKind(gap) !== undefined);
+}
+
+/** Lists the data that the checks lacked, one row per cause. Failed nodes are left out: the answer reports them elsewhere. */
 export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
-  const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: CheckGap): boolean =>
-    isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
   const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   const causeOf = ({ needs, why }: CheckGap): string => (needs === undefined ? String(why) : privilegesText(needs));
   return [...groupBy(gaps, causeOf).values()].map((sameCause) => {
-    const [{ needs, why, kind, skipped }] = sameCause;
+    const [firstGap] = sameCause;
+    const { needs, why } = firstGap;
     const collect = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
     return {
       what: collect(({ what = [] }) => what),
       why: String(why),
-      kind: needs === undefined && skipped === undefined ? kind : undefined,
+      kind: findErrorKind(firstGap),
       storages: collect(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
       privilege: needs && privilegesText(needs),
       paths: collect((gap) => gap.needs?.path ?? []),

@@ -19,7 +19,7 @@ const MAX_NAMED = 3;
 
 /** If a boot followed an abrupt end, appends the tasks of the node's last minutes to the event's text. */
 export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): TimelineEvent {
-  const lastTasks = boot.after === 'abrupt' ? tasksBefore(boot, tasks) : [];
+  const lastTasks = followsAbruptEnd(boot) ? tasksBefore(boot, tasks) : [];
   if (lastTasks.length === 0) return boot;
   const descriptions = lastTasks.map(
     (task) => `${describeTask(task)} (${formatDuration(Math.max(0, wentDownAt(boot) - (task.start ?? 0)))} earlier)`,
@@ -29,8 +29,12 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
 
 /** Returns sentences about what the abrupt ends share: their time, an expired watchdog, or a preceding task. */
 export function describeAbruptEndPatterns(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
-  const boots = events.filter(({ after }) => after === 'abrupt');
+  const boots = events.filter(followsAbruptEnd);
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
+}
+
+function followsAbruptEnd({ after }: TimelineEvent): boolean {
+  return after === 'abrupt';
 }
 
 /** Returns the time of the node's last journal line before the boot or, failing that, of the boot. */
@@ -64,21 +68,21 @@ function togetherClause(boots: readonly TimelineEvent[]): readonly string[] {
   const groups = boots.map((boot) => boots.filter((other) => wentDownTogether(boot, other)));
   const together = groups.find((group) => nodesOf(group).length > 1);
   if (together === undefined) return [];
-  // Only the journal tells when a node went down.
-  const verb = together.every(({ lastSeen }) => lastSeen !== undefined) ? 'went down' : 'booted';
+  const areEndTimesKnown = together.every(({ lastSeen }) => lastSeen !== undefined);
+  const verb = areEndTimesKnown ? 'went down' : 'booted';
   return [`${inSentence(nodesOf(together), 'and', MAX_NAMED)} ${verb} within minutes of each other`];
 }
 
+/** Whether the event's first or last line was logged on the boot's node at about the time when it went down. */
+function coincidesWithEnd({ node, time, lines }: TimelineEvent, boot: TimelineEvent): boolean {
+  return node === boot.node && [time, lines?.last ?? time].some((at) => Math.abs(wentDownAt(boot) - at) <= SAME_OUTAGE_S);
+}
+
+/** Names the nodes whose watchdog expired as they went down. Says nothing after a fencing, whose own text names the watchdog. */
 function watchdogClause(boots: readonly TimelineEvent[], events: readonly TimelineEvent[]): readonly string[] {
-  // The clause about a fencing names its watchdog.
   if (events.some(({ fencing }) => fencing !== undefined)) return [];
   const expiries = events.filter(({ lines }) => lines?.fault === 'watchdog');
-  const fencedBoots = boots.filter((boot) =>
-    expiries.some(
-      ({ node, time, lines }) =>
-        node === boot.node && [time, lines?.last ?? time].some((at) => Math.abs(wentDownAt(boot) - at) <= SAME_OUTAGE_S),
-    ),
-  );
+  const fencedBoots = boots.filter((boot) => expiries.some((expiry) => coincidesWithEnd(expiry, boot)));
   const share = fencedBoots.length === boots.length ? '' : ` before ${fencedBoots.length} of the ${boots.length} abrupt ends`;
   return fencedBoots.length === 0
     ? []
@@ -87,15 +91,18 @@ function watchdogClause(boots: readonly TimelineEvent[], events: readonly Timeli
 
 /** Names the tasks that preceded the most abrupt ends, provided that they preceded several, and more than half. */
 function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
-  // One power cut is one coincidence, however many nodes it takes down.
-  if (boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)))) return [];
+  // One power cut shows no pattern, however many nodes it takes down.
+  const isSingleOutage = boots.every((boot) => boots.every((other) => wentDownTogether(boot, other)));
+  if (isSingleOutage) return [];
   const nodes = nodesOf(boots);
-  const runs = tasks.filter(({ node }) => nodes.includes(node));
+  const nodeTasks = tasks.filter(({ node }) => nodes.includes(node));
+  const countRuns = (name: string): number => nodeTasks.filter((task) => describeTask(task) === name).length;
+  // A task's name occurs here once for each end that it preceded.
   const names = boots.flatMap((boot) => tasksBefore(boot, tasks).map(describeTask));
   const recurringTasks = [...groupBy(names, (name) => name)]
-    .map(([name, { length: ends }]) => ({ name, ends }))
+    .map(([name, occurrences]) => ({ name, ends: occurrences.length }))
     .filter(({ ends }) => ends > 1 && ends > boots.length / 2)
-    .filter(({ name, ends }) => runs.filter((task) => describeTask(task) === name).length <= ends * MAX_RUNS_PER_END);
+    .filter(({ name, ends }) => countRuns(name) <= ends * MAX_RUNS_PER_END);
   const maxEnds = Math.max(0, ...recurringTasks.map(({ ends }) => ends));
   if (maxEnds === 0) return [];
   const taskNames = recurringTasks.filter(({ ends }) => ends === maxEnds).map(({ name }) => name);

@@ -29,34 +29,39 @@ export interface KnownBoots {
  * @param readAt when the uptime was read, by the cluster's clock, in seconds since the epoch
  */
 export function nodeBootEvents({ node, status, uptime }: Node, knownBoots: KnownBoots, readAt: number): readonly TimelineEvent[] {
-  const events: TimelineEvent[] = [];
-  const addBoot = (time: number, after: Boot['after'], words: string, logged?: Boot): void => {
-    const { wasQuiet, lastSeen, askedBy } = logged ?? {};
-    const isForced = askedBy !== undefined && (askedBy.fault !== undefined || askedBy.family === 'power');
-    const name = isForced ? problemName(askedBy) : undefined;
-    const what = `node ${node} ${words}`;
-    events.push({
-      time,
-      source: 'boot',
-      grade: BOOT_GRADES[after],
-      node,
-      vmid: undefined,
-      what,
-      name,
-      after,
-      wasQuiet,
-      lastSeen,
-    });
-  };
-  const isUnrecorded = (time: number): boolean => events.every((event) => Math.abs(event.time - time) > SAME_BOOT);
-  const hasCrashed = ({ time }: Boot): boolean => knownBoots.crashes.some((crash) => Math.abs(crash - time) <= SAME_BOOT);
-  // A journal that is kept in memory has nothing from before a boot, so a crash is then taken from the task list.
-  for (const boot of knownBoots.logged)
-    if (boot.lastSeen !== undefined || !hasCrashed(boot)) addBoot(boot.time, boot.after, bootText(boot), boot);
-  for (const time of knownBoots.crashes.filter(isUnrecorded)) addBoot(time, 'abrupt', 'started, with no shutdown task before');
-  const lastBootTime = status === 'online' && uptime !== undefined ? Math.round(readAt - uptime) : undefined;
-  if (lastBootTime !== undefined && isUnrecorded(lastBootTime)) addBoot(lastBootTime, 'unknown', 'started');
-  return events;
+  const { logged, crashes } = knownBoots;
+  // A journal that is kept in memory has no line from before a boot (`lastSeen`), so the task list knows a crash better.
+  const isBetterKnownFromTasks = ({ time, lastSeen }: Boot): boolean =>
+    lastSeen === undefined && crashes.some((crash) => isSameBoot(crash, time));
+  const fromJournal = logged
+    .filter((boot) => !isBetterKnownFromTasks(boot))
+    .map((boot) => toBootEvent(node, boot, bootText(boot)));
+  const fromTasks = crashes
+    .filter((time) => !hasBootAt(fromJournal, time))
+    .map((time) => toBootEvent(node, { time, after: 'abrupt' }, 'started, with no shutdown task before'));
+  const events = [...fromJournal, ...fromTasks];
+
+  if (status !== 'online' || uptime === undefined) return events;
+  const lastBootTime = Math.round(readAt - uptime);
+  if (hasBootAt(events, lastBootTime)) return events;
+  return [...events, toBootEvent(node, { time: lastBootTime, after: 'unknown' }, 'started')];
+}
+
+function isSameBoot(time: number, otherTime: number): boolean {
+  return Math.abs(time - otherTime) <= SAME_BOOT;
+}
+
+function hasBootAt(boots: readonly TimelineEvent[], time: number): boolean {
+  return boots.some((boot) => isSameBoot(boot.time, time));
+}
+
+function toBootEvent(node: string, boot: Pick<Boot, 'time' | 'after'> & Partial<Boot>, words: string): TimelineEvent {
+  const { time, after, wasQuiet, lastSeen, askedBy: shutdownTrigger } = boot;
+  const wasShutdownForced =
+    shutdownTrigger !== undefined && (shutdownTrigger.fault !== undefined || shutdownTrigger.family === 'power');
+  const name = wasShutdownForced ? problemName(shutdownTrigger) : undefined;
+  const what = `node ${node} ${words}`;
+  return { time, source: 'boot', grade: BOOT_GRADES[after], node, vmid: undefined, what, name, after, wasQuiet, lastSeen };
 }
 
 /** Guests that start on the same node within this many seconds of each other are reported as one event. */

@@ -101,8 +101,9 @@ function countRowsThatFit(timeline: FullTimeline, { maxChars, minRows, maxRows }
     shorterForms.push({ sections: answer.sections, ...keepTopRows(timeline, count) });
   const longestForm = { ...answer, ...keepTopRows(timeline, maxRows), shorter: () => shorterForms };
   const chosenForm = shortenedTo(maxChars, output, longestForm, nowMs);
-  // The index is -1 if the longest form fits.
-  const droppedRows = shorterForms.findIndex((form) => form.inText === chosenForm.inText) + 1;
+  // `shortenedTo` returns a copy, so the form that it chose is recognised by its `inText` object.
+  const chosenIndex = shorterForms.findIndex((form) => form.inText === chosenForm.inText);
+  const droppedRows = chosenIndex === -1 ? 0 : chosenIndex + 1;
   return maxRows - droppedRows;
 }
 
@@ -153,24 +154,40 @@ function prioritiseEvents(events: readonly TimelineEvent[], incidents: readonly 
   const latestBoots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, RECENT_INCIDENT_ROWS);
   const orderedIncidents = [...topIncident, ...latestIncidents, ...latestBoots, ...alternateSources(newestFirst)];
 
-  const infos = events.filter(({ grade }) => grade === 'info').reverse();
-  const incidentByInfo = incidentByEvent(infos, incidents);
-  const infosOf = (incident: Incident) => infos.filter((info) => incidentByInfo.get(info) === incident);
-  const context = interleave([...topIncident, ...latestBoots].map(infosOf));
-  // Only events from the journal have a `place`: their rank among their node's lines.
-  const journalInfos = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
-  const otherInfos = infos.filter(({ place }) => place === undefined);
-  const packageUpdates = infos.filter(({ source }) => source === 'update');
-
   // An event that is in several of these lists keeps its first position.
   const order = new Set([
     ...orderedIncidents.map(mainEventOf),
     ...findErrorsNeedingRows(incidents),
-    ...interleave([...incidents.map(otherEventsOf), journalInfos.filter(isStriking), context, packageUpdates]),
-    ...interleave([journalInfos, otherInfos]).filter(({ isRoutine }) => !isRoutine),
-    ...infos,
+    ...prioritiseBackground(events, incidents, [...topIncident, ...latestBoots]),
   ]);
   return [...order];
+}
+
+/**
+ * Orders the events that only give background: the incidents' lesser events, and the info events. The result has duplicates.
+ *
+ * @param keyIncidents the incidents whose info events count as notable
+ */
+function prioritiseBackground(
+  events: readonly TimelineEvent[],
+  incidents: readonly Incident[],
+  keyIncidents: readonly Incident[],
+): readonly TimelineEvent[] {
+  const infos = events.filter(({ grade }) => grade === 'info').reverse();
+  const incidentByInfo = incidentByEvent(infos, incidents);
+  const infosOf = (incident: Incident) => infos.filter((info) => incidentByInfo.get(info) === incident);
+  // Only events from the journal have a `place`: their rank among their node's lines.
+  const journalInfos = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
+  const otherInfos = infos.filter(({ place }) => place === undefined);
+
+  const notable = interleave([
+    ...incidents.map(otherEventsOf),
+    journalInfos.filter(isStriking),
+    interleave(keyIncidents.map(infosOf)),
+    infos.filter(({ source }) => source === 'update'),
+  ]);
+  const nonRoutine = interleave([journalInfos, otherInfos]).filter(({ isRoutine }) => !isRoutine);
+  return [...notable, ...nonRoutine, ...infos];
 }
 
 /** Takes each source's most important incident, then each one's second, and so on, so that no noisy source crowds out the rest. */

@@ -19,6 +19,8 @@ const MIN_REGULAR_PAUSES = 3;
 const MIN_REGULAR_SHARE = 0.75;
 /** Shorter pauses are ignored, because one occasion, such as a log-in, logs several lines in quick succession. */
 const SHORTEST_PAUSE_S = 5;
+/** A pause is regular if it is within a tenth of the median. */
+const PAUSE_TOLERANCE_DIVISOR = 10;
 
 type Lines = readonly [FoundLine, ...FoundLine[]];
 
@@ -38,12 +40,11 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
 export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
   const exactGroups = groupBy(lines, (line) => groupKey(line, comparableText(line)));
   if (exactGroups.size <= MAX_EXACT_GROUPS) return toEvents(node, exactGroups);
-  // Faults are kept apart, because a number alone can make a line a fault: `active with 1 out of 2 mirrors`.
+  // Lines of one `kind` differ only in their numbers. Those that report a fault are kept apart from those that don't, because
+  // a number alone can make the difference: `active with 1 out of 2 mirrors`.
   const faultLines = new Set([...exactGroups.values()].filter(([line]) => faultOf(line) !== undefined).flat());
-  return toEvents(
-    node,
-    groupBy(lines, (line) => groupKey(line, `${faultLines.has(line)} ${line.kind}`)),
-  );
+  const similarGroups = groupBy(lines, (line) => groupKey(line, `${faultLines.has(line)} ${line.kind}`));
+  return toEvents(node, similarGroups);
 }
 
 function toEvents(node: string, groups: ReadonlyMap<string, Lines>): readonly FoundEvent[] {
@@ -84,14 +85,15 @@ function describeLines(lines: Lines): string {
   const [{ program, text, time }] = lines;
   const end = lastListedTime(lines);
   const words = comparableText(lines[0]);
-  const lastValue = end > time ? changedValue(text, lines.at(-1)?.text) : undefined;
+  const isOldestFirst = end > time;
+  const lastValue = isOldestFirst ? changedValue(text, lines.at(-1)?.text) : undefined;
   const span = Math.abs(end - time);
   const remarks = [
     ...(text === undefined || lines.length === 1 ? [] : [`${lines.length} times`]),
     ...(lines.some((line) => comparableText(line) !== words) ? ['with other numbers'] : []),
     ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
     ...describeRhythm(lines, span),
-    ...(span < 1 ? [] : [`${end > time ? 'last' : 'first'} at ${isoTime(end)}`]),
+    ...(span < 1 ? [] : [`${isOldestFirst ? 'last' : 'first'} at ${isoTime(end)}`]),
   ];
   const line = `${program}: ${text ?? `${counted(lines.length, 'line')}, not quoted`}`;
   return remarks.length === 0 ? line : `${line} (${remarks.join(', ')})`;
@@ -103,7 +105,7 @@ function describeRhythm(lines: Lines, span: number): readonly string[] {
     .map(({ time }, at) => Math.abs(time - (lines[at - 1]?.time ?? time)))
     .filter((pause) => pause >= SHORTEST_PAUSE_S);
   const medianPause = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
-  const regularPauses = pauses.filter((pause) => Math.abs(pause - medianPause) <= medianPause / 10);
+  const regularPauses = pauses.filter((pause) => Math.abs(pause - medianPause) <= medianPause / PAUSE_TOLERANCE_DIVISOR);
   const hasRhythm = regularPauses.length >= MIN_REGULAR_PAUSES && sum(regularPauses) > span * MIN_REGULAR_SHARE;
   return hasRhythm ? [`about every ${formatDuration(medianPause)}`] : [];
 }

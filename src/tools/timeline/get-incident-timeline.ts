@@ -108,11 +108,12 @@ export const getIncidentTimeline = defineTool({
       notes: [...periodNotes, ...notes],
       next: suggestNextCalls(analysis, args, serverSteps, events),
     };
-    const answer =
-      cursor === undefined
-        ? { ...firstPage, inView: whatWasRead(sources, inventory, query, gaps, { title, notes }) }
-        : { ...firstPage, sections: tables };
-    if (args.severity !== undefined || limit !== undefined) return answer;
+    const isFirstPage = cursor === undefined;
+    const answer = isFirstPage
+      ? { ...firstPage, inView: whatWasRead(sources, inventory, query, gaps, { title, notes }) }
+      : { ...firstPage, sections: tables };
+    const callerChoosesRows = args.severity !== undefined || limit !== undefined;
+    if (callerChoosesRows) return answer;
 
     // Every page is shortened as the first one is, so that they show the same events.
     const { shown, ...brief } = shortenTimeline(firstPage, events, incidents, firstAskedAt * 1000);
@@ -153,7 +154,7 @@ function tasksWithEvents({ sources, events }: Analysis) {
 /** Returns the headline, the subline and the page's title. */
 function summarise({ query, sources, gaps, events, incidents, otherProblems }: Analysis) {
   const { digests, metrics, tasks = [] } = sources;
-  // These journals were read in full, but begin within the period.
+  // These journals were read in full, but begin within the period. `journalStart` says so, and their gaps are taken out.
   const shortJournals = digests.filter((digest) => digest.isWhole && digest.from > query.from);
   return timelineLines(events, query, {
     incidents,

@@ -1,6 +1,6 @@
 /**
- * Turns observations about the metrics of a node or guest into events. An observation is either a change in a series, such
- * as a CPU peak, or a stretch without measurements.
+ * Turns observations about the metrics of a node or guest (the target) into events. An observation is either a *change* in a
+ * series, such as a CPU peak, or a *silence*: a stretch without measurements. A change of the kind `rhythm` recurs regularly.
  */
 
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -42,35 +42,52 @@ export function historyEvents(history: History, span: Period, circumstances: Cir
   return observe(points, target.kind, span).map((observation) => toEvent(observation, history, span, relevant));
 }
 
+function isChange(observation: Observation): boolean {
+  return 'series' in observation;
+}
+
 function toEvent(observation: Observation, history: History, span: Period, circumstances: Circumstances): TimelineEvent {
-  const { target, ofNode: nodePoints = [] } = history;
-  const { tasks, logged } = circumstances;
+  const { target } = history;
   const vmid = target.kind === 'guest' ? target.vmid : undefined;
-  const isChange = 'series' in observation;
-  const candidateTasks = isChange ? tasks : tasks.filter((task) => stopsTarget(task, target));
-  const task = leadingTask({ observation, target, tasks: tasksAt(observation, target, candidateTasks) });
-  const isExplainedStop = !isChange && (task !== undefined || matchesOutage(observation, vmid, circumstances));
-
-  const start = eventStart(observation, span);
-  // Metrics are only as precise as their interval. Use the time of a problem logged within it, so that no effect precedes its cause.
-  const cause = logged.find(({ time }) => time >= start && time <= start + observation.interval);
-  const beganAt = cause?.time ?? start;
-
-  const subject = vmid === undefined ? target.node : `guest ${vmid}`;
-  const host = isChange || observation.isFirst ? undefined : hostAt(nodePoints, observation);
-  const description = circumstancesText({ observation, target, host, tasks: undefined });
+  const task = findExplainingTask(observation, target, circumstances.tasks);
+  const isExplainedSilence = !isChange(observation) && (task !== undefined || matchesOutage(observation, vmid, circumstances));
+  const beganAt = refineStart(observedStart(observation, span), observation.interval, circumstances.logged);
   const startRemark = beganAt < span.from ? earlierText(observation) : '';
   const taskRemark = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
   return {
     time: Math.max(beganAt, span.from),
     source: 'metrics',
-    grade: isExplainedStop ? 'info' : gradeOf(observation, target),
+    grade: isExplainedSilence ? 'info' : gradeOf(observation, target),
     node: target.node,
     vmid,
-    what: `${isChange ? '' : 'metrics of '}${subject}: ${description}${startRemark}${taskRemark}`,
+    what: `${describeObservation(observation, history)}${startRemark}${taskRemark}`,
     name: observationName(observation),
     isRoutine: observation.kind === 'rhythm',
   };
+}
+
+/** Picks a task that ran at the time. Any task can explain a change, but only one that stops the target explains a silence. */
+function findExplainingTask(observation: Observation, target: MetricsTarget, tasks: readonly Task[]): Task | undefined {
+  const candidates = isChange(observation) ? tasks : tasks.filter((task) => stopsTarget(task, target));
+  return leadingTask({ observation, target, tasks: tasksAt(observation, target, candidates) });
+}
+
+/**
+ * Moves a start to the time of a problem that was logged in the same measuring interval. Metrics are only as precise as that
+ * interval, so an effect could otherwise be listed before its cause.
+ */
+function refineStart(start: number, interval: number, loggedProblems: readonly TimelineEvent[]): number {
+  const problem = loggedProblems.find(({ time }) => time >= start && time <= start + interval);
+  return problem?.time ?? start;
+}
+
+/** Says what was observed. For a silence after earlier measurements, adds what the node's own metrics show of that time. */
+function describeObservation(observation: Observation, { target, ofNode: nodePoints = [] }: History): string {
+  const subject = target.kind === 'guest' ? `guest ${target.vmid}` : target.node;
+  const isSilence = !('series' in observation);
+  const nodeState = isSilence && !observation.isFirst ? hostAt(nodePoints, observation) : undefined;
+  const description = circumstancesText({ observation, target, host: nodeState, tasks: undefined });
+  return isSilence ? `metrics of ${subject}: ${description}` : `${subject}: ${description}`;
 }
 
 /** Whether the observation ends as the node boots, or begins as the guest goes down. Both are graded in events of their own. */
@@ -81,17 +98,24 @@ function matchesOutage(observation: Observation, vmid: number | undefined, { nod
   );
 }
 
-function eventStart(observation: Observation, span: Period): number {
-  const { kind, isFirst, isOngoing, to } = observation;
-  // All that is known of the time before a history's first measurement is when it ended.
-  if (kind === 'gap' && isFirst && !isOngoing && to <= span.to) return to;
-  const [first] = observation.kind === 'rhythm' ? during(observation.times, span) : [];
-  return (first ?? observation).from;
+/** Whether the observation is the silence before a history's first measurement. Only its end is known. */
+function precedesFirstMeasurement({ kind, isFirst }: Observation): boolean {
+  return kind === 'gap' && isFirst === true;
 }
 
-function earlierText({ kind, from, isFirst }: Observation): string {
-  const needsNoStartTime = kind === 'rhythm' || (kind === 'gap' && isFirst);
-  return needsNoStartTime ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
+/** Dates an observation to its start, or to its end if only that is known. A rhythm gets its first time in the period. */
+function observedStart(observation: Observation, span: Period): number {
+  const hasEndedInPeriod = !observation.isOngoing && observation.to <= span.to;
+  if (precedesFirstMeasurement(observation) && hasEndedInPeriod) return observation.to;
+  if (observation.kind !== 'rhythm') return observation.from;
+  const [firstInPeriod] = during(observation.times, span);
+  return (firstInPeriod ?? observation).from;
+}
+
+function earlierText(observation: Observation): string {
+  const { kind, from, isFirst: beginsWithHistory } = observation;
+  if (kind === 'rhythm' || precedesFirstMeasurement(observation)) return '';
+  return `; it began before this period, ${beginsWithHistory ? 'by' : 'at'} ${minuteOf(from)}`;
 }
 
 interface PeakToCompare {
@@ -119,6 +143,7 @@ function endsAtBoot({ from, to, interval }: Observation, boot: number): boolean 
 
 function gradeOf(observation: Observation, target: MetricsTarget): Grade {
   if (!observation.isSevere || observation.kind === 'rhythm') return 'info';
+  if (isChange(observation)) return 'warning';
   // A guest's silence is only a warning, because the guest may have been shut down from inside.
-  return 'series' in observation || target.kind === 'guest' ? 'warning' : 'error';
+  return target.kind === 'guest' ? 'warning' : 'error';
 }

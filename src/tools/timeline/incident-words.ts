@@ -1,6 +1,7 @@
 /**
  * Words an incident's name, title and reason, and lists what it affected. An incident is a group of related events; its
- * `lead` is the most informative of them.
+ * `lead` is the most informative of them. An event from the journal has `lines`, and `lines.fault` is set if those report a
+ * known kind of failure.
  */
 
 import type { LineGroup } from '../../logs/digest.ts';
@@ -56,6 +57,7 @@ export function incidentTitle(incident: Incident): string {
   const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
   if (fencing !== undefined) return `Node ${fencing.node} was ${fencing.isLogged ? '' : 'probably '}fenced`;
   if (boot?.after !== undefined) {
+    // A boot leads its incident if no problem preceded it. Its own `name` then says what forced the shutdown, if anything did.
     const cause = boot === lead ? boot.name : causeName(incident);
     return `Node ${boot.node} ${BOOT_VERBS[boot.after]}${cause === undefined ? '' : `, after ${cause}`}`;
   }
@@ -84,7 +86,8 @@ function nameAffectedPart({ lead }: Incident, { family, program, names, example 
   const [storage] = lead.storages ?? [];
   if (storage !== undefined) return `storage ${storage.storage}`;
   if (family === 'systemd') return SYSTEMD_UNIT.exec(example)?.[0] ?? program;
-  if (program !== 'ceph-osd') return program === 'kernel' ? (names[0] ?? 'the kernel') : program;
+  if (program === 'kernel') return names[0] ?? 'the kernel';
+  if (program !== 'ceph-osd') return program;
   // An OSD's line begins with its name (`osd.3`), or contains its directory (`/osd/ceph-3`).
   const osd = /(?:^osd\.|\/osd\/ceph-)(\d+)/.exec(example)?.[1];
   return osd === undefined ? 'a Ceph OSD' : `Ceph's osd.${osd}`;
@@ -95,7 +98,8 @@ export function incidentReason(incident: Incident): string {
   const { lead, boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined);
   if (fencing !== undefined) return [fencing.what, ...loggedBefore(lead)].join('; ');
-  return (boot === undefined ? lead.reason : undefined) ?? incidentText(incident);
+  if (boot !== undefined) return incidentText(incident);
+  return lead.reason ?? lead.what;
 }
 
 function loggedBefore({ lines }: TimelineEvent): readonly string[] {
@@ -118,6 +122,6 @@ export function devicesIn(events: readonly TimelineEvent[]): readonly string[] {
     const unit = family === 'systemd' ? SYSTEMD_UNIT.exec(example)?.[0] : undefined;
     return unit === undefined ? [...names, ...namesInSimilarLines] : [unit, ...namesInSimilarLines];
   });
-  // corosync's `host: 2` and `link: 0` mean nothing outside their lines.
+  // Drop names such as corosync's `host: 2` and `link: 0`, which mean nothing outside their lines.
   return unique(names).filter((name) => !name.includes(': '));
 }

@@ -112,22 +112,19 @@ function isLogIn({ program, level, example = '' }: LineGroup): boolean {
 export function narrowDigestToGuest(digest: NodeDigest, focus: GuestInFocus): FocusedDigest {
   const { guest, subject, wasThere } = focus;
   const linesByRelation = linesAboutGuest(digest, subject);
-  const { own: guestLines, ofNode: nodeLines, chronic } = linesByRelation;
-  const guestJournal = guestJournalIn(digest, linesByRelation, buildGuestPast(digest, focus, guestLines));
-  const { own: guestProblems, below: dependencyProblems, ofBoot: bootProblems, nearby: coincidingLines } = guestJournal;
+  const { ofNode: nodeLines, chronic } = linesByRelation;
   const nodeProblems = problemLinesIn(nodeLines);
   // A boot counts if the guest was there when the node went down, which `lastSeen` dates if it is known.
   const boots = digest.boots.filter(({ time, lastSeen }) => wasThere(lastSeen ?? time));
+  const shownByGetGuest = selectAsGetGuest(digest, focus, linesByRelation);
 
-  // Most significant first. A group can be in several of these lists.
+  // Most significant first. A group can be in several of these lists; only its first position is kept below.
   const candidates = [
-    ...guestProblems,
-    ...dependencyProblems,
-    ...bootProblems,
+    ...shownByGetGuest.problems,
     ...boots.flatMap((boot) => problemsBeforeCrash(boot, nodeLines)),
-    ...coincidingLines,
+    ...shownByGetGuest.coincidingLines,
     ...nodeProblems.filter(canHitAnyGuest),
-    ...guestLines,
+    ...linesByRelation.own,
     ...(guest.type === 'qemu' ? nodeLines.filter(isOfUnknownVm) : []),
   ];
   const mayConcernGuest = ({ vmids, first, last }: LineGroup): boolean =>
@@ -138,6 +135,13 @@ export function narrowDigestToGuest(digest: NodeDigest, focus: GuestInFocus): Fo
     (group) => !keptByKey.has(groupKey(group)) && group.family !== 'mail' && mayConcernGuest(group),
   );
   return { ...digest, vmid: guest.vmid, boots, unusual, chronic, otherProblems };
+}
+
+/** Returns the groups that get_guest would show: the problems that concern the guest, and the lines logged around them. */
+function selectAsGetGuest(digest: NodeDigest, focus: GuestInFocus, linesByRelation: ReturnType<typeof linesAboutGuest>) {
+  const journal = guestJournalIn(digest, linesByRelation, buildGuestPast(digest, focus, linesByRelation.own));
+  const { own: guestProblems, below: dependencyProblems, ofBoot: bootProblems, nearby: coincidingLines } = journal;
+  return { problems: [...guestProblems, ...dependencyProblems, ...bootProblems], coincidingLines };
 }
 
 /** Works out when the guest had problems, and whether it stopped while none of its tasks was running. */

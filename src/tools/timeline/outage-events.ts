@@ -42,10 +42,12 @@ export function hangEvent(
 ): TimelineEvent {
   const { check, finding, severity } = found;
   const guestStorages = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
+  const hasIoError = guest.status === 'io-error';
   const usage = guestStorages.flatMap(({ storage, used, total }) => {
     const share = shareOf(used, total);
-    return share === undefined || guest.status !== 'io-error' ? [] : [`storage ${storage} is ${wholePercent(share)} used`];
+    return hasIoError && share !== undefined ? [`storage ${storage} is ${wholePercent(share)} used`] : [];
   });
+  const isStorageAtFault = hasIoError && guestStorages.length === 1;
   const when = lastActiveAt === undefined ? "it isn't known since when" : `it was last active at ${minuteOf(lastActiveAt)}`;
   const reason = [finding.evidence, ...usage, when].join('; ');
   return {
@@ -58,7 +60,7 @@ export function hangEvent(
     name: check.what,
     reason,
     outage: 'hung',
-    // A storage is known to be at fault only if the VM has an I/O error and uses no other.
-    storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || guestStorages.length > 1 })),
+    // `isOnlyNeeded` marks a storage that the VM uses, but that isn't known to be at fault.
+    storages: guestStorages.map((row) => ({ ...row, isOnlyNeeded: !isStorageAtFault })),
   };
 }

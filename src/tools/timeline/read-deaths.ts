@@ -47,7 +47,7 @@ export async function readDeaths(
   scope: Scope,
   digests: readonly NodeDigest[],
 ): Promise<Reading<readonly Death[]>> {
-  // A token that can't see a node's uptime can't see other users' tasks either, so "no task" would be a guess.
+  // Nodes whose uptime is hidden are skipped: the token can't see other users' tasks there, so "no task" would be a guess.
   const nodes = inventory.nodes.filter(
     ({ node, uptime }) => uptime !== undefined && (scope.node === undefined || node === scope.node),
   );
@@ -83,14 +83,14 @@ async function readLoggedDeaths(
   if (stops.length === 0) return withGaps([]);
   const taskList = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
   const { tasks: nodeTasks, answered: nodesAnswered, more: hasOlderTasks, keptSince } = taskList.data;
-  // "No task" can be said only of a time whose tasks were all read.
+  // "No task" can be said only of a time whose tasks were all read. If the node didn't answer, there is no such time.
   const oldestRead = hasOlderTasks ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;
-  const knownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
+  const oldestKeptByNode = keptSince.get(node) ?? 0;
+  const tasksKnownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, oldestKeptByNode);
   const deaths = stops.filter(({ end, guest }) => {
+    if (end.time <= tasksKnownSince) return false;
     const tasks = nodeTasks.filter((task) => taskVmid(task) === guest.vmid);
-    return (
-      end.time > knownSince && endedUnexpectedly(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to)
-    );
+    return endedUnexpectedly(end, { guest, tasks, nodeTasks, now: inventory.readAt, boot: undefined }, to);
   });
   return withGaps(
     deaths.map(({ guest, end }) => ({ guest, node, time: end.time })),
@@ -129,10 +129,10 @@ async function readDeathsFromMetrics(
     stops.map(({ guest }) => guest),
   );
   const why = `without the journal, only ${MAX_HISTORIES} of ${suspects.length} stopped guests were checked for a crash`;
+  const wasLastStarted = (stop: GuestStop): boolean =>
+    starts.data.some(({ guest, task }) => guest === stop.guest && isTaskType(task, 'start') && hasSucceeded(task));
   return withGaps(
-    stops.filter((end) =>
-      starts.data.some(({ guest, task }) => guest === end.guest && isTaskType(task, 'start') && hasSucceeded(task)),
-    ),
+    stops.filter(wasLastStarted),
     deniedAsHidden(histories.gaps, 'metrics'),
     starts,
     capGaps(suspects.length > MAX_HISTORIES, 'the other stopped guests', why),
@@ -157,5 +157,7 @@ function ranOnlyForBackup({ node, vmid }: Guest, activity: LastActivity, tasks: 
     const backedUpVmid = taskVmid(task);
     return backedUpVmid === undefined || backedUpVmid === vmid;
   });
-  return backups.some(({ start = 0, end = activity.from }) => start <= activity.first.to && activity.from <= end);
+  const firstIntervalEnd = activity.first.to;
+  const lastIntervalStart = activity.from;
+  return backups.some(({ start = 0, end }) => start <= firstIntervalEnd && (end === undefined || end >= lastIntervalStart));
 }

@@ -69,5 +69,6 @@ async function readOnNode(
   const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.list };
   const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
-  return withGaps(loggedGuest.data, network.expectedGaps !== undefined ? NO_GAPS : network, live, dependencies, loggedGuest);
+  const lacksAgent = network.expectedGaps !== undefined;
+  return withGaps(loggedGuest.data, lacksAgent ? NO_GAPS : network, live, dependencies, loggedGuest);
 }

@@ -66,12 +66,7 @@ export async function readHangs(
   const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
   const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
   const liveInventory = withLiveGuests(inventory, statuses.data);
-  const inScope = new Set(vms.map(({ vmid }) => vmid));
-  const suspects = liveInventory.guests
-    .filter((guest) => inScope.has(guest.vmid) && seemsToHang(guest, inventory.clockAhead))
-    .sort(
-      (a, b) => Number(POSSIBLY_DELIBERATE_STATES.includes(a.status)) - Number(POSSIBLY_DELIBERATE_STATES.includes(b.status)),
-    );
+  const suspects = findSuspects(vms, liveInventory.guests, inventory.clockAhead);
   const examined = suspects.slice(0, MAX_SUSPECTS);
   const readings = await Promise.all(
     examined.map((guest) => attemptReading(() => readHang(call, liveInventory, guest, from), { node: guest.node })),
@@ -88,6 +83,13 @@ export async function readHangs(
   );
 }
 
+/** Returns those of `vms` whose live state suggests a hang, with the possibly deliberate states last. */
+function findSuspects(vms: readonly Guest[], liveGuests: readonly Guest[], clockAhead: number): readonly Guest[] {
+  const vmids = new Set(vms.map(({ vmid }) => vmid));
+  const rank = ({ status }: Guest): number => (POSSIBLY_DELIBERATE_STATES.includes(status) ? 1 : 0);
+  return liveGuests.filter((guest) => vmids.has(guest.vmid) && seemsToHang(guest, clockAhead)).sort((a, b) => rank(a) - rank(b));
+}
+
 /**
  * Reads the VMs' live status in batches. Stops once `MAX_SUSPECTS` QEMU monitors have failed to respond, because each of
  * them holds a pvedaemon worker for 3 s.
@@ -96,6 +98,7 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
   const data = new Map<number, GuestStatus>();
   const gaps: Gaps[] = [];
   const remainingVms = [...vms];
+  // A status is only a guess if the VM's monitor didn't respond.
   const countSilentMonitors = (): number => [...data.values()].filter(({ isGuessed }) => isGuessed).length;
   while (remainingVms.length > 0 && countSilentMonitors() < MAX_SUSPECTS) {
     const batch = await eachGuest(call, remainingVms.splice(0, MAX_SUSPECTS), readGuestStatus);
@@ -124,8 +127,11 @@ async function readHang(call: Call, inventory: Inventory, guest: Guest, from: nu
 
 /** The balloon driver's last report or, if QEMU has none, the end of the last traffic in the VM's history. */
 async function readLastActiveTime(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
-  if (balloonSilenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
+  const hasBalloonGoneSilent = balloonSilenceOf(guest, inventory.clockAhead) !== undefined;
+  if (hasBalloonGoneSilent) return guest.vitals?.reportedAt;
   const period = { from, to: inventory.readAt };
-  return (await readLastActivity(call, guest, period, (values) => ACTIVITY_METRICS.some((name) => (values.get(name) ?? 0) > 0)))
-    ?.to;
+  const lastTraffic = await readLastActivity(call, guest, period, (values) =>
+    ACTIVITY_METRICS.some((name) => (values.get(name) ?? 0) > 0),
+  );
+  return lastTraffic?.to;
 }

@@ -29,8 +29,11 @@ export async function readLastActivity(
     const intervals = intervalsOf(await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe));
     const lastActive = intervals.findLast(({ point }) => showsActivity(point.values));
     if (lastActive === undefined) return undefined;
-    const lastIdleIndex = intervals.findLastIndex(({ from, point }) => from < lastActive.from && !showsActivity(point.values));
-    return { from: lastActive.from, to: Math.min(lastActive.to, now), first: intervals[lastIdleIndex + 1] ?? lastActive };
+    const precedingIdleIndex = intervals.findLastIndex(
+      (interval) => interval.from < lastActive.from && !showsActivity(interval.point.values),
+    );
+    const firstActive = intervals[precedingIdleIndex + 1] ?? lastActive;
+    return { from: lastActive.from, to: Math.min(lastActive.to, now), first: firstActive };
   }
   const coarseResult = await readAtResolution(finestTimeframe(release, from, now));
   if (coarseResult === undefined || coarseResult.to - coarseResult.from <= MINUTE) return coarseResult;

@@ -98,14 +98,17 @@ export async function readTimelineSources(
   const nodes = online.filter((node) => onlyNode === undefined || node === onlyNode);
   const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
 
+  // First, the sources that depend on no other.
+  const readsClusterLog = guest === undefined && call.journal !== 'needs-logs';
   const [taskList, log, nodeSources] = await Promise.all([
     readPeriodTasks(call, inventory, query),
-    guest === undefined && call.journal !== 'needs-logs' ? readLog(call, from) : NOT_ASKED,
+    readsClusterLog ? readLog(call, from) : NOT_ASKED,
     readNodeSources(call, inventory, query, nodes),
   ]);
   const { crashes, ha, replication, metrics, updates } = nodeSources.data;
   const tasks = taskList.data?.tasks ?? [];
 
+  // Then those that need the tasks. `whereabouts` has the journals. `taskList` and `log` are passed along to merge their gaps.
   const guestsOnNodes = guests.filter(({ node }) => nodes.includes(node));
   const [{ data: details, ...detailGaps }, config] = await Promise.all([
     gather({
@@ -125,6 +128,7 @@ export async function readTimelineSources(
   const { evidence, whereabouts, ...otherSources } = details;
   const { digests, hosts, fencings, wasOn } = whereabouts;
 
+  // Last, what depends on the journals.
   const hostDigests = digests.filter(({ node }) => hosts.includes(node));
   const guestIdentifiersByNode =
     guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
@@ -141,7 +145,7 @@ export async function readTimelineSources(
     });
   });
 
-  // The configuration serves only to interpret journals.
+  // The configuration serves only to interpret journals, so its gaps count only if one was read.
   const configGaps = digests.length > 0 ? config : NO_GAPS;
   return {
     data: {
@@ -213,7 +217,8 @@ async function readLog(call: Call, from: number): Promise<Reading<readonly Clust
     coverage: clusterLogCoverage(call),
   });
   const times = (data.log ?? []).flatMap(({ time }) => time ?? []);
-  const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
+  const mayLackOlderEntries = times.length >= LOG_ENTRIES;
+  const oldest = mayLackOlderEntries ? Math.min(...times) : from;
   return withGaps(
     data.log,
     gaps,

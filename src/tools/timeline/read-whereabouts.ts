@@ -63,6 +63,7 @@ export async function readWhereabouts(
     ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, perNode: MAX_TASKS }))
     : NOT_ASKED;
   const allTasks = taskList.data?.tasks ?? [];
+  // A takeover is a guest's start on another node without a migration, as when HA recovers it from a fenced node.
   const takeovers = await readTakeovers(call, inventory, allTasks, from);
   const moves = [...takeoversIn(allTasks), ...takeovers.data];
   const visitedNodes = guest && [
@@ -71,24 +72,14 @@ export async function readWhereabouts(
     ...periodTasks.map(({ node }) => node),
   ];
 
-  const online = onlineNodes(inventory);
-  function readJournals(nodes: readonly string[]) {
-    const reachableNodes = online.filter((node) => nodes.includes(node));
-    return readDigests(call, reachableNodes, { from, to });
-  }
-  const nodesInScope = onlyNode === undefined ? (visitedNodes ?? online) : [onlyNode];
+  const nodesInScope = onlyNode === undefined ? (visitedNodes ?? onlineNodes(inventory)) : [onlyNode];
   const haMasters = (ha?.managers ?? []).flatMap(({ role, node }) => (role === 'master' ? node : []));
   const needsMasterJournal = onlyNode === undefined || mayHaveFenced;
-  const nodesToRead = [...nodesInScope, ...(needsMasterJournal ? haMasters : [])];
-  const journals = await readJournals(nodesToRead);
-
-  // A long-running guest may have no task left on the node that was fenced, so look for its recovery in the journals too.
-  const loggedRecoveries = journals.data
-    .flatMap(({ cluster }) => cluster.recoveries)
-    .filter(({ vmid, time }) => vmid === guest?.vmid && time >= from);
-  const fencedNodes = onlyNode === undefined ? loggedRecoveries.map((recovery) => recovery.from) : [];
-  const fencedJournals = await readJournals(fencedNodes.filter((node) => !nodesToRead.includes(node)));
-  const digests = [...journals.data, ...fencedJournals.data];
+  const journals = await readJournalsWithRecoveries(call, inventory, query, [
+    ...nodesInScope,
+    ...(needsMasterJournal ? haMasters : []),
+  ]);
+  const { digests, loggedRecoveries, fencedNodes } = journals.data;
 
   const whereabouts: Whereabouts = {
     digests: digests.filter(({ node }) => onlyNode === undefined || node === onlyNode),
@@ -101,7 +92,27 @@ export async function readWhereabouts(
       return nodeAt(guest, time, allTasks, [...moves, ...loggedRecoveries]) === node || hadTaskRunning(periodTasks, node, time);
     },
   };
-  return withGaps(whereabouts, taskList, takeovers, journals, fencedJournals);
+  return withGaps(whereabouts, taskList, takeovers, journals);
+}
+
+/**
+ * Reads the journals of `nodes`. If they show that HA recovered the guest from a fenced node, reads that node's journal too.
+ * The tasks alone can miss that node, because a long-running guest may have none left there.
+ */
+async function readJournalsWithRecoveries(call: Call, inventory: Inventory, scope: Scope, nodes: readonly string[]) {
+  const { guest, node: onlyNode, from, to } = scope;
+  const online = onlineNodes(inventory);
+  const reachableNodes = online.filter((node) => nodes.includes(node));
+  const journals = await readDigests(call, reachableNodes, { from, to });
+
+  const loggedRecoveries = journals.data
+    .flatMap(({ cluster }) => cluster.recoveries)
+    .filter(({ vmid, time }) => vmid === guest?.vmid && time >= from);
+  const fencedNodes = onlyNode === undefined ? loggedRecoveries.map(({ from: fencedNode }) => fencedNode) : [];
+  const unreadFencedNodes = online.filter((node) => fencedNodes.includes(node) && !nodes.includes(node));
+  const fencedJournals = await readDigests(call, unreadFencedNodes, { from, to });
+  const digests = [...journals.data, ...fencedJournals.data];
+  return withGaps({ digests, loggedRecoveries, fencedNodes }, journals, fencedJournals);
 }
 
 /** Whether HA manages any guest, and a node in scope is offline or has crashed since the period began. */
@@ -128,7 +139,7 @@ export async function readTaskOrigins(
   { node }: Scope,
 ): Promise<Reading<TaskOrigins>> {
   const possibleHaTasks = tasks.filter(mayBeRunByHa);
-  // A migration is listed on the node that the guest left.
+  // A migration is listed on the node that the guest left, so one node's timeline needs the cluster's tasks to see arrivals.
   const mayHaveArrived =
     node !== undefined && inventory.nodes.length > 1 && possibleHaTasks.some((task) => isTaskType(task, 'start'));
   const clusterTasks = mayHaveArrived ? await attempt({}, () => readClusterTasks(call)) : NOT_ASKED;

@@ -108,8 +108,9 @@ function summarise(results: readonly NodeResult[], query: SearchQuery, isWhole: 
 
 /** Explains how `grep=` was interpreted or, if `service=` matched no line, which programs did log. */
 function syntaxNotes(results: readonly NodeResult[], { grep }: LineSearch): readonly string[] {
-  const hasService = results.some(({ otherPrograms }) => otherPrograms === undefined);
-  if (!hasService) return noServiceNotes(results.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
+  // A node lists `otherPrograms` only if the requested service logged nothing there.
+  const isServiceUnknown = results.every(({ otherPrograms }) => otherPrograms !== undefined);
+  if (isServiceUnknown) return noServiceNotes(results.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
   const matches = results.map(({ matched }) => matched);
   return grepNotes(grep, matches);
 }

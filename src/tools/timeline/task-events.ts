@@ -196,12 +196,11 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
   if (lastSuccess === undefined) return [lastFailure];
   // A failing job counts as one error. The last success carries that grade only if the last run falls after the period.
   const isLastRunAfterPeriod = lastTry > span.to;
-  if (lastSuccess >= span.from)
-    return [
-      toEvent(lastSuccess, isLastRunAfterPeriod ? 'error' : 'info', `succeeded for the last time; ${failures} since`),
-      lastFailure,
-    ];
-  return isLastRunAfterPeriod
-    ? [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSuccess)}`)]
-    : [lastFailure];
+  if (lastSuccess >= span.from) {
+    const grade = isLastRunAfterPeriod ? 'error' : 'info';
+    return [toEvent(lastSuccess, grade, `succeeded for the last time; ${failures} since`), lastFailure];
+  }
+  if (!isLastRunAfterPeriod) return [lastFailure];
+  // Neither known run lies in the period, but the job was failing throughout it.
+  return [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSuccess)}`)];
 }

@@ -1,6 +1,7 @@
 /**
  * Words the headline and subline of a timeline: its worst incident or, if there is none, how far the period is known to be
- * quiet.
+ * quiet. An incident is a group of related events, and its `lead` is the most informative of them. Only a node's boot has
+ * `after`, which says how the node had gone down, and only an event from the journal has `lines`.
  */
 
 import { sentences } from '../../answer/summary.ts';
@@ -85,14 +86,14 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
   const sublineIncident = guestPart
     ? worst
     : worstIncident(incidents.filter((incident) => !headlineCandidates.includes(incident)));
-  const [story, reason] = describeIncident(headlineIncident, formatTime);
+  const { story, reason } = describeIncident(headlineIncident, formatTime);
   const isMild = otherProblems === undefined && events.every(showsNoHarm);
   return {
     title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
     headline: sentences([isMild && `No errors found${journalStart.clause}`, story, unreadSentence(context)]),
     subline: sentences([
       reason,
-      sublineIncident && describeIncident(sublineIncident, formatTime)[0],
+      sublineIncident && describeIncident(sublineIncident, formatTime).story,
       ...crashPatterns,
       ...outageSentences(events, headlineIncident.lead),
       bootSentence(events, worst, formatTime),
@@ -175,38 +176,38 @@ function isNodeLoss({ after, fencing }: TimelineEvent): boolean {
 /** True for info events, and for warnings that show only that a node booted, or that a program logged more than usual. */
 function showsNoHarm({ grade, lines, after }: TimelineEvent): boolean {
   if (grade !== 'warning') return grade === 'info';
-  if (lines === undefined) return after !== undefined;
-  return lines.example === undefined && (lines.priority ?? 0) > PRIORITIES.indexOf('err');
+  const isBoot = after !== undefined;
+  if (lines === undefined) return isBoot;
+  const isOnlyCounted = lines.example === undefined;
+  const isMilderThanError = (lines.priority ?? 0) > PRIORITIES.indexOf('err');
+  return isOnlyCounted && isMilderThanError;
 }
 
-/** What happened, and for the second line, a reason that is too long for the first. */
-function describeIncident(incident: Incident, formatTime: FormatTime): readonly [story: string, reason?: string] {
+/** Says what happened. `reason` is set, for the subline, only if it is too long to be part of the `story`. */
+function describeIncident(incident: Incident, formatTime: FormatTime): { readonly story: string; readonly reason?: string } {
   const { boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
-  if (fencing !== undefined) return [sentences(fencingStory(fencing, `at ${formatTime(fencing.time)}`).map(capitalise))];
+  if (fencing !== undefined) return { story: sentences(fencingStory(fencing, `at ${formatTime(fencing.time)}`).map(capitalise)) };
   const lead = mostInformativeEvent(incident);
   const { time, lines, reason, what, outage } = lead;
   const quote = lines?.example && `"${shortenError(lines.example, QUOTE_CHARS)}"`;
   if (boot?.after !== undefined) {
+    const bootText = `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}`;
     const quietRemark = boot.wasQuiet && 'It logged nothing unusual just before it went down';
-    return [
-      sentences([
-        `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}`,
-        quote && `It had logged ${quote}`,
-        quietRemark,
-      ]),
-    ];
+    return { story: sentences([bootText, quote && `It had logged ${quote}`, quietRemark]) };
   }
   const title = incidentTitle({ ...incident, lead });
   const crash = findCephDaemonCrash(incident);
-  // What a daemon logs when it starts again is not why it crashed.
-  if (crash !== undefined && crash.time <= time) return [`${crash.title} at ${formatTime(crash.time)}`];
-  if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${formatTime(time)}${quote ? `: ${quote}` : ''}`];
-  if (reason === undefined) return [`At ${formatTime(time)}, ${shortenError(what, REASON_CHARS)}`];
-  // The reason for a hang says since when, if that is known.
+  // A line from after a crash isn't quoted: what a daemon logs when it starts again is not why it crashed.
+  if (crash !== undefined && crash.time <= time) return { story: `${crash.title} at ${formatTime(crash.time)}` };
+  if (lines !== undefined)
+    return { story: `${title}${lines.isOld ? ' again' : ''} at ${formatTime(time)}${quote ? `: ${quote}` : ''}` };
+  if (reason === undefined) return { story: `At ${formatTime(time)}, ${shortenError(what, REASON_CHARS)}` };
+  // A hang gets no time here, because its reason says since when, if that is known.
   const story = outage === 'hung' ? title : `${title} at ${formatTime(time)}`;
   const storyWithReason = `${story}: ${reason}`;
-  return storyWithReason.length <= LINE_CHARS ? [storyWithReason] : [story, `Reason: ${shortenError(reason, REASON_CHARS)}`];
+  if (storyWithReason.length <= LINE_CHARS) return { story: storyWithReason };
+  return { story, reason: `Reason: ${shortenError(reason, REASON_CHARS)}` };
 }
 
 /**
