@@ -78,8 +78,8 @@ function parsesTo(parseFile: (text: string) => unknown, text: string, expectedDo
 }
 
 /**
- * Returns the new entry, plus what the user added to our earlier one, such as `disabled` or a variable. The earlier
- * variables of the cluster's connection are dropped.
+ * Returns the new entry, plus what the user added to our earlier one, such as `disabled` or a variable. The earlier entry's
+ * launch keys and connection variables are dropped, because the new entry replaces them.
  */
 function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields): Fields {
   const without = (from: Fields, keys: readonly string[]): Fields =>

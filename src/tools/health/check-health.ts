@@ -98,11 +98,12 @@ function asLaterPage({ sections, inText, ...answer }: HealthAnswer): HealthAnswe
   return { ...answer, sections: { ...sections, ...dropped }, inText: { ...inText, ...dropped }, notes: [], next: [] };
 }
 
-/** Sentinel for `Segment.end`: the vmid range has no upper limit. */
+/** Sentinel for `GuestRange.end`: the range has no upper limit. */
 const OPEN_END = 0;
 
 /** A range of guests by vmid, from `from` (exclusive) to `end` (inclusive). The findings for one range may span several pages. */
 interface GuestRange {
+  /** 0 on the first page. From `GROUP_PAGES` up it is no vmid, but a position among the backup groups or the disks. */
   readonly from: number;
   /** The last vmid in the range, or `OPEN_END`. Undefined on the range's first page, where the end isn't known yet. */
   readonly end: number | undefined;

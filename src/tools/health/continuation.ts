@@ -41,7 +41,7 @@ export function pageAfterGuests({ facts }: Examination, from: number): NextPage 
   return diskPosition === undefined ? undefined : { from: diskPosition, why: 'time ran out before all disks were read' };
 }
 
-/** Suggests calls for the data that time didn't reach, and that the next page won't read either. */
+/** Suggests calls for late data: the data that time didn't reach, and that the next page won't read either. */
 export function lateSteps(
   { verdict, facts }: Examination,
   requestedChecks: readonly Check[],

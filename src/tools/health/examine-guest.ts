@@ -26,6 +26,7 @@ interface GuestRequest extends HealthRequest {
   readonly wanted: readonly CheckInfo[] | undefined;
 }
 
+/** Runs check_health's checks on the guest, and merges in what get_guest finds on it and on what it depends on. */
 export async function examineGuest(call: Call, base: HealthBase, request: GuestRequest): Promise<Examination> {
   const { guest, wanted } = request;
   const wantsDependencyChecks = wanted === undefined || wanted.some(isOfInfrastructure);

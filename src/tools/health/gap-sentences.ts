@@ -104,8 +104,8 @@ function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean,
 }
 
 /**
- * Returns the storages whose silence is no failure: they are known to be offline at times, or the administrator has accepted
- * it.
+ * Returns the storages whose silence is no failure. Their "unavailable" finding is either only `info`, because they are
+ * known to be offline at times, or accepted by the administrator.
  */
 function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet<string | undefined> {
   const excusedFindings = [...findings.filter(({ severity }) => severity === 'info'), ...accepted];

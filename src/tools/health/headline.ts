@@ -45,6 +45,7 @@ export function areGapsEssential({ run }: HealthVerdict, question: CheckSelectio
   return namesChecks(question) || run.length === 0;
 }
 
+/** Sums up one of three cases: no check ran; nothing is wrong; or there is an outage or an alarm. */
 export function summarise(outcome: Outcome, problems: Problems, question: Question): Summary {
   const { verdict, outages } = outcome;
   const { sentence: gapSentence, isFailure = false } = summariseUnexpectedGaps(outcome, areGapsEssential(verdict, question));
@@ -138,7 +139,7 @@ export function fewChecksRun({ run, total }: HealthVerdict): string | undefined 
   return run.length > 0 && run.length < total / 2 ? `Only ${run.length} of ${total} checks could be run` : undefined;
 }
 
-/** See `Answer.priority`. */
+/** Returns the sort key of the worst alarm, for `Answer.priority`. Undefined if there is no alarm. */
 export function worstPriority([worst]: Problems): SortKey | undefined {
   if (worst === undefined || worst.severity === 'info') return undefined;
   return [rankOf(worst.severity), worst.priority];

@@ -102,6 +102,10 @@ interface AnswerOptions extends Question {
 /** The length that the text aims for, unless the call names checks or columns. */
 const TARGET_CHARS = 6_400;
 
+/**
+ * Builds the answer. `sections` is its structured data; `inText` and `inView` replace some sections for the text and for the
+ * view, where `undefined` removes one.
+ */
 export function healthAnswer(result: HealthResult, options: AnswerOptions): HealthAnswer {
   const { verdict } = result;
   const { context, severity: minimum = 'info', picksColumns } = options;

@@ -81,7 +81,10 @@ function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly Expec
   ];
 }
 
-/** Says how far back the data was read, as `… older than 6 h`. The node with the shortest reach stands for all. */
+/**
+ * Says how far back the data was read, as `… older than 6 h`. A gap has a `reach`, in seconds, if only older data is
+ * missing. The shortest stands for all nodes.
+ */
 function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[] {
   const [shortest] = gaps
     .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))

@@ -13,6 +13,7 @@ import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 
+/** A boot's grade, by how the node had gone down before it. */
 const BOOT_GRADES: Readonly<Record<Boot['after'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
 
 export interface KnownBoots {
@@ -115,7 +116,7 @@ function toStartEvent({ time, guests }: StartGroup): TimelineEvent {
   };
 }
 
-/** @param time of the guest's start, going by its uptime */
+/** Whether the start task that ended at `time`, when the guest's uptime began, was part of a VM's live migration. */
 function arrivedByLiveMigration({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
   const start = tasks.find((task) => isTaskType(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
   if (start === undefined || Math.abs(time - (start.end ?? time)) > SAME_BOOT) return false;

@@ -36,7 +36,7 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
   readonly place: number;
 }
 
-/** @param lines in the order in which they are listed */
+/** @param lines oldest first or newest first, as the answer lists them */
 export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
   const exactGroups = groupBy(lines, (line) => groupKey(line, comparableText(line)));
   if (exactGroups.size <= MAX_EXACT_GROUPS) return toEvents(node, exactGroups);
@@ -81,6 +81,7 @@ function lastListedTime(lines: Lines): number {
   return (lines.at(-1) ?? lines[0]).time;
 }
 
+/** Quotes the first listed line, and says how it repeated. A line has no `text` if it may not be quoted. */
 function describeLines(lines: Lines): string {
   const [{ program, text, time }] = lines;
   const end = lastListedTime(lines);

@@ -1,3 +1,8 @@
+/**
+ * The get_incident_timeline tool. It reads a period's sources, turns them into events, and groups related events into
+ * incidents. A digest is the summary of one node's journal, and a death is a guest's stop without a task.
+ */
+
 import { z } from 'zod';
 import { shortList } from '../../answer/units.ts';
 import { subtractGaps } from '../../answer/weigh-gaps.ts';
@@ -200,6 +205,7 @@ function selectHeadlineGaps({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
   };
 }
 
+/** Turns every source into events, and keeps those about the requested node or guest. */
 function collectEvents(
   sources: TimelineSources,
   inventory: Inventory,

@@ -17,7 +17,7 @@ import type { Death } from './read-deaths.ts';
 export interface History {
   readonly points: readonly Point[];
   readonly target: MetricsTarget;
-  /** The history of a guest's node. Only read if the guest's has a gap. */
+  /** The history of a guest's node. Only read if the guest's has a silence. */
   readonly ofNode?: readonly Point[] | undefined;
 }
 

@@ -83,7 +83,10 @@ function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: P
   };
 }
 
-/** Whether lines from just before a crash already have an event. A long-standing problem has it at the time when it began. */
+/**
+ * Whether lines from just before a crash are among the unusual groups too. A long-standing problem is listed there at the
+ * time when it began, so it is matched by its message alone.
+ */
 function isAmongUnusual(lines: LineGroup, unusualGroups: readonly LineGroup[]): boolean {
   if (unusualGroups.some((group) => beginAlike(group, lines))) return true;
   const isLongStandingProblem = lines.isOld === true && lines.level !== 'info';

@@ -139,6 +139,7 @@ async function readDeathsFromMetrics(
   );
 }
 
+/** Whether a task stopped the guest, and no later start should have left it running. */
 function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean {
   const guestTasks = tasks.filter((task) => taskVmid(task) === guest.vmid);
   return (

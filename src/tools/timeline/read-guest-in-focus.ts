@@ -49,6 +49,7 @@ function problemsWithoutGuest(digest: NodeDigest): readonly LineGroup[] {
   return problemLinesIn(digest.linesAbout(({ vmids }) => vmids.length === 0).unusual);
 }
 
+/** Reads the guest's dependencies on one node, and its addresses and process only if a logged problem names any. */
 async function readOnNode(
   call: Call,
   inventory: Inventory,

@@ -55,7 +55,10 @@ interface Statuses extends Reading<ReadonlyMap<number, GuestStatus>> {
   readonly isCut: boolean;
 }
 
-/** Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang. */
+/**
+ * Reads the live state of the running VMs, up to a limit, and runs the checks on the suspects: those that seem to hang.
+ * Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang.
+ */
 export async function readHangs(
   parentCall: Call,
   inventory: Inventory,

@@ -5,6 +5,7 @@ import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 
+/** The last measuring interval in which a guest was active. */
 export interface LastActivity extends Period {
   /** The interval in which this unbroken stretch of activity began or, if that is too long ago, the history's first. */
   readonly first: Period;

@@ -84,6 +84,7 @@ async function buildSearch({ from, to, guest, grep = '*', service, severity = 'i
   return { from, to, grep: await parseWords(grep), vmid: guest?.vmid, service, keeps };
 }
 
+/** Words the first two lines. An event stands for `count` similar lines, whose text is undefined if it may not be quoted. */
 function summarise(results: readonly NodeResult[], query: SearchQuery, isWhole: boolean) {
   const events = results.flatMap((result) => result.events);
   const quoted = sum(events.map(({ first, count }) => (first.text === undefined ? 0 : count)));
@@ -129,6 +130,7 @@ function limitationNotes(
   ];
 }
 
+/** Suggests continuing a search that stopped partway. Journals are read backwards, so a result's `from` is where it stopped. */
 function continueSearchStep(results: readonly NodeResult[], query: SearchQuery): readonly Words[] {
   const unfinished = results.find(({ isWhole, from }) => !isWhole && from > query.from && from < query.to - 1);
   if (unfinished === undefined) return [];

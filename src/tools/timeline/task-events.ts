@@ -31,7 +31,10 @@ export interface TaskOrigins {
   readonly migrations: readonly Task[];
 }
 
-/** A single task, or several runs that share one event. `repeats` is set if `foldRepeats` joined them. */
+/**
+ * A single task, or several runs that share one event. Runs are joined in two steps: `foldRoutine` joins routine tasks, and
+ * `foldRepeats` any other task that ran many times. Only the second sets `repeats`, which lists the runs, newest first.
+ */
 type FoldedRuns = Runs & { readonly repeats?: Repeats };
 
 /**
@@ -135,7 +138,7 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
   return start < from && (state === 'running' || end > to);
 }
 
-/** Joins the single runs of a task that ran many times. */
+/** Replaces the newest run of a task that ran many times with the whole series, and drops its other runs. */
 function foldRepeats(allRuns: readonly Runs[]): readonly FoldedRuns[] {
   const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));

@@ -249,6 +249,7 @@ function otherProblemsText({ node, lines }: OtherProblems): string {
   return `${amount} on ${node} may concern it`;
 }
 
+/** Quotes a node's most significant journal lines (`place` 0), if they are striking. */
 function unusualSentence(events: readonly TimelineEvent[], formatTime: FormatTime): Sentence {
   const unusual = events.find((event) => event.place === 0 && isStriking(event));
   return (
@@ -256,6 +257,7 @@ function unusualSentence(events: readonly TimelineEvent[], formatTime: FormatTim
   );
 }
 
+/** Names the guests that hung or went down, and a silent HA manager. `lead` is left out, because the headline has it. */
 function outageSentences(events: readonly TimelineEvent[], lead: TimelineEvent | undefined): readonly Sentence[] {
   const guestSentences = (['hung', 'down'] as const).map((outage) => {
     const outageEvents = events.filter((event) => event.outage === outage && event !== lead);
