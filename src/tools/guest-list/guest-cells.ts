@@ -85,7 +85,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
   os: configColumn(text('marked as reported or configured'), osOf, 'os'),
   kernel: configColumn(
     text("as a VM's agent reports it"),
-    (config, { inside }) => agentValue(config, inside, inside?.os?.kernel),
+    (config, { inside: selfReport }) => agentValue(config, selfReport, selfReport?.os?.kernel),
     'os',
   ),
   hostname: configColumn(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
@@ -194,8 +194,8 @@ function settingOf(config: GuestConfig, name: string): string | undefined {
   const { type, values, rawLines, sshKeys } = config;
   if (!isSettingOf(type, name)) return NOT_APPLICABLE;
   if (name === 'sshkeys') return sshKeys.map((key) => key.comment ?? key.fingerprint ?? key.type).join('; ') || undefined;
-  const byDefault = defaultValues(config).get(name);
-  if (byDefault !== undefined) return `${NOT_SET} (default: ${byDefault})`;
+  const defaultIfUnset = defaultValues(config).get(name);
+  if (defaultIfUnset !== undefined) return `${NOT_SET} (default: ${defaultIfUnset})`;
   const matchingOptions = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => isKey(name, key));
   const matchingRawLines = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
   const lines = [...matchingOptions, ...matchingRawLines].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
@@ -215,8 +215,8 @@ function stopTimeOf({ guest, lastChange }: GuestFacts): string {
   return isoTime(lastChange?.time ?? 0) ?? (started === undefined ? UNKNOWN : `${UNKNOWN} (last started ${started})`);
 }
 
-function unknownText(inside: Inside | undefined): string {
-  return inside?.why === undefined ? UNKNOWN : `${UNKNOWN} (${inside.why})`;
+function unknownText(selfReport: Inside | undefined): string {
+  return selfReport?.why === undefined ? UNKNOWN : `${UNKNOWN} (${selfReport.why})`;
 }
 
 /**
@@ -224,45 +224,45 @@ function unknownText(inside: Inside | undefined): string {
  *
  * @param nic only the addresses of this network card
  */
-export function addressesOf({ config, inside }: GuestFacts, nic?: GuestNic): readonly string[] {
-  const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, inside?.live);
+export function addressesOf({ config, inside: selfReport }: GuestFacts, nic?: GuestNic): readonly string[] {
+  const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, selfReport?.live);
   const labelledAddresses = addresses
     .filter((address) => nic === undefined || address.nic === nic.key)
     .map(({ address, source, nic: key, interface: name }) => {
       if (source === 'config') return `${address} (configured)`;
       return key === undefined && nicsKnown ? `${address} (reported on ${name})` : `${address} (reported)`;
     });
-  if (inside?.live !== undefined) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
+  if (selfReport?.live !== undefined) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
   const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
   if (usesDhcp) return [...labelledAddresses, 'dhcp (configured)'];
   if (labelledAddresses.length > 0) return labelledAddresses;
-  return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(inside)];
+  return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(selfReport)];
 }
 
-function osOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
-  const os = guestOs(config, inside?.os);
+function osOf(config: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
+  const os = guestOs(config, selfReport?.os);
   return os && `${os.name} (${os.source})`;
 }
 
-function agentValue({ type }: GuestConfig, inside: Inside | undefined, value: string | undefined): string {
-  return type === 'lxc' ? NOT_APPLICABLE : (value ?? unknownText(inside));
+function agentValue({ type }: GuestConfig, selfReport: Inside | undefined, value: string | undefined): string {
+  return type === 'lxc' ? NOT_APPLICABLE : (value ?? unknownText(selfReport));
 }
 
-function hostNameOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
-  return config.type === 'lxc' ? config.values.get('hostname') : agentValue(config, inside, inside?.hostName);
+function hostNameOf(config: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
+  return config.type === 'lxc' ? config.values.get('hostname') : agentValue(config, selfReport, selfReport?.hostName);
 }
 
-function agentOf({ type, values }: GuestConfig, { inside }: GuestFacts): string | undefined {
+function agentOf({ type, values }: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
   if (type === 'lxc') return NOT_APPLICABLE;
   if (!values.has('agent')) return undefined;
   if (!agentEnabled(values.get('agent'))) return 'disabled';
-  if (inside?.responds === undefined) return `enabled (${inside?.why ?? 'state unknown'})`;
-  return inside.responds ? 'responding' : 'not responding';
+  if (selfReport?.responds === undefined) return `enabled (${selfReport?.why ?? 'state unknown'})`;
+  return selfReport.responds ? 'responding' : 'not responding';
 }
 
 function cpuTypeOf(config: GuestConfig): string {
-  const byDefault = defaultCpuType(config);
-  if (byDefault !== undefined) return `${byDefault} (default)`;
+  const defaultIfUnset = defaultCpuType(config);
+  if (defaultIfUnset !== undefined) return `${defaultIfUnset} (default)`;
   return config.values.get('cpu')?.replace(/^cputype=/, '') ?? NOT_APPLICABLE;
 }
 

@@ -128,31 +128,31 @@ export async function guestRows<R extends object>(
   page: PageRequest,
 ): Promise<Omit<Answer, 'headline'>> {
   const { after } = page;
-  const { table: guests, names } = fields;
-  const columnsToRead = names.filter((name) => !isInInventory(name) && !guests.columns[name]?.deprecated);
+  const { table: tableSpec, names } = fields;
+  const columnsToRead = names.filter((name) => !isInInventory(name) && !tableSpec.columns[name]?.deprecated);
   const paged = (rows: readonly R[]) => ({ rows, key, ordered: true });
   if (columnsToRead.length === 0)
-    return { output: { guests }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
+    return { output: { guests: tableSpec }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
 
-  const remaining = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
+  const afterCursor = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
   const { cells, gaps, essentialGaps, stopReason, usesBackupLogs } = await readColumnsPage(
     call,
     inventory,
-    remaining.map(({ guest }) => guest),
+    afterCursor.map(({ guest }) => guest),
     columnsToRead,
     page,
   );
-  const rows = remaining.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
+  const rows = afterCursor.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
   const lastRow = rows.at(-1);
   const timeColumns = names.filter((name) => TIME_COLUMNS.has(name));
   const section = {
     rows,
     key,
-    beyond: { before: listed.length - remaining.length, behind: remaining.length - rows.length },
+    beyond: { before: listed.length - afterCursor.length, behind: afterCursor.length - rows.length },
     unfinished: stopReason === undefined || lastRow === undefined ? undefined : { after: key(lastRow), why: stopReason },
   };
   return {
-    output: { guests },
+    output: { guests: tableSpec },
     keepsFields: true,
     leadingFields: namingFields(fields),
     sections: { guests: section },

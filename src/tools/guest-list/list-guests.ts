@@ -158,15 +158,15 @@ async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageReq
   const gaps = mergeGaps(coverage, membershipGaps, tableAnswer.gaps, staleInventoryGaps(inventory, nodes));
 
   const noGuestsSentence = noGuestsVisible(inventory, coverage);
-  const allGuests = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
-  const count = noGuestsSentence ?? countSentence(matches, allGuests, args);
+  const allGuestsText = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
+  const countText = noGuestsSentence ?? countSentence(matches, allGuestsText, args);
   const ranking = leaderSentences(sort, matchesSortedBy);
   const isRanking = ranking.length > 0;
   const stuckGuest = !isRanking && showsAny(fields, 'lock', 'status') ? derive(matches, findHaltedOrLocked) : undefined;
   const counterRemark = [sort, ...fields.names].some(isCounter) && COUNTERS_SINCE;
   const lines = isRanking
-    ? firstLines(ranking, counterRemark, count)
-    : firstLines([count, ...nameGuests(guests, stuckGuest, isFiltered)], counterRemark);
+    ? firstLines(ranking, counterRemark, countText)
+    : firstLines([countText, ...nameGuests(guests, stuckGuest, isFiltered)], counterRemark);
   return {
     ...tableAnswer,
     ...lines,

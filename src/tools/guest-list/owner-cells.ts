@@ -32,11 +32,11 @@ export async function withOwnerCells(
 ): Promise<DevicePage> {
   if (names.length === 0) return { section, gaps: NO_GAPS, notes: [] };
   const { key } = section;
-  const remainingRows = inOrder(section.rows, key).filter(
+  const rowsAfterCursor = inOrder(section.rows, key).filter(
     (row) => page.after === undefined || compareSortKeys(key(row), page.after) > 0,
   );
   const byVmid = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
-  const guests = unique(remainingRows.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
+  const guests = unique(rowsAfterCursor.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
   const columnsToRead = names.filter((name) => !isInInventory(name));
   const { cells, gaps, stopReason, usesBackupLogs } = await readColumnsPage(
     withoutProgress(call),
@@ -54,9 +54,9 @@ export async function withOwnerCells(
   );
 
   // The page ends before the first device whose guest wasn't reached.
-  const cutIndex = remainingRows.findIndex((row) => !cellsByVmid.has(vmidOf(row)));
+  const cutIndex = rowsAfterCursor.findIndex((row) => !cellsByVmid.has(vmidOf(row)));
   const isCut = cutIndex >= 0;
-  const pageRows = isCut ? remainingRows.slice(0, cutIndex) : remainingRows;
+  const pageRows = isCut ? rowsAfterCursor.slice(0, cutIndex) : rowsAfterCursor;
   const rows = pageRows.map((row) => ({ ...row, ...cellsByVmid.get(vmidOf(row)) }));
   const lastRow = rows.at(-1);
   const resumePoint = stopReason === undefined || lastRow === undefined ? undefined : { after: key(lastRow), why: stopReason };
@@ -64,7 +64,7 @@ export async function withOwnerCells(
     section: {
       rows,
       key,
-      beyond: { before: section.rows.length - remainingRows.length, behind: remainingRows.length - rows.length },
+      beyond: { before: section.rows.length - rowsAfterCursor.length, behind: rowsAfterCursor.length - rows.length },
       unfinished: isCut ? resumePoint : section.unfinished,
     },
     gaps,

@@ -105,10 +105,10 @@ export const getGuestConfig = defineTool({
   async run(args, call, { isMultiGuest }) {
     if (args.snapshot !== undefined) checkSnapshotName(args.snapshot);
     const readConfig = readAhead(call, args, (guest) => readWithChanges(call, guest, args));
-    const { guest: target, inventory, notes } = await resolveGuest(call, args);
+    const { guest: target, inventory, notes: lookupNotes } = await resolveGuest(call, args);
     requireOnlineNode(inventory, target.node);
     const [result, pending, cloudInit] = await readConfig(target);
-    if ('error' in result) return answerFromStatus(call, target, result.error, notes);
+    if ('error' in result) return answerFromStatus(call, target, result.error, lookupNotes);
 
     const display: Display = { isMultiGuest, isSnapshot: args.snapshot !== undefined, withNotes: args.notes === true };
     const { data: config, ...backupJobGaps } = await readSkippedVolumes(call, result.config, target);
@@ -118,9 +118,13 @@ export const getGuestConfig = defineTool({
     return {
       headline: headline(guestTitle(target), config, args.snapshot),
       subline: pendingText(changes, args.current === true),
-      sections: { ...configSections(target, config, display), pending: nonEmpty(changes), notes: notesSection(config, display) },
+      sections: {
+        ...configSections(target, config, display),
+        pending: nonEmpty(changes),
+        notes: guestNotesSection(config, display),
+      },
       gaps: mergeGaps(backupJobGaps, ...[pending, cloudInitChanges].filter((reading) => reading !== undefined)),
-      notes: [...notes, ...memoryNotes, ...answerNotes(config, display)],
+      notes: [...lookupNotes, ...memoryNotes, ...answerNotes(config, display)],
       next: isMultiGuest ? [] : inheritedDnsStep(target, config),
     };
   },
@@ -145,7 +149,7 @@ function configSections(target: Guest, config: GuestConfig, { isMultiGuest, isSn
 }
 
 /** Returns the notes that the administrator wrote about the guest, if they were requested. */
-function notesSection({ notes }: GuestConfig, { isMultiGuest, withNotes }: Display): string | undefined {
+function guestNotesSection({ notes }: GuestConfig, { isMultiGuest, withNotes }: Display): string | undefined {
   if (!withNotes) return undefined;
   return isMultiGuest ? notes && shortNotes(notes) : (notes ?? '');
 }
@@ -179,9 +183,9 @@ async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig
   ];
 }
 
-function multiGuestNote(hasNotes: boolean): string {
-  const notes = hasNotes ? `, and notes lose their HTML and end after ${MAX_NOTES_CHARS} characters` : '';
-  return `With several guests, identifiers, SSH keys and cloud-init logins are left out${notes}. Ask for one guest to see all.`;
+function multiGuestNote(withGuestNotes: boolean): string {
+  const guestNotesRemark = withGuestNotes ? `, and notes lose their HTML and end after ${MAX_NOTES_CHARS} characters` : '';
+  return `With several guests, identifiers, SSH keys and cloud-init logins are left out${guestNotesRemark}. Ask for one guest to see all.`;
 }
 
 function checkSnapshotName(name: string): void {
@@ -234,7 +238,7 @@ async function noSuchSnapshot(call: Call, target: Guest, name: string, original:
 }
 
 /** Fallback answer for when the API can't return a container's configuration because of its environment variables. */
-async function answerFromStatus(call: Call, target: Guest, error: ApiError, notes: readonly string[]) {
+async function answerFromStatus(call: Call, target: Guest, error: ApiError, lookupNotes: readonly string[]) {
   const where = { node: target.node, vmid: target.vmid };
   const status = await attempt(where, () => readGuestStatus(call, target));
   const configGaps: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
@@ -255,7 +259,7 @@ async function answerFromStatus(call: Call, target: Guest, error: ApiError, note
       },
     },
     gaps: mergeGaps(configGaps, status),
-    notes: [...notes, textFor(call.missing, ENVIRONMENT_HINT)],
+    notes: [...lookupNotes, textFor(call.missing, ENVIRONMENT_HINT)],
   };
 }
 

@@ -49,9 +49,9 @@ function interruptionText({ backupInterruption }: GuestReview): string | undefin
  * Whether a finding already covers the problem: a check of tasks reports the errors that the last backup logged but
  * survived.
  */
-function isReportedAsFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
+function isReportedAsFinding({ task, error: survivedError }: LoggedProblem, { examination }: GuestReview): boolean {
   const hasTaskFinding = examination?.findings.some((finding) => isNotable(finding) && finding.check.area === 'tasks') === true;
-  return hasTaskFinding && error !== undefined && isTaskType(task, 'backup');
+  return hasTaskFinding && survivedError !== undefined && isTaskType(task, 'backup');
 }
 
 /**
@@ -81,14 +81,16 @@ export function lastChangeText(review: GuestReview): string | undefined {
 export function lastChangeSummary(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory, details, haRecovery, nowMs } = review;
   if (lastChange === undefined) return undefined;
-  const crash = findNodeCrashDuringRun(review);
+  const bootAfterCrash = findNodeCrashDuringRun(review);
   const startedAt = lastChange.earlierStart?.start;
   const wasOnFencedNode = haRecovery !== undefined && startedAt !== undefined && haRecovery.fencing.time > startedAt;
-  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
+  const isStopExplained = bootAfterCrash !== undefined || endOfLastRun(review) !== undefined || wasOnFencedNode;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   const crashPrefix =
-    crash === undefined ? '' : `node ${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `;
-  const change = describeLastChange(lastChange, guest, inventory.readAt, isExplained);
+    bootAfterCrash === undefined
+      ? ''
+      : `node ${guest.node} went down without a shutdown, and booted ${formatAge(bootAfterCrash.time, nowMs)}; `;
+  const change = describeLastChange(lastChange, guest, inventory.readAt, isStopExplained);
   return [crashPrefix, change, staysOff ? ", and it isn't set to start at boot" : ''].join('');
 }
 

@@ -31,9 +31,9 @@ export function factsOfGuest(
     state,
     interval: longestPause(job.schedule),
   }));
-  const isLost = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
+  const isMissing = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
   // Only the missing volumes are known, so `has` answers "no" or "unknown".
-  const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) };
+  const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isMissing(volid) ? false : undefined) };
   const hasOfflineJobs = offlineJobs !== undefined && offlineJobs.length > 0;
   return {
     agents: agentFact,

@@ -36,12 +36,12 @@ export function recoveryClauses({ haRecovery, nowMs }: GuestReview): Clauses {
  */
 function findFormerNode({ guest, haRecovery, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
-  const lastTask = tasks.find(
+  const lastPlacingTask = tasks.find(
     (task) =>
       isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
   );
-  const isRecoveryNewer = haRecovery !== undefined && (lastTask?.start ?? 0) < haRecovery.recovery.time;
-  const lastStartNode = isTaskType(lastTask, 'start') ? lastTask?.node : undefined;
+  const isRecoveryNewer = haRecovery !== undefined && (lastPlacingTask?.start ?? 0) < haRecovery.recovery.time;
+  const lastStartNode = isTaskType(lastPlacingTask, 'start') ? lastPlacingTask?.node : undefined;
   const node = isRecoveryNewer ? haRecovery.recovery.from : lastStartNode;
   return node === guest.node ? undefined : node;
 }

@@ -72,6 +72,6 @@ function shortenForHealthyGuest(sections: Sections, isBackupInFirstLines: boolea
 
 /** Drops the error message from a finding about a failed start, because the task's own row or log has it. */
 function withoutStartError(found: RankedFinding): RankedFinding {
-  const { fault, evidence, figures = evidence } = found.finding;
-  return fault === 'start' ? { ...found, finding: { ...found.finding, evidence: figures } } : found;
+  const { fault, evidence, figures: evidenceWithoutQuote = evidence } = found.finding;
+  return fault === 'start' ? { ...found, finding: { ...found.finding, evidence: evidenceWithoutQuote } } : found;
 }

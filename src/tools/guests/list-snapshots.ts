@@ -100,11 +100,11 @@ async function listAllSnapshots(
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
   const readCount = scan.results.length;
-  const guestsRead = counted(readCount, `${visiblePrefix(guestVisibility)}guest`);
+  const guestsReadText = counted(readCount, `${visiblePrefix(guestVisibility)}guest`);
   const lines =
     snapshots.length === 0
-      ? { headline: noSnapshotsHeadline(guestsRead, readCount, guests.length), subline: undefined }
-      : summariseSnapshots(snapshots, guestsRead, call.now());
+      ? { headline: noSnapshotsHeadline(guestsReadText, readCount, guests.length), subline: undefined }
+      : summariseSnapshots(snapshots, guestsReadText, call.now());
   return {
     ...lines,
     sections: {
@@ -128,20 +128,20 @@ async function listAllSnapshots(
   };
 }
 
-/** @param guestsRead the number of guests that were read, with its noun: `12 visible guests` */
-function noSnapshotsHeadline(guestsRead: string, readCount: number, guestCount: number): string {
+/** @param guestsReadText the number of guests that were read, with its noun: `12 visible guests` */
+function noSnapshotsHeadline(guestsReadText: string, readCount: number, guestCount: number): string {
   if (readCount === 0) return "No guest's snapshots were read.";
   const caveat = readCount < guestCount ? ` Those of ${counted(guestCount - readCount, 'guest')} weren't read.` : '';
-  return `No snapshots found on ${guestsRead}.${caveat}`;
+  return `No snapshots found on ${guestsReadText}.${caveat}`;
 }
 
 type GuestSnapshot = Snapshot & { readonly vmid: number; readonly guest: string | undefined };
 
-function summariseSnapshots(snapshots: readonly GuestSnapshot[], guestsRead: string, nowMs: number) {
+function summariseSnapshots(snapshots: readonly GuestSnapshot[], guestsReadText: string, nowMs: number) {
   const oldestFirst = snapshots.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0));
   const owners = unique(oldestFirst.map(({ vmid, guest: name }) => labelOf({ vmid, name })));
   return {
-    headline: `${owners.length} of ${guestsRead} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, nowMs)}.`,
+    headline: `${owners.length} of ${guestsReadText} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, nowMs)}.`,
     subline: `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
   };
 }

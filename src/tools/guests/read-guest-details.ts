@@ -99,7 +99,7 @@ export function wantsGuestSection(
 }
 
 /** Whether `sections=` names this section. */
-function isRequested({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
+function isNamedInCall({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
   return sections?.includes(section) ?? false;
 }
 
@@ -109,18 +109,19 @@ function isRequested({ sections }: Pick<GuestQuestion, 'sections'>, section: Gue
  */
 export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInventory: Inventory): Promise<Reading<LiveGuest>> {
   const { node, vmid } = listedGuest;
-  const live = isOnline(cachedInventory.nodes, node)
+  const statusReading = isOnline(cachedInventory.nodes, node)
     ? await attempt({ node, vmid }, () => readGuestStatus(call, listedGuest))
     : NOT_ASKED;
-  const liveInventory = live.data === undefined ? cachedInventory : withLiveGuests(cachedInventory, new Map([[vmid, live.data]]));
+  const liveInventory =
+    statusReading.data === undefined ? cachedInventory : withLiveGuests(cachedInventory, new Map([[vmid, statusReading.data]]));
   const guest = liveInventory.guests.find((candidate) => candidate.vmid === vmid) ?? listedGuest;
   const stale = staleInventoryGaps(liveInventory, new Set([node]));
   // With the live status, a stale cache is worth a line, but is no outage for this answer.
   const problems = stale.problems.map((problem) =>
-    live.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
+    statusReading.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
   );
   const inventory = { ...cachedInventory, guests: liveInventory.guests };
-  return withGaps({ guest, inventory, live: live.data }, live, { ...stale, problems });
+  return withGaps({ guest, inventory, live: statusReading.data }, statusReading, { ...stale, problems });
 }
 
 /**
@@ -135,7 +136,7 @@ export async function readGuestDetails(call: Call, question: DetailsQuestion): P
   const { snapshots, features, replication, tasks, containerAddresses } = startReadsWithoutConfig(call, question);
 
   // The list of pending changes includes the running configuration.
-  const needsConfig = sections === undefined || SECTIONS_NEEDING_CONFIG.some((section) => isRequested(question, section));
+  const needsConfig = sections === undefined || SECTIONS_NEEDING_CONFIG.some((section) => isNamedInCall(question, section));
   const pending = await readIf(needsConfig, guest, () => readPending(call, guest));
   const runningConfig = pending.data && parseGuestConfig(pending.data.running, guest.type);
   const { data: config, ...backupJobGaps } =
@@ -161,7 +162,7 @@ export async function readGuestDetails(call: Call, question: DetailsQuestion): P
     agent: selfReport.agent,
     live,
   };
-  const reportGaps = selfReportGaps(selfReport.gaps, guest, isRequested(question, 'network'));
+  const reportGaps = selfReportGaps(selfReport.gaps, guest, isNamedInCall(question, 'network'));
   return withGaps(details, pending, backupJobGaps, sectionReads, reportGaps, rawConfig);
 }
 
@@ -169,13 +170,13 @@ export async function readGuestDetails(call: Call, question: DetailsQuestion): P
 function startReadsWithoutConfig(call: Call, question: DetailsQuestion) {
   const { guest, inventory, isBrief } = question;
   const isClustered = inventory.nodes.length > 1;
-  const needsReplication = isRequested(question, 'replication') || (wantsGuestSection(question, 'replication') && isClustered);
+  const needsReplication = isNamedInCall(question, 'replication') || (wantsGuestSection(question, 'replication') && isClustered);
   // In HA's error state, the tasks show whether HA has moved the guest away from its disks, which bears on every section.
   const needsTasks = wantsGuestSection(question, 'tasks') || guest.haState === 'error';
   const needsAddresses = guest.type === 'lxc' && wantsGuestSection(question, 'network');
   return {
     snapshots: readIf(wantsGuestSection(question, 'snapshots'), guest, () => readSnapshots(call, guest)),
-    features: isRequested(question, 'snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED,
+    features: isNamedInCall(question, 'snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED,
     replication: readIf(needsReplication, guest, () => readGuestReplication(call, guest)),
     tasks: needsTasks ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED,
     containerAddresses: needsAddresses ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED),
@@ -190,8 +191,8 @@ function startReadsWithConfig(call: Call, question: DetailsQuestion, config: Gue
   const needsRawLines = type === 'lxc' && config !== undefined && sections === undefined && !isBrief;
   const mayUseFirewall = config === undefined ? type === 'lxc' : config.nics.some((nic) => nic.firewall);
   const needsFirewall = wantsGuestSection(question, 'firewall') && mayUseFirewall;
-  const needsCloudInit = isRequested(question, 'cloudinit') && config !== undefined && hasCloudInit(guest, config);
-  const backupQuery = { limit: MAX_STORAGES, thorough: isRequested(question, 'backups'), config };
+  const needsCloudInit = isNamedInCall(question, 'cloudinit') && config !== undefined && hasCloudInit(guest, config);
+  const backupQuery = { limit: MAX_STORAGES, thorough: isNamedInCall(question, 'backups'), config };
   return {
     rawConfigRead: readIf(needsRawLines, guest, () => readGuestConfig(call, guest, { current: true })),
     firewall: readIf(needsFirewall, guest, () => readFirewallOptions(call, { scope: 'guest', node, vmid, type })),
@@ -208,15 +209,15 @@ function agentOptions(question: DetailsQuestion) {
   return {
     network: wantsGuestSection(question, 'network'),
     agent: wantsGuestSection(question, 'agent'),
-    everything: isRequested(question, 'agent'),
+    everything: isNamedInCall(question, 'agent'),
   };
 }
 
 /** Returns the gaps in what a guest reports about itself. That it can't be asked for its addresses matters only if they were requested. */
 function selfReportGaps(gaps: Gaps, { type }: Guest, isNetworkRequested: boolean): Gaps {
-  const isExpected = gaps.expectedGaps !== undefined;
+  const cannotBeAsked = gaps.expectedGaps !== undefined;
   return deniedAsHidden(
-    isExpected && !isNetworkRequested ? NO_GAPS : gaps,
+    cannotBeAsked && !isNetworkRequested ? NO_GAPS : gaps,
     type === 'lxc' ? undefined : 'what the guest agent reports',
   );
 }
@@ -243,7 +244,7 @@ async function readOfflineDetails(
   inventory: Inventory,
   question: Pick<GuestQuestion, 'sections' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
-  const thorough = isRequested(question, 'backups');
+  const thorough = isNamedInCall(question, 'backups');
   const wantsJobs = wantsGuestSection(question, 'replication') || question.sections?.includes('migration') === true;
   const { data, ...gaps } = await gather({
     backups: wantsGuestSection(question, 'backups')

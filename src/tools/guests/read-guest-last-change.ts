@@ -32,13 +32,13 @@ export async function readLastChange(
   // A token that can't see the node's uptime can't see other users' tasks either, so "no task" would be a guess.
   if (tasks === undefined || uptime === undefined) return withGaps(undefined);
   const facts = await confirmBootTime(call, { guest, tasks, nodeTasks: [], now, boot: now - uptime });
-  const firstGuess = lastChangeOf(facts);
-  const time = firstGuess?.task?.start ?? firstGuess?.time;
-  const isByOtherUser = firstGuess?.task !== undefined && firstGuess.task.user !== 'root@pam';
-  if (time === undefined || isByOtherUser) return withGaps(firstGuess);
-  const node = firstGuess?.task?.node ?? guest.node;
+  const changeByGuestTasks = lastChangeOf(facts);
+  const time = changeByGuestTasks?.task?.start ?? changeByGuestTasks?.time;
+  const isByOtherUser = changeByGuestTasks?.task !== undefined && changeByGuestTasks.task.user !== 'root@pam';
+  if (time === undefined || isByOtherUser) return withGaps(changeByGuestTasks);
+  const node = changeByGuestTasks?.task?.node ?? guest.node;
   // The guest's tasks on a node that it has left are known, but not when that node booted.
-  if (node !== guest.node) return resolveHaOrRoot(call, firstGuess, now);
+  if (node !== guest.node) return resolveHaOrRoot(call, changeByGuestTasks, now);
   const nodeTasks = await attempt({ node }, async () => {
     const query = { until: Math.ceil(time), limit: MAX_NODE_TASKS, source: 'all' } as const;
     return parseTasks((await call.get('/nodes/{node}/tasks', { node }, query)).data);

@@ -83,8 +83,8 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
   const digest = background.digests?.[0];
 
   // Anything older than this concerns an earlier guest with the same vmid.
-  const since = idFreedAt(tasks);
-  const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
+  const vmidFreedAt = idFreedAt(tasks);
+  const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > vmidFreedAt) ?? [];
   const evidence: GuestEvidence = {
     ...question,
     ...background.taskProblems,
@@ -94,10 +94,10 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
     haRecovery: background.haRecovery,
     startLoop: findStartLoop(tasks, loggedStarts, inventory.readAt, guest),
     lastChange: withStopTime(background.lastChange, digest?.guestStops.get(guest.vmid)),
-    history: (background.history ?? []).filter(({ observation }) => observation.from > since),
+    history: (background.history ?? []).filter(({ observation }) => observation.from > vmidFreedAt),
   };
 
-  const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, since);
+  const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, vmidFreedAt);
   const checks = needsDiagnosis(question) ? await runHealthChecks(call, evidence, journal.data) : NOT_ASKED;
   const examination = checks.data;
   const loads = examination === undefined || isBrief ? NOT_ASKED : await readNodeLoads(call, evidence, examination);

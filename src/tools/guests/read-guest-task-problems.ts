@@ -64,10 +64,10 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
       : NOT_ASKED,
     lockHolder: isBrief ? NOT_ASKED : readLockHolder(call, inventory, unresolvedTasks),
   });
-  const { startFacts, evidence, logged, lockHolder, events } = data;
-  const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(events)].sort(newestTaskFirst);
-  const taskCauses = new Map([...evidence.causes, ...reasonsOfEvents(events)]);
-  const excerpt = quotedTask && call.logExcerpts ? { of: quotedTask, text: evidence.excerpt } : undefined;
+  const { startFacts, evidence: taskLogs, logged, lockHolder, events: backupEvents } = data;
+  const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(backupEvents)].sort(newestTaskFirst);
+  const taskCauses = new Map([...taskLogs.causes, ...reasonsOfEvents(backupEvents)]);
+  const excerpt = quotedTask && call.logExcerpts ? { of: quotedTask, text: taskLogs.excerpt } : undefined;
   const taskProblems = { ...logged, allTasks, unresolvedTasks, failedTasks, taskCauses, excerpt, startFacts, lockHolder };
   return withGaps(taskProblems, gaps);
 }

@@ -25,19 +25,23 @@ export async function readSkippedOnGuest(
   if (guest === undefined) return NO_GAPS;
   // get_guest looks for missing disks only if the guest is stopped. check_health also does for a running one, given this
   // privilege.
-  const seesDisks = guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
-  const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...(seesDisks.data ? ['missing disks'] : [])]);
-  const step = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
+  const diskPrivilege =
+    guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
+  const names = inSentence([
+    ...nameSkippedFacts(GUEST_FACT_LABELS, examination),
+    ...(diskPrivilege.data ? ['missing disks'] : []),
+  ]);
+  const suggestion = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
   return mergeGaps(
-    seesDisks,
-    names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, step) }] },
+    diskPrivilege,
+    names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, suggestion) }] },
   );
 }
 
 /** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. `step` is appended. */
-export function skippedOnNode(examination: SubjectExamination | undefined, step = ''): Gaps {
+export function skippedOnNode(examination: SubjectExamination | undefined, suggestion = ''): Gaps {
   const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
-  return names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: `the node's ${names}${step}` }] };
+  return names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: `the node's ${names}${suggestion}` }] };
 }
 
 function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {

@@ -106,9 +106,9 @@ export const listHardware = defineTool({
   nodeOf: (args) => args.node,
   async run(args, call) {
     const inventory = await readInventory(call);
-    const requested = args.sections ?? [];
+    const namedSections = args.sections ?? [];
     const guestCount = guestsToScan(inventory, args.node).length;
-    const wanted = new Set(requested.length > 0 ? requested : defaultSections(guestCount));
+    const wanted = new Set(namedSections.length > 0 ? namedSections : defaultSections(guestCount));
     const hardware = await readHardware(call, inventory, args.node, wanted);
     const tables = buildTables(hardware, args.query);
     const { headline, subline } = summarise(hardware, tables, args.query);
@@ -119,7 +119,7 @@ export const listHardware = defineTool({
       sections: { ...tables, pci: tables.pci && { rows: tables.pci, key: (row) => [row.node ?? '', row.address ?? ''] } },
       gaps,
       gapsInHeadline: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
-      essentialGaps: requested.length > 0 ? gaps : undefined,
+      essentialGaps: namedSections.length > 0 ? gaps : undefined,
       next: wanted.has('guests') || entries.length === 0 ? [] : [guestsSectionStep(guestCount)],
     };
   },

@@ -206,11 +206,11 @@ async function readDiskData(call: Call, inventory: Inventory, query: DiskQuery) 
 
   const hostsWithDisks = hosts.filter(({ disks = [] }) => disks.length > 0);
   const hasManyGuests = guestsOn(inventory, hostsWithDisks).length > MAX_GUESTS_TO_MAP;
-  const hostsToMap = hasManyGuests ? hostsWithDisks.filter(hasFault) : hostsWithDisks;
+  const hostsWithNamedGuests = hasManyGuests ? hostsWithDisks.filter(hasFault) : hostsWithDisks;
   const storageMap =
     hostsWithDisks.length === 0
       ? complete(undefined)
-      : await readStorageMap(call, inventory, hostsWithDisks, guestsOn(inventory, hostsToMap));
+      : await readStorageMap(call, inventory, hostsWithDisks, guestsOn(inventory, hostsWithNamedGuests));
 
   const faultyHosts = hosts.filter(hasFault);
   return {
@@ -218,7 +218,7 @@ async function readDiskData(call: Call, inventory: Inventory, query: DiskQuery) 
     faultyHosts,
     smartDisk: smart.data,
     storageMap: storageMap.data,
-    omitsGuests: hostsToMap.length < hostsWithDisks.length,
+    omitsGuests: hostsWithNamedGuests.length < hostsWithDisks.length,
     journal: await readDiskLines(call, faultyHosts),
     gaps: mergeGaps(reads.gaps, smart, storageMap, isClusterWide ? offlineGaps(inventory) : NO_GAPS, ...readings),
   };
@@ -284,13 +284,13 @@ async function readDiskLines(call: Call, faultyHosts: readonly NodeDisks[]): Pro
 }
 
 /** Says why a pool shows more room than its storages have. */
-function spaceNotes(hosts: readonly NodeDisks[], map: StorageMap | undefined): readonly string[] {
+function spaceNotes(hosts: readonly NodeDisks[], storageMap: StorageMap | undefined): readonly string[] {
   const pools = hosts.flatMap(({ node, zfs = [] }) => zfs.map((pool) => ({ ...pool, node })));
   const withParity = pools.filter(({ detail }) => detail?.tree[0]?.children.some(({ name }) => /^(?:raidz|draid)/.test(name)));
   const withReservations = pools.filter((pool) => {
     const storagesOnPool =
-      map?.definitions.filter((definition) => zfsPoolOf(definition) === pool.name).map(({ storage }) => storage) ?? [];
-    return map?.inventory.storages.some(
+      storageMap?.definitions.filter((definition) => zfsPoolOf(definition) === pool.name).map(({ storage }) => storage) ?? [];
+    return storageMap?.inventory.storages.some(
       (row) => row.node === pool.node && storagesOnPool.includes(row.storage) && isFullerThanPool(row, pool),
     );
   });
@@ -348,17 +348,17 @@ function worstFirst(a: DiskRow, b: DiskRow): number {
 
 type DiskRow = ReturnType<typeof diskRow>;
 
-function diskRow(disk: Disk, node: string, map: StorageMap | undefined) {
+function diskRow(disk: Disk, node: string, storageMap: StorageMap | undefined) {
   const { failing, lifeLeft, signs } = judgeDisk(disk);
-  const { pools = [], storages = [], guests = [] } = map === undefined ? {} : loadOnDisk(map, node, disk);
+  const { pools = [], storages = [], guests = [] } = storageMap === undefined ? {} : loadOnDisk(storageMap, node, disk);
   // The disk's pools say best what it is used for. Proxmox VE names only the first partition, which on a system disk is the
   // boot loader's.
   const uses = new Set(pools.map(({ kind }) => (kind === 'ZFS pool' ? 'ZFS' : 'LVM')));
-  const keepsUse = uses.size === 0 || disk.use?.startsWith('Ceph') === true;
+  const showsReportedUse = uses.size === 0 || disk.use?.startsWith('Ceph') === true;
   return {
     ...disk,
     disk: disk.path,
-    use: keepsUse ? disk.use : [...uses].join(', '),
+    use: showsReportedUse ? disk.use : [...uses].join(', '),
     pools: nonEmpty(pools.map((pool) => pool.name)),
     storages: nonEmpty(storages),
     guests: nonEmpty(guests.map(({ guest }) => String(guest.vmid))),

@@ -24,12 +24,12 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     ...read,
     problems: read.problems.filter((p) => p.where.node !== name),
   });
-  const guestVisibility = guestCoverage(call);
+  const visibilityRead = guestCoverage(call);
   const guestsRead = readLostGuests(call, inventory, name).then(withoutOwnErrors);
   const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(withoutOwnErrors) : withGaps([]);
   const { data, ...gaps } = await gather({
     offline,
-    guestVisibility,
+    guestVisibility: visibilityRead,
     lostGuests: guestsRead,
     history: historyRead,
     journal: readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
@@ -40,7 +40,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const jobs = lostGuests.flatMap(({ replication = [] }) => replication);
   const subline = describeMissingCopies(lostGuests, await guestsRead);
   const opening = `Node ${name} is ${listedNode ? stateText(listedNode) : 'in an unknown state'}`;
-  const guestCount = counted(lostGuests.length, `${visiblePrefix(await guestVisibility)}guest`);
+  const guestCount = counted(lostGuests.length, `${visiblePrefix(await visibilityRead)}guest`);
   const guestClauses = lostGuests.length === 0 ? [] : [`it has ${guestCount}, ${haGuestCount} managed by HA`];
   const unrecoverableFirst = lostGuests.toSorted((a, b) => Number(isUnrecoverable(b)) - Number(isUnrecoverable(a)));
   return {
@@ -66,12 +66,12 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
 /** Names the guests for which no backup or copy was found. Undefined if there are none. */
 function describeMissingCopies(lostGuests: readonly LostGuest[], { problems, hidden }: Gaps): string | undefined {
   const unrecoverable = lostGuests.filter(isUnrecoverable);
-  const perhapsReplicated = lostGuests.filter((guest) => isWithoutCopy(guest) && !isUnrecoverable(guest));
+  const perhapsReplicated = lostGuests.filter((guest) => lacksBackupAndDisks(guest) && !isUnrecoverable(guest));
   // If the token can't list disks, there may be copies that we can't see, so only a replica can be ruled out.
-  const copy = lostGuests.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
+  const ruledOutNoun = lostGuests.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
   const where = problems.length === 0 && hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
   return asSentences([
-    unrecoverable.length === 0 ? undefined : `no backup or ${copy} of ${nameGuests(unrecoverable)} was found ${where}`,
+    unrecoverable.length === 0 ? undefined : `no backup or ${ruledOutNoun} of ${nameGuests(unrecoverable)} was found ${where}`,
     perhapsReplicated.length === 0 ? undefined : `${nameGuests(perhapsReplicated)} may have a replica, but no backup was found`,
   ]);
 }
@@ -91,13 +91,13 @@ function nameGuests(lostGuests: readonly LostGuest[]): string {
 }
 
 /** True if no backup or disk of the guest was found elsewhere. */
-function isWithoutCopy({ backup, hasUncheckedStorage, disks }: LostGuest): boolean {
+function lacksBackupAndDisks({ backup, hasUncheckedStorage, disks }: LostGuest): boolean {
   return !hasUncheckedStorage && backup === undefined && (disks ?? []).length === 0;
 }
 
 /** True if the guest has no replication job, and no backups or disks anywhere but on the offline node. */
 function isUnrecoverable(lostGuest: LostGuest): boolean {
-  return isWithoutCopy(lostGuest) && lostGuest.replication?.length === 0;
+  return lacksBackupAndDisks(lostGuest) && lostGuest.replication?.length === 0;
 }
 
 function guestRow({ guest, backup, hasUncheckedStorage, disks, replication }: LostGuest) {

@@ -48,8 +48,8 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
  * Whether a gap comes from a failed read or from the request budget, and so casts doubt on a reboot plan. What the token or
  * the settings rule out is missing from every plan, and is only reported.
  */
-function cutsChecksShort({ needs, isDown, skipped }: CheckGap): boolean {
-  return needs === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
+function cutsChecksShort({ needs: missingPrivilege, isDown, skipped }: CheckGap): boolean {
+  return missingPrivilege === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
 }
 
 function wouldStartAtBoot({ guest, config }: GuestDetail): boolean {

@@ -98,7 +98,7 @@ export async function readReboot(
     network: attempt({ node }, () => readNodeNetwork(call, node)),
     checked: checks,
   });
-  const { model, options, pending, tasks, network, checked } = data;
+  const { model, options, pending, tasks, network, checked: bootChecks } = data;
   const policyName = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
   // The options leave the policy out for a token that can't see HA.
   const isPolicyVisible = options !== undefined && model.ha !== undefined;
@@ -123,7 +123,7 @@ export async function readReboot(
       pending: changes,
       lostImages: missingImages.data,
       writeStops,
-      ...checked,
+      ...bootChecks,
     }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,

@@ -95,9 +95,9 @@ function listSideEffects(plan: Plan): readonly string[] {
   const { policy, tasks, lostStorages, stalled, findings } = plan;
   const movedCount = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
   const starting = guestsThat(plan, ({ action }) => action === 'starts at boot');
-  const doubts = findings.filter(({ isHarmful }) => !isHarmful);
+  const lesserFindings = findings.filter(({ isHarmful }) => !isHarmful);
   const clauses: string[] = [];
-  if (doubts.length > 0) clauses.push(`check first: ${titlesOf(doubts)}`);
+  if (lesserFindings.length > 0) clauses.push(`check first: ${titlesOf(lesserFindings)}`);
   if (tasks.length > 0) clauses.push(`${counted(tasks.length, 'running task')} would be aborted`);
   if (movedCount > 0) clauses.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(movedCount, 'guest')} elsewhere`);
   if (lostStorages.length > 0 && stalled.length === 0) clauses.push(describeLostStorages(lostStorages));

@@ -138,11 +138,11 @@ export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readon
         unique: true,
       });
     }
-    const vlan = (value: string, where: string) =>
+    const addVlan = (value: string, where: string) =>
       entries.push({ holder, what: 'vlan', value, at: where, nic: at, origin: 'config', unique: false });
-    if (nic.vlan !== undefined) vlan(String(nic.vlan), describeAttachment(at, nic.bridge));
-    if (nic.trunks !== undefined) vlan(nic.trunks, `${describeAttachment(at, nic.bridge)}, trunk`);
-    for (const vnet of vnets) if (vnet.vnet === nic.bridge) vlan(String(vnet.vlan), `${at} on VNet ${vnet.vnet}`);
+    if (nic.vlan !== undefined) addVlan(String(nic.vlan), describeAttachment(at, nic.bridge));
+    if (nic.trunks !== undefined) addVlan(nic.trunks, `${describeAttachment(at, nic.bridge)}, trunk`);
+    for (const vnet of vnets) if (vnet.vnet === nic.bridge) addVlan(String(vnet.vlan), `${at} on VNet ${vnet.vnet}`);
   }
   return entries;
 }

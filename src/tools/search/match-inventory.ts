@@ -100,7 +100,7 @@ export function searchStorageDefinitions(
     const candidate: Candidate = { ...NO_GUEST_FIELDS, kind: 'storage', id, node: nodes, status: enabled ? status : 'disabled' };
     const servers = [server ?? [], externalMonitors?.split(/[\s,;]+/) ?? []].flat();
     const fields = servers
-      .filter((host) => matches(host.replace(IPV4_WITH_PORT, '$1'), search))
+      .filter((host) => matchesValue(host.replace(IPV4_WITH_PORT, '$1'), search))
       .map((host) => [`server ${host}`, host] as const);
     return matchFields(candidate, enabled ? fields : [['name', id], ...fields], search);
   });
@@ -162,7 +162,7 @@ function mergedNetworks(inventory: Inventory): ReadonlyMap<string, { nodes: stri
 }
 
 /** Keys that the inventory search already covers, and internal ones. */
-const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'meta', 'lock', 'parent']);
+const SKIPPED_KEYS: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'meta', 'lock', 'parent']);
 /** Maximum number of matches shown per guest; the rest are only counted. */
 const MAX_MATCHES = 4;
 const MAX_VALUE_CHARS = 120;
@@ -171,7 +171,7 @@ const MAX_VALUE_CHARS = 120;
  * Returns the matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`. A match in the guest's
  * notes is shown as `notes`, without the text.
  */
-export function searchConfig(config: GuestConfig, search: Search, reported?: OsInfo): readonly ConfigHit[] {
+export function searchConfig(config: GuestConfig, search: Search, reportedOs?: OsInfo): readonly ConfigHit[] {
   const hits: ConfigHit[] = searchableLines(config, search)
     .filter((line) => matchesLine(line, config, search))
     .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
@@ -179,8 +179,8 @@ export function searchConfig(config: GuestConfig, search: Search, reported?: OsI
   const { setting } = search;
   const seeksUnset = setting?.value === 'not set' && !isInventorySetting(setting);
   if (seeksUnset && valuesOf(config, { ...setting, value: '' }).length === 0) hits.push({ text: `${setting.name}: not set` });
-  const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
-  if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
+  const isOsShown = reportedOs?.name === undefined && hits.some(({ key }) => key === 'ostype');
+  if (!isOsShown) hits.unshift(...osMatches(config, reportedOs, search).map((text) => ({ text })));
   if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
   return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), { text: `${hits.length - MAX_MATCHES} more` }];
 }
@@ -196,7 +196,7 @@ interface ConfigHit {
  */
 function searchableLines(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
   const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
-  if (setting === undefined || isInventorySetting(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
+  if (setting === undefined || isInventorySetting(setting)) return lines.filter(({ key }) => !SKIPPED_KEYS.has(key));
   // An empty value, as in `onboot=`, asks which guests have that line, so defaults don't count.
   if (setting.value === '') return lines;
   const defaults = [...defaultValues(config), ['cpus', summarizeConfig(config).cpus?.toString()] as const];
@@ -210,8 +210,8 @@ export function valuesOf(config: GuestConfig, setting: Setting): readonly string
 
 function matchesLine(line: SettingLine, config: GuestConfig, search: Search): boolean {
   const { setting, text, matchesKeys } = search;
-  if (!matchesKeys) return matches(line.value, search);
-  if (setting === undefined) return isKey(text, line.key) || matches(line.value, search) || matchesPair(line, text);
+  if (!matchesKeys) return matchesValue(line.value, search);
+  if (setting === undefined) return isKey(text, line.key) || matchesValue(line.value, search) || matchesPair(line, text);
   const value = valueNamed(setting.name, line, config);
   // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.
   const matchesInsideValue =
@@ -226,16 +226,18 @@ function matchesPair({ key, value }: SettingLine, text: string): boolean {
 }
 
 function matchesNotes(notes: string, search: Search): boolean {
-  return search.setting?.name === 'description' ? notes.toLowerCase().includes(search.setting.value) : matches(notes, search);
+  return search.setting?.name === 'description'
+    ? notes.toLowerCase().includes(search.setting.value)
+    : matchesValue(notes, search);
 }
 
 /** The guest's OS, if it is the one that is searched for. */
 export function osMatches(
   config: GuestConfig | undefined,
-  reported: OsInfo | undefined,
+  reportedOs: OsInfo | undefined,
   { os: wanted }: Search,
 ): readonly string[] {
-  const os = guestOs(config, reported);
+  const os = guestOs(config, reportedOs);
   if (wanted === undefined || os === undefined) return [];
   // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
   const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
@@ -249,12 +251,12 @@ export function osMatches(
 function matchingPart(value: string, search: Search): string {
   if (value.length <= MAX_VALUE_CHARS) return oneLine(value, MAX_VALUE_CHARS);
   const [first = '', ...options] = value.split(OPTION_SEPARATOR);
-  const matching = options.filter((option) => matches(option, search) || option.startsWith(`${search.setting?.name}=`));
+  const matching = options.filter((option) => matchesValue(option, search) || option.startsWith(`${search.setting?.name}=`));
   if (matching.length === 0) return oneLine(value, MAX_VALUE_CHARS);
   return oneLine([oneLine(first, MAX_VALUE_CHARS / 3), '…', ...matching].join(','), MAX_VALUE_CHARS);
 }
 
-function matches(value: string, search: Search): boolean {
+function matchesValue(value: string, search: Search): boolean {
   const lower = value.toLowerCase();
   if (search.ip) return containsWholeAddress(lower, search.text);
   const { mac, volume, text } = search;

@@ -215,13 +215,13 @@ function scopeNotes(plan: Plan, data: SearchData, hitCount: number): readonly st
 }
 
 function paged(rows: readonly StagedHit[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
-  const keys = new Map<object, SortKey>();
+  const keyByRow = new Map<object, SortKey>();
   const shown = rows.map((stagedHit) => {
     const row = toRow(stagedHit.hit);
-    keys.set(row, sortKey(stagedHit));
+    keyByRow.set(row, sortKey(stagedHit));
     return row;
   });
-  return { rows: shown, key: (row) => keys.get(row) ?? [AFTER_ALL_STAGES], unfinished };
+  return { rows: shown, key: (row) => keyByRow.get(row) ?? [AFTER_ALL_STAGES], unfinished };
 }
 
 const KIND_ORDER: readonly SearchHit['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
@@ -392,22 +392,27 @@ function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSo
 }
 
 /** Suggests a deep search, and says how many guests it would query. */
-function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
+function nextStep(
+  plan: Plan,
+  hitCount: number,
+  readable: readonly Guest[],
+  configScan: ConfigScan | undefined,
+): readonly Words[] {
   const deepSearchStep = (cost: string): Words =>
     suggestCall('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
   if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
-  if (scan === undefined) {
-    const { inConfigs, os, text } = plan.search;
-    if (count > 0 && !inConfigs && os === undefined) return [];
+  if (configScan === undefined) {
+    const { inConfigs: isOnlyInConfigs, os, text } = plan.search;
+    if (hitCount > 0 && !isOnlyInConfigs && os === undefined) return [];
     const configCost = `reads ${readable.length} guest configurations`;
     if (os !== undefined) return [deepSearchStep(`${configCost}, then queries running VMs for their OS`)];
-    const mayBeHostName = HOST_NAME.test(text) && !inConfigs;
+    const mayBeHostName = HOST_NAME.test(text) && !isOnlyInConfigs;
     return [deepSearchStep(mayBeHostName ? `${configCost}, then queries running VMs for their host names` : configCost)];
   }
   // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
   // guests if nothing has matched.
-  if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && count > 0)) return [];
-  const running = scan.configs.filter(({ guest }) => guest.status === 'running');
+  if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && hitCount > 0)) return [];
+  const running = configScan.configs.filter(({ guest }) => guest.status === 'running');
   const agents = running.filter(({ config }) => config.type === 'qemu' && agentEnabled(config.values.get('agent'))).length;
   const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
   if (agents + containers === 0) return [];

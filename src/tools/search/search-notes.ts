@@ -29,19 +29,19 @@ const MAX_VALUES = 6;
 const VALUE_CHARS = 40;
 
 export function searchNotes(searched: Searched, hitCount: number): readonly string[] {
-  const { search, scan } = searched;
-  const { setting, os, inConfigs } = search;
-  if (setting !== undefined) return hitCount === 0 ? [settingNote(setting, scan)] : [];
+  const { search, scan: configScan } = searched;
+  const { setting, os, inConfigs: isOnlyInConfigs } = search;
+  if (setting !== undefined) return hitCount === 0 ? [settingNote(setting, configScan)] : [];
   if (!search.matchesKeys && hitCount === 0) return [comparedNote(searched), NO_SETTINGS];
-  const skippedNeededConfigs = scan === undefined && (inConfigs || os !== undefined);
+  const skippedNeededConfigs = configScan === undefined && (isOnlyInConfigs || os !== undefined);
   return [
     ...(hitCount === 0 || skippedNeededConfigs ? [comparedNote(searched)] : []),
     ...(os === undefined ? [] : osNotes(searched)),
   ];
 }
 
-function comparedNote({ search, address, live, scan, liveScan, hasServers }: Searched): string {
-  const hasSettings = scan !== undefined;
+function comparedNote({ search, address, live, scan: configScan, liveScan, hasServers }: Searched): string {
+  const wereConfigsSearched = configScan !== undefined;
   const textKind = search.os === undefined ? 'text' : 'text and as an OS';
   const kind = address === undefined ? textKind : ADDRESS_KINDS[address.kind];
   const queriedCount = liveScan?.answers.filter((answer) => answer.asked).length ?? 0;
@@ -50,11 +50,11 @@ function comparedNote({ search, address, live, scan, liveScan, hasServers }: Sea
     'names, VMIDs, tags and pools',
     hasServers && "storages' servers",
     address !== undefined && 'the configured networks of guests, nodes and SDN',
-    hasSettings && "guests' settings and notes",
+    wereConfigsSearched && "guests' settings and notes",
     queriedCount > 0 && `the ${reported.join(' and ')} that ${counted(queriedCount, 'running guest')} reported`,
   ];
   const notCompared = [
-    hasSettings ? 'hidden values' : "guests' settings, volumes, OS and notes",
+    wereConfigsSearched ? 'hidden values' : "guests' settings, volumes, OS and notes",
     ...(queriedCount === 0 ? ['what guests report'] : []),
     'snapshots',
     'files on storages',
@@ -63,11 +63,11 @@ function comparedNote({ search, address, live, scan, liveScan, hasServers }: Sea
 }
 
 /** Explains an empty search for a setting. Lists the values that do occur, in case the query was only spelt differently. */
-function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
+function settingNote(setting: Setting, configScan: ConfigScan | undefined): string {
   const { name } = setting;
-  if (scan === undefined || isInventorySetting(setting))
+  if (configScan === undefined || isInventorySetting(setting))
     return `Compared with each guest's ${name}, as a whole; a * at the end finds a part.`;
-  const allValues = scan.configs.flatMap(({ config }) => valuesOf(config, setting));
+  const allValues = configScan.configs.flatMap(({ config }) => valuesOf(config, setting));
   const values = unique(allValues.map((value) => oneLine(value, VALUE_CHARS))).toSorted();
   const outcome =
     values.length === 0
@@ -77,9 +77,9 @@ function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   return `Compared with the setting or option ${name} of each guest: ${outcome}.${hidden} Notes were compared as text.`;
 }
 
-function osNotes({ scan, liveScan }: Searched): readonly string[] {
+function osNotes({ scan: configScan, liveScan }: Searched): readonly string[] {
   const reported = new Set(liveScan?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
-  const unreportedGuests = scan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
+  const unreportedGuests = configScan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
   if (unreportedGuests.length === 0) return [];
   return [
     `Of ${counted(unreportedGuests.length, 'guest')}, only the configured OS type was compared. It can be wrong, and names neither a VM's distribution nor a container's release.`,
