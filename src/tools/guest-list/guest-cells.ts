@@ -211,8 +211,10 @@ function stopTimeOf({ guest, lastChange }: GuestFacts): string {
   if (guest.status === 'unknown') return UNKNOWN;
   if (guest.status !== 'stopped' || guest.template) return NOT_APPLICABLE;
   // `isoTime(0)` is undefined.
-  const started = isoTime(lastChange?.earlierStart?.start ?? 0);
-  return isoTime(lastChange?.time ?? 0) ?? (started === undefined ? UNKNOWN : `${UNKNOWN} (last started ${started})`);
+  const stoppedAt = isoTime(lastChange?.time ?? 0);
+  if (stoppedAt !== undefined) return stoppedAt;
+  const startedAt = isoTime(lastChange?.earlierStart?.start ?? 0);
+  return startedAt === undefined ? UNKNOWN : `${UNKNOWN} (last started ${startedAt})`;
 }
 
 function unknownText(selfReport: Inside | undefined): string {
@@ -230,9 +232,11 @@ export function addressesOf({ config, inside: selfReport }: GuestFacts, nic?: Gu
     .filter((address) => nic === undefined || address.nic === nic.key)
     .map(({ address, source, nic: key, interface: name }) => {
       if (source === 'config') return `${address} (configured)`;
-      return key === undefined && nicsKnown ? `${address} (reported on ${name})` : `${address} (reported)`;
+      const isCreatedInGuest = nicsKnown && key === undefined;
+      return isCreatedInGuest ? `${address} (reported on ${name})` : `${address} (reported)`;
     });
-  if (selfReport?.live !== undefined) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
+  const hasGuestAnswered = selfReport?.live !== undefined;
+  if (hasGuestAnswered) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
   const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
   if (usesDhcp) return [...labelledAddresses, 'dhcp (configured)'];
   if (labelledAddresses.length > 0) return labelledAddresses;
@@ -301,5 +305,6 @@ function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string |
 
 function lastBackupOf({ backups }: GuestFacts): string {
   const newest = backups?.good[0] ?? backups?.best;
-  return isoTime(newest?.time ?? 0) ?? (newest === undefined && backups?.restorable === 'none' ? 'none found' : UNKNOWN);
+  if (newest !== undefined) return isoTime(newest.time ?? 0) ?? UNKNOWN;
+  return backups?.restorable === 'none' ? 'none found' : UNKNOWN;
 }

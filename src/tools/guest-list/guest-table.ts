@@ -142,6 +142,7 @@ export async function guestRows<R extends object>(
     columnsToRead,
     page,
   );
+  // `cells` has an entry for each guest, in order, up to where time or the page's limit stopped the read.
   const rows = afterCursor.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
   const lastRow = rows.at(-1);
   const timeColumns = names.filter((name) => TIME_COLUMNS.has(name));

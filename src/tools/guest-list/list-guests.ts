@@ -109,6 +109,7 @@ export const listGuests = defineTool({
 });
 
 const MAX_NAMED = 3;
+const MAX_UNCONFIRMED_NAMED = 8;
 /** Characters that suggest that `query=` was meant as a pattern or a list. */
 const PATTERN_SYNTAX = /[*?|^$[,]/;
 
@@ -146,7 +147,8 @@ function selectGuests({ inventory, args }: Scope): readonly Guest[] {
 /** Answers with a row for each guest. `derive(x, f)` is `f(x)`, cached for as long as `x` lives. */
 async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageRequest): Promise<Answer> {
   const { inventory, coverage, membershipGaps, args } = scope;
-  const allSortedBy = derive(derive(inventory, listedGuests), createGuestSorter);
+  const allListed = derive(inventory, listedGuests);
+  const allSortedBy = derive(allListed, createGuestSorter);
   const isFiltered = Object.keys(args).some((key) => key !== 'sort');
   const matchesSortedBy = (order: Sort) => (isFiltered ? allSortedBy(order).filter(createFilter(args)) : allSortedBy(order));
   const matches = matchesSortedBy(sort);
@@ -349,9 +351,11 @@ function countSentence(matches: readonly Listed[], allGuests: string, args: Filt
   const states = matches.length === 0 ? '' : `: ${derive(matches, statesText)}`;
   if (filters.length === 0) return `Found ${allGuests}${states}`;
   const [be, match] = matches.length === 1 ? ['is', 'matches'] : ['are', 'match'];
-  // Each of the other values of status= covers several states, or isn't an adjective.
-  if (args.status !== 'running' && args.status !== 'stopped') return `${matches.length} of ${allGuests} ${match}${states}`;
-  return `${matches.length} of ${allGuests} ${filters.length === 1 ? be : `${match} and ${be}`} ${args.status}`;
+  // Only these two fit "3 guests are …". The other values of status= cover several states, or aren't adjectives.
+  const namesStatus = args.status === 'running' || args.status === 'stopped';
+  if (!namesStatus) return `${matches.length} of ${allGuests} ${match}${states}`;
+  const verbs = filters.length === 1 ? be : `${match} and ${be}`;
+  return `${matches.length} of ${allGuests} ${verbs} ${args.status}`;
 }
 
 /** Summarises the guests' states, e.g. `17 running, 3 unknown (on pve3), 3 templates`. */
@@ -378,7 +382,7 @@ function unconfirmedNotes(guests: readonly Guest[]): readonly string[] {
   const vmids = guests.filter(({ isGuessed, status }) => isGuessed && status === 'running').map(({ vmid }) => vmid);
   if (vmids.length === 0) return [];
   return [
-    `QEMU gives no figures for ${shortList(vmids, 8)}, so "running" is unconfirmed, unless the VM boots without a virtual disk.`,
+    `QEMU gives no figures for ${shortList(vmids, MAX_UNCONFIRMED_NAMED)}, so "running" is unconfirmed, unless the VM boots without a virtual disk.`,
   ];
 }
 

@@ -45,6 +45,7 @@ export async function withOwnerCells(
     columnsToRead,
     page,
   );
+  // `cells` has an entry for each guest, in order, up to where time or the page's limit stopped the read.
   const reachedGuests = guests.slice(0, cells.length);
   const cellsByVmid = new Map(
     reachedGuests.map((guest, index) => {
@@ -64,6 +65,7 @@ export async function withOwnerCells(
     section: {
       rows,
       key,
+      // How many rows come before and after this page.
       beyond: { before: section.rows.length - rowsAfterCursor.length, behind: rowsAfterCursor.length - rows.length },
       unfinished: isCut ? resumePoint : section.unfinished,
     },

@@ -1,4 +1,7 @@
-/** Reads what the chosen columns of list_guests need, and nothing else, for one page of guests. */
+/**
+ * Reads what the chosen columns of list_guests need, and nothing else, for one page of guests. "Inside" data is what a
+ * running guest reports about itself, such as its addresses or OS.
+ */
 
 import type { Row } from '../../answer/sections.ts';
 import { shortList } from '../../answer/units.ts';
@@ -25,6 +28,7 @@ import { MAX_GUESTS, MAX_LIVE_QUERIED_GUESTS, scanGuests, whyStopped, withoutPro
 
 /** Matches a bridge's conventional name, such as `vmbr0`, or no name. Any other name may be a VNet's. */
 const PLAIN_BRIDGE = /^(?:vmbr\d+)?$/;
+const MAX_NAMED_GUESTS = 5;
 
 export interface ColumnsPage {
   /** One row of cells for each guest that this page reached, in the guests' order. */
@@ -67,6 +71,8 @@ export async function readColumnsPage(
   const facts = pageGuests.map(
     (guest): GuestFacts => ({ guest, inventory, backups: backups.data?.get(guest.vmid), ...scan.data.get(guest.vmid) }),
   );
+  // A ping only asks whether the agent responds, so silence answers it, and is no gap.
+  const needsInsideData = needs.some((need) => isInsidePart(need) && need !== 'ping');
   return {
     cells: facts.map((guestFacts) => Object.fromEntries(columns.map(({ name, cell }) => [name, cell(guestFacts)]))),
     gaps: mergeGaps(
@@ -76,7 +82,7 @@ export async function readColumnsPage(
         needs.includes('backups') && !hasBackupTools,
         'backups were not read, because this caller lacks the backups tools',
       ),
-      unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
+      unreportedGaps(needsInsideData ? facts : []),
     ),
     essentialGaps: scan.gaps,
     usesBackupLogs: facts.some((guestFacts) => guestFacts.backups !== undefined && restsOnLogs(guestFacts.backups)),
@@ -126,7 +132,7 @@ export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
   const silentGuests = facts.filter(({ guest, inside }) => guest.status === 'running' && inside?.why !== undefined);
   const clauses = [...groupBy(silentGuests, ({ inside }) => inside?.why)].map(([why, group]) => {
     const vmids = group.map(({ guest }) => guest.vmid);
-    return `only the configuration is known of ${shortList(vmids, 5)} (${why})`;
+    return `only the configuration is known of ${shortList(vmids, MAX_NAMED_GUESTS)} (${why})`;
   });
   return mergeGaps(...clauses.map((clause) => unreadGaps(true, clause)));
 }
@@ -142,5 +148,6 @@ async function readBackups(
   const { data, ...gaps } = await readCoveragePage(call, inventory, { guests, maxAge: undefined, byDay: false }, page);
   const unverified = `verification was read for ${data.part?.guests.length} of ${guests.length} guests' backups`;
   const byVmid = new Map(data.covered.map((coverage) => [coverage.guest.vmid, coverage]));
-  return withGaps(byVmid, gaps, unreadGaps(data.part !== undefined, unverified));
+  const isVerificationPartlyRead = data.part !== undefined;
+  return withGaps(byVmid, gaps, unreadGaps(isVerificationPartlyRead, unverified));
 }

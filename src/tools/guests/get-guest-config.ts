@@ -41,6 +41,9 @@ import {
 } from './config-rows.ts';
 import { MAX_NOTES_CHARS, shortNotes } from './short-notes.ts';
 
+const MAX_NAMED_CHANGES = 4;
+const ON_REGENERATION = 'when the cloud-init image is regenerated';
+
 export const getGuestConfig = defineTool({
   name: 'get_guest_config',
   title: 'Guest config',
@@ -104,6 +107,7 @@ export const getGuestConfig = defineTool({
   },
   async run(args, call, { isMultiGuest }) {
     if (args.snapshot !== undefined) checkSnapshotName(args.snapshot);
+    // The read starts at once on the guest's last known node, while `resolveGuest` confirms where it is.
     const readConfig = readAhead(call, args, (guest) => readWithChanges(call, guest, args));
     const { guest: target, inventory, notes: lookupNotes } = await resolveGuest(call, args);
     requireOnlineNode(inventory, target.node);
@@ -111,6 +115,7 @@ export const getGuestConfig = defineTool({
     if ('error' in result) return answerFromStatus(call, target, result.error, lookupNotes);
 
     const display: Display = { isMultiGuest, isSnapshot: args.snapshot !== undefined, withNotes: args.notes === true };
+    // Marks the volumes that the guest's backup jobs skip.
     const { data: config, ...backupJobGaps } = await readSkippedVolumes(call, result.config, target);
     const cloudInitChanges = hasCloudInit(target, config) ? cloudInit : undefined;
     const changes = pendingRows(pending?.data?.changes ?? [], cloudInitChanges?.data ?? []);
@@ -265,15 +270,15 @@ async function answerFromStatus(call: Call, target: Guest, error: ApiError, look
 
 /** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
 function pendingRows(changes: readonly PendingChange[], cloudInitChanges: readonly PendingChange[]) {
-  const cloudInitRows = cloudInitChanges.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
-  const rows = changes.map((change) => {
-    const row = pendingRow(change, 'at next start');
-    const duplicateIndex = cloudInitRows.findIndex(({ key, after }) => key === row.key && after === row.after);
-    if (duplicateIndex < 0) return row;
-    const [duplicate] = cloudInitRows.splice(duplicateIndex, 1);
-    return { ...row, applies: `at next start, ${duplicate?.applies}` };
-  });
-  return [...rows, ...cloudInitRows];
+  const unmatchedCloudInitRows = cloudInitChanges.map((change) => pendingRow(change, ON_REGENERATION));
+  const rows = changes.map((change) => pendingRow(change, 'at next start'));
+  for (const row of rows) {
+    const duplicateIndex = unmatchedCloudInitRows.findIndex(({ key, after }) => key === row.key && after === row.after);
+    if (duplicateIndex === -1) continue;
+    unmatchedCloudInitRows.splice(duplicateIndex, 1);
+    row.applies = `at next start, ${ON_REGENERATION}`;
+  }
+  return [...rows, ...unmatchedCloudInitRows];
 }
 
 function headline(title: string, config: GuestConfig, snapshot: string | undefined): string {
@@ -292,7 +297,7 @@ function pendingText(changes: readonly { readonly key: string }[], isCurrent: bo
   const keys = inSentence(
     changes.map(({ key }) => key),
     'and',
-    4,
+    MAX_NAMED_CHANGES,
   );
   return `The values shown ${isCurrent ? 'leave out' : 'include'} ${counted(changes.length, 'pending change')}: ${keys}.`;
 }

@@ -12,6 +12,8 @@ import { guestAndState, guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
 import { nicColumns, nicRow } from './config-rows.ts';
 
+const MAX_NAMED_ADDRESSES = 2;
+
 export const getGuestNetwork = defineTool({
   name: 'get_guest_network',
   title: 'Guest IP addresses',
@@ -58,8 +60,9 @@ function suggestNextCalls({ vmid, node }: Guest, inventory: Inventory, { nics }:
 
 /** Completes the sentence "The guest has …". Never claims that a guest has no addresses just because it couldn't be queried. */
 export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: GuestNetwork): string {
+  const hasGuestAnswered = liveSource !== undefined;
   if (addresses.length === 0) {
-    if (liveSource !== undefined) return `no IP address, according to the ${liveSource}`;
+    if (hasGuestAnswered) return `no IP address, according to the ${liveSource}`;
     return nicsKnown && nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
   const liveAddresses = addresses.filter(({ source }) => source !== 'config');
@@ -70,9 +73,9 @@ export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: Gu
   const list = inSentence(
     shown.map(({ address }) => address),
     'and',
-    2,
+    MAX_NAMED_ADDRESSES,
   );
   const description = `the IP ${shown.length === 1 ? 'address' : 'addresses'} ${list}`;
   if (liveAddresses.length > 0) return description;
-  return `${description} in its configuration${liveSource === undefined ? '' : ', but reports none'}`;
+  return `${description} in its configuration${hasGuestAnswered ? ', but reports none' : ''}`;
 }

@@ -64,8 +64,10 @@ async function readGuest(
 ): Promise<GuestData> {
   const live = await readLiveGuest(call, resolved.guest, resolved.inventory);
   const { guest, inventory } = live.data;
+  // The default answer saves the requests that would find out whether single objects are hidden from the token.
+  const detailsCall = sections === undefined ? assumingFullView(call) : call;
   const [details, migration] = await Promise.all([
-    readGuestDetails(sections === undefined ? assumingFullView(call) : call, { ...live.data, sections, isBrief }),
+    readGuestDetails(detailsCall, { ...live.data, sections, isBrief }),
     sections?.includes('migration') ? readMigration(call, guest, inventory) : NOT_ASKED,
   ]);
   const question = { guest, inventory, details: details.data, sections, isBrief };
@@ -82,6 +84,7 @@ async function readGuest(
 function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: readonly string[]): GuestAnswer {
   const { guest } = review;
   const { headline, subline, hasProblem } = guestHeadline(review, migration, gaps);
+  // The limiter records what it cuts from the sections, so its notes must be taken afterwards.
   const limiter = new GuestListLimiter(guest.vmid);
   const sections = briefSections(review, limiter);
   const shortVerdict = hasProblem ? `${statusOf(guest)} with a problem` : statusOf(guest);
@@ -95,7 +98,8 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
   const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);
-  const failedBackupJobs = review.loggedProblems.flatMap(({ task, error }) => (error === undefined ? [task] : []));
+  // A logged problem is either an `error` in a task that still succeeded, or a backup job that failed on this guest.
+  const failedBackupJobs = review.loggedProblems.filter(({ error }) => error === undefined).map(({ task }) => task);
   return {
     headline: settingsGaps.hidden.length === 0 ? headline : `${headline} This token can't read its settings.`,
     subline,

@@ -24,12 +24,12 @@ const SETTINGS_CHARS = 140;
 /** One clause for each event that no section shows. */
 export function guestEvents(review: GuestReview): readonly string[] {
   const { guest, details, loggedProblems, loads = [], nowMs } = review;
-  const traffic = littleDiskTraffic(details);
+  const hasLittleDiskTraffic = littleDiskTraffic(details) !== undefined;
   return [
     startLoopText(review),
     lastChangeText(review),
     ...moveEvents(review),
-    traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
+    hasLittleDiskTraffic ? 'since its start or migration, it has used its disks less than a boot takes' : undefined,
     ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
     lockText(review),
     recentChangesText(review),
@@ -71,9 +71,10 @@ export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineG
  */
 export function lastChangeText(review: GuestReview): string | undefined {
   const { lastChange, guest, inventory } = review;
-  const isRecent = lastChange?.by !== undefined && inventory.readAt - (lastChange.time ?? 0) < DAY;
-  const isWorthSaying =
-    isRecent || guest.status !== 'running' || stoppedUnexpectedly(lastChange) || lastChange?.event !== 'started';
+  const isOrdinaryStart = guest.status === 'running' && lastChange?.event === 'started' && !stoppedUnexpectedly(lastChange);
+  const hasInitiator = lastChange?.by !== undefined;
+  const isInLastDay = inventory.readAt - (lastChange?.time ?? 0) < DAY;
+  const isWorthSaying = !isOrdinaryStart || (hasInitiator && isInLastDay);
   return isWorthSaying ? lastChangeSummary(review) : undefined;
 }
 

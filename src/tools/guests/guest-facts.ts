@@ -35,16 +35,17 @@ export function factsOfGuest(
   // Only the missing volumes are known, so `has` answers "no" or "unknown".
   const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isMissing(volid) ? false : undefined) };
   const hasOfflineJobs = offlineJobs !== undefined && offlineJobs.length > 0;
+  const isLockUnexplained = hasLeftOverLock(guest, runningTasks ?? []);
   return {
     agents: agentFact,
     fileSystems: agentFact,
-    // If none of these tasks explains the guest's lock, the checks look further: the task that holds it can run on another node.
-    ...(!hasLeftOverLock(guest, runningTasks ?? []) && { running: toFact(runningTasks) }),
+    // For an unexplained lock, the checks read the running tasks themselves: the one that holds it can run on another node.
+    ...(!isLockUnexplained && { running: toFact(runningTasks) }),
     takenDevices: toFact(new Map([[guest.vmid, start?.taken ?? []]])),
     ...(start && { volumes: toFact(knownVolumes) }),
     // For a guest on an offline node, the checks read the jobs themselves.
     ...(!hasOfflineJobs && { replication: toFact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
-    // The jobs' errors have the reasons from their logs already.
+    // An empty map keeps the checks from reading the logs again: the jobs' errors have the reasons from them already.
     replicationLogs: toFact(new Map()),
   };
 }

@@ -36,8 +36,11 @@ export function littleDiskTraffic({
 }: Pick<GuestDetails, 'live' | 'agent'> & Partial<GuestDetails>): number | undefined {
   if (config !== undefined && mayRunWithoutDisks(config)) return undefined;
   const { diskRead, diskWrite, uptime = 0 } = live ?? {};
-  if (agent === undefined || agent.state === 'responding' || diskRead === undefined || diskWrite === undefined) return undefined;
-  return uptime >= BOOT_DURATION_S && diskRead + diskWrite < MIN_BOOT_IO_BYTES ? diskRead + diskWrite : undefined;
+  // An agent that responds proves that the system has booted.
+  const mayNotHaveBooted = agent !== undefined && agent.state !== 'responding';
+  if (!mayNotHaveBooted || diskRead === undefined || diskWrite === undefined) return undefined;
+  const traffic = diskRead + diskWrite;
+  return uptime >= BOOT_DURATION_S && traffic < MIN_BOOT_IO_BYTES ? traffic : undefined;
 }
 
 export interface Figure {

@@ -27,15 +27,7 @@ import { actionName, isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { describeBackups, hasNoBackup } from '../backups/guest-backups-answer.ts';
-import {
-  asSentences,
-  type Clauses,
-  type FirstLines,
-  firstLines,
-  firstNonEmpty,
-  toClauses,
-  withQuote,
-} from '../common/first-lines.ts';
+import { asSentences, type Clauses, type FirstLines, firstLines, toClauses, withQuote } from '../common/first-lines.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
@@ -69,44 +61,75 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   };
 }
 
+/** What the two lines say after the opening sentence. The subline skips any statement that is also the `lead`. */
+interface Statements {
+  /** The headline's statement. */
+  readonly lead: Clauses;
+  /** For the subline, before the remaining findings. */
+  readonly circumstances: readonly (string | undefined)[];
+  /** For the end of the subline. */
+  readonly closing: readonly (string | undefined)[];
+}
+
 /** Words the lines of a call without `sections=`. */
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
-  const { guest, examination, figures, details, lastChange } = review;
   const problem = listProblemCandidates(review).find(({ length }) => length > 0);
   const hasProblem = problem !== undefined;
-  const lacksBackup = details.backups !== undefined && hasNoBackup(details.backups);
-  const mentionsBackups = !hasProblem || (lacksBackup && !hasBackupFinding(review));
-  const backups = mentionsBackups ? backupsText(review) : undefined;
-  const verdict = hasProblem ? undefined : allClearText(review, gaps, lacksBackup);
-  const change = lastChangeText(review);
-
-  // Without a problem, the headline says why the guest isn't running, that it has no backup, or that all is well.
-  const whyNotRunning = guest.status === 'running' ? undefined : change;
-  const fallbacks = lacksBackup ? [whyNotRunning, backups, verdict] : [whyNotRunning, verdict, backups];
-  const lead = problem ?? firstNonEmpty(fallbacks.map(toClauses));
-  const leadFindings = examination?.findings.filter((result) => describeFinding(result, review)[0] === problem?.[0]) ?? [];
-
-  // The subline has the circumstances, the remaining findings and the closing remarks, without what the headline says.
-  const circumstances = [
-    ignoredByHaText(review),
-    settingChangeText(review),
-    lacksBackup ? backups : undefined,
-    verdict,
-    hasProblem && lastChange?.event === 'started' ? undefined : change,
-  ];
-  const remainingFindings = describeRemainingFindings(review, lead, leadFindings);
-  const figure = figures.find(({ isSlight }) => !hasProblem || !isSlight);
-  const closing = [figure?.text, lacksBackup ? undefined : backups];
+  const { lead, circumstances, closing } = hasProblem
+    ? statementsWithProblem(review, problem)
+    : statementsWithoutProblem(review, gaps);
+  const leadFindings = findingsWordedAs(problem, review);
   return {
     ...firstLines(
       [openingSentence(review, leadFindings), lead],
       asSentences(circumstances, lead),
-      remainingFindings,
+      describeRemainingFindings(review, lead, leadFindings),
       asSentences(closing, lead),
     ),
-    clausesInHeadline: [lead[0], ...circumstances, ...closing].flatMap(toClauses),
+    clausesInHeadline: [fullWording(lead), ...circumstances, ...closing].flatMap(toClauses),
     hasProblem,
   };
+}
+
+/** Leads with the problem. The subline leaves out what is routine: existing backups, a plain start and slight figures. */
+function statementsWithProblem(review: GuestReview, problem: Clauses): Statements {
+  const missingBackup = isWithoutBackup(review) && !hasBackupFinding(review) ? backupsText(review) : undefined;
+  const lastChange = review.lastChange?.event === 'started' ? undefined : lastChangeText(review);
+  const severeFigure = review.figures.find(({ isSlight }) => !isSlight);
+  return {
+    lead: problem,
+    circumstances: [ignoredByHaText(review), settingChangeText(review), missingBackup, lastChange],
+    closing: [severeFigure?.text],
+  };
+}
+
+/** Leads with the first that applies: why the guest isn't running, that it has no backup, the all-clear, or its backups. */
+function statementsWithoutProblem(review: GuestReview, gaps: Gaps): Statements {
+  const lacksBackup = isWithoutBackup(review);
+  const missingBackup = lacksBackup ? backupsText(review) : undefined;
+  const existingBackups = lacksBackup ? undefined : backupsText(review);
+  const allClearVerdict = allClearText(review, gaps, lacksBackup);
+  const lastChange = lastChangeText(review);
+  const whyNotRunning = review.guest.status === 'running' ? undefined : lastChange;
+  return {
+    lead: toClauses(whyNotRunning ?? missingBackup ?? allClearVerdict ?? existingBackups),
+    circumstances: [ignoredByHaText(review), settingChangeText(review), missingBackup, allClearVerdict, lastChange],
+    closing: [review.figures[0]?.text, existingBackups],
+  };
+}
+
+function isWithoutBackup({ details: { backups } }: GuestReview): boolean {
+  return backups !== undefined && hasNoBackup(backups);
+}
+
+function fullWording(statement: Clauses | undefined): string | undefined {
+  return statement?.[0];
+}
+
+/** Returns the findings that a statement came from. A statement is only text, so they are recognised by their wording. */
+function findingsWordedAs(statement: Clauses | undefined, review: GuestReview): readonly RankedFinding[] {
+  const findings = review.examination?.findings ?? [];
+  return findings.filter((result) => fullWording(describeFinding(result, review)) === fullWording(statement));
 }
 
 /** Returns the all-clear, unless the guest is halted, or too little was read to give one. */
@@ -125,7 +148,8 @@ function ignoredByHaText({ guest }: GuestReview): string | undefined {
 function describeRemainingFindings(review: GuestReview, lead: Clauses, leadFindings: readonly RankedFinding[]) {
   const { examination } = review;
   if (examination === undefined) return undefined;
-  const leadsWithWriteStop = writeStopClauses(review).includes(lead[0] ?? '');
+  // The statement that a storage takes no more writes includes its cause, so that finding is covered too.
+  const leadsWithWriteStop = writeStopClauses(review).includes(fullWording(lead) ?? '');
   const writeStopCause = leadsWithWriteStop ? worstDependencyFault(review) : undefined;
   const impliedFindings = examination.findings.filter((result) => isImpliedByState(result, review));
   return otherProblems(examination, [writeStopCause, ...leadFindings, ...impliedFindings]);
@@ -141,49 +165,61 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
 
 /** Lists the candidates for the headline, most important first. */
 function listProblemCandidates(review: GuestReview): readonly Clauses[] {
-  const { guest, examination, figures, history, journal } = review;
+  const { examination } = review;
   const describe = (result: RankedFinding | undefined): Clauses => describeFinding(result, review);
-  const quote = (lines: LineGroup | undefined): Clauses => withJournalQuote('its node logged a problem', lines);
-  const allGuestFindings = examination?.findings.filter((result) => isOwn(result, examination.subject)) ?? [];
-  const guestFindings = allGuestFindings.filter((result) => !isImpliedByState(result, review));
-  const stateFindings = allGuestFindings.filter((result) => !guestFindings.includes(result));
-
-  const metricAnomalies = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
-  const ongoingAnomaly = metricAnomalies.find(({ observation }) => observation.isOngoing);
-  const pastAnomaly = guest.status === 'running' ? metricAnomalies[0] : undefined;
-  const severeFigure = figures.find(({ isSlight }) => !isSlight);
-  const slightFigure = figures.find(({ symptom }) => symptom !== 'clock');
-  const guestLines = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
-  const dependencyLines = journal?.below.find(isSymptom);
+  const guestFindings = examination?.findings.filter((result) => isOwn(result, examination.subject)) ?? [];
+  const findingsOnState = guestFindings.filter((result) => isImpliedByState(result, review));
+  const otherFindings = guestFindings.filter((result) => !findingsOnState.includes(result));
+  const symptoms = describeSymptoms(review);
   return [
     // What explains the guest's state.
     startClauses(review),
     crashClauses(review),
     writeStopClauses(review),
-    describe(findWorstCause(stateFindings, review)),
+    describe(findWorstCause(findingsOnState, review)),
 
-    // Its own faults and tasks, and then faults in what it depends on.
-    describe(guestFindings.find(isFault)),
+    // What is broken in the guest or its tasks, and then in what it depends on.
+    describe(otherFindings.find(isFault)),
     toClauses(startLoopText(review)),
     unexpectedStopClauses(review),
     ...taskClauses(review),
     describe(worstDependencyFault(review)),
 
-    // Symptoms in its live figures, its metrics and the journal.
+    ...symptoms.major,
+
+    // Findings of something that isn't broken, such as a missing backup.
+    describe(otherFindings.find(({ check }) => check.affectsRunningGuest)),
+    describe(otherFindings.find(isNotable)),
+
+    ...symptoms.minor,
+    ...minorFailureClauses(review),
+  ];
+}
+
+/** Returns the candidates from the guest's live figures, its metrics and the journal. */
+function describeSymptoms(review: GuestReview): Record<'major' | 'minor', readonly Clauses[]> {
+  const { guest, figures, history, journal } = review;
+  const quote = (lines: LineGroup | undefined): Clauses => withJournalQuote('its node logged a problem', lines);
+  const metricAnomalies = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
+
+  const severeFigure = figures.find(({ isSlight }) => !isSlight);
+  const ongoingAnomaly = metricAnomalies.find(({ observation }) => observation.isOngoing);
+  const guestLines = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
+  const major = [
     toClauses(severeFigure?.text),
     toClauses(ongoingAnomaly && observationText(ongoingAnomaly.observation)),
     quote(guestLines),
+  ];
 
-    // Findings of something that isn't broken, such as a missing backup.
-    describe(guestFindings.find(({ check }) => check.affectsRunningGuest)),
-    describe(guestFindings.find(isNotable)),
-
-    // Lesser symptoms.
-    toClauses(slightFigure?.text),
+  const figureBesidesClock = figures.find(({ symptom }) => symptom !== 'clock');
+  const dependencyLines = journal?.below.find(isSymptom);
+  const pastAnomaly = guest.status === 'running' ? metricAnomalies[0] : undefined;
+  const minor = [
+    toClauses(figureBesidesClock?.text),
     quote(dependencyLines),
     toClauses(pastAnomaly && observationText(pastAnomaly.observation)),
-    ...minorFailureClauses(review),
   ];
+  return { major, minor };
 }
 
 function findWorstCause(effects: readonly RankedFinding[], { examination }: GuestReview): RankedFinding | undefined {
@@ -257,7 +293,8 @@ function unexpectedStopClauses(review: GuestReview): Clauses {
     const wasFencedSinceStart = startedAt !== undefined && fencedAt > startedAt;
     return wasFencedSinceStart ? recoveryClauses(review) : toClauses(lastChangeText(review));
   }
-  if (nowMs / 1000 - fencedAt >= DAY) return [];
+  const wasFencedInLastDay = nowMs / 1000 - fencedAt < DAY;
+  if (!wasFencedInLastDay) return [];
   return guest.status === 'stopped' ? toClauses(lastChangeText(review)) : recoveryClauses(review);
 }
 
@@ -294,7 +331,7 @@ function openingSentence(review: GuestReview, leading: readonly RankedFinding[] 
   const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
   if (isOffline(inventory, guest.node)) return onOfflineNode(guest);
   if (conditionOf(review) === 'not responding') return `${guestTitle(guest)} is not responding, although shown as running`;
-  // The next sentence names a lock that is stale, or keeps it from starting.
+  // The lock is left out here if the next sentence names it, as stale or as keeping the guest from starting.
   const isLockNamed =
     leading.some(({ check }) => check.id === STALE_LOCK) || obstaclesOf(review).some(({ kind }) => kind === 'lock');
   return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);

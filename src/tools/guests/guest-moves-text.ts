@@ -20,6 +20,7 @@ import type { Clauses } from '../common/first-lines.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 const REASON_CHARS = 120;
+const MAX_NAMED_DISKS = 2;
 
 export function recoveryClauses({ haRecovery, nowMs }: GuestReview): Clauses {
   if (haRecovery === undefined) return [];
@@ -36,6 +37,7 @@ export function recoveryClauses({ haRecovery, nowMs }: GuestReview): Clauses {
  */
 function findFormerNode({ guest, haRecovery, details: { tasks = [] } }: GuestReview): string | undefined {
   if (guest.status !== 'stopped') return undefined;
+  // The newest task that put the guest on a node. A start on the target of a failed migration didn't.
   const lastPlacingTask = tasks.find(
     (task) =>
       isTaskType(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
@@ -50,15 +52,17 @@ function findFormerNode({ guest, haRecovery, details: { tasks = [] } }: GuestRev
 function findStrandedDisks(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
   const { guest, details, inventory, failedTasks, haRecovery } = review;
   const node = findFormerNode(review);
-  const disks = localDisksOf(details.config, inventory);
-  const failedOnMissingDisk = failedTasks.some(({ status = '' }) => MISSING_DISK.test(status));
-  // Replication puts a copy here, and so may somebody who moves a configuration by hand.
-  const hasNoCopy = details.replication?.length === 0 && (haRecovery !== undefined || guest.haState === 'error');
   if (node === undefined) return undefined;
+  const failedOnMissingDisk = failedTasks.some(({ status = '' }) => MISSING_DISK.test(status));
+  // Without the configuration, the disks have no names, so the sentence calls them "they".
   if (details.config === undefined) return failedOnMissingDisk ? { node, volumes: 'they' } : undefined;
-  if (disks.length === 0 || !(failedOnMissingDisk || hasNoCopy)) return undefined;
-  const volumes = disks.map(({ volume }) => volume);
-  return { node, volumes: inSentence(volumes, 'and', 2) };
+
+  // Replication puts a copy of the disks here, and so may somebody who moves a configuration by hand. HA alone doesn't.
+  const seemsMovedByHa = haRecovery !== undefined || guest.haState === 'error';
+  const hasNoCopyHere = seemsMovedByHa && details.replication?.length === 0;
+  if (!failedOnMissingDisk && !hasNoCopyHere) return undefined;
+  const volumes = localDisksOf(details.config, inventory).map(({ volume }) => volume);
+  return volumes.length === 0 ? undefined : { node, volumes: inSentence(volumes, 'and', MAX_NAMED_DISKS) };
 }
 
 export function strandedClauses(review: GuestReview): Clauses {
@@ -116,9 +120,8 @@ function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview):
   const mayBeRecentHaMove = mayBeRunByHa(move) && wasActiveAfter(move, nowMs / 1000 - RECENT_TASK_S);
   if (!mayBeRecentHaMove) return undefined;
   const { start: movedAt = 0 } = move;
-  const precedingStart = tasks
-    .slice(tasks.indexOf(move) + 1)
-    .find((task) => isTaskType(task, 'start') && task.node === move.node);
+  const olderTasks = tasks.slice(tasks.indexOf(move) + 1);
+  const precedingStart = olderTasks.find((task) => isTaskType(task, 'start') && task.node === move.node);
   if (precedingStart?.state !== 'failed' || !wasActiveAfter(precedingStart, movedAt - MAX_FENCING_SECONDS)) return undefined;
   const reason = shortenError(precedingStart.status ?? 'no reason given', REASON_CHARS);
   return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;

@@ -23,45 +23,60 @@ const MAX_STEPS = 3;
 
 /** Returns the suggestions, starting with the one likeliest to show the cause. */
 export function guestNext(review: GuestReview): readonly Words[] {
-  const { guest, inventory, examination, journal } = review;
+  const { guest, inventory, examination } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
   if (examination === undefined) return taskStep(review).map(asClause);
-  const shownLines = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
-  const fault = worstFault(review) ?? urgentFault(examination);
-  const journalSteps = unquotedStep(guest.node, shownLines);
   // True if there is no symptom at all, or only a clock that is slightly off.
   const seemsHealthy = examination.symptoms.every((symptom) => symptom === 'clock');
-  if (seemsHealthy) {
-    const relevantFindings = examination.findings.filter((found) => !isBackground(found, examination.subject));
-    return [
-      ...fencingStep(review),
-      ...findingSteps(fault ?? relevantFindings.find(isNotable), 'get_guest').slice(0, 1),
-      ...journalSteps,
-      ...backupStep(review),
-      ...optionalSteps(examination.findings),
-    ].map(asClause);
-  }
+  const steps = seemsHealthy ? stepsForHealthyGuest(review, examination) : stepsForSymptoms(review, examination);
+  return steps.map(asClause);
+}
 
+/** The result of the health checks. */
+type Examination = NonNullable<GuestReview['examination']>;
+
+function stepsForHealthyGuest(review: GuestReview, examination: Examination): readonly Words[] {
+  const relevantFindings = examination.findings.filter((finding) => !isBackground(finding, examination.subject));
+  const mainFinding = worstFault(review) ?? urgentFault(examination) ?? relevantFindings.find(isNotable);
+  return [
+    ...fencingStep(review),
+    ...findingSteps(mainFinding, 'get_guest').slice(0, 1),
+    ...wholeLinesStep(review),
+    ...backupStep(review),
+    ...optionalSteps(examination.findings),
+  ];
+}
+
+/** Returns the first few steps, at most one per tool, and then one for a tool of an optional toolset. */
+function stepsForSymptoms(review: GuestReview, examination: Examination): readonly Words[] {
+  const { guest, inventory, details } = review;
+  const mainFinding = worstFault(review) ?? urgentFault(examination);
+  // An unexplained symptom has made the checks compare the guest with others already.
+  const wasCompared = examination.symptoms.includes('unexplained');
   const steps = [
     ...(isOldFencing(review) ? [] : fencingStep(review)),
     ...unexpectedStopStep(review),
     ...oldBootStep(review),
     ...taskStep(review),
-    ...stepToDetails(fault, 'get_guest'),
+    ...stepToDetails(mainFinding, 'get_guest'),
     ...historyStep(review),
-    ...journalSteps,
-    ...stepToAdvice(fault),
+    ...wholeLinesStep(review),
+    ...stepToAdvice(mainFinding),
     suggestCall('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT_TASK_S / DAY}d shows who changed what.`),
-    ...(examination.symptoms.includes('unexplained')
-      ? []
-      : [suggestCall('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
+    ...(wasCompared ? [] : [suggestCall('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
   ];
   const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
   const optionalToolSteps = [
     ...optionalSteps(examination.findings, examination.dependencies),
-    ...sdnSteps(inventory, guest.node, review.details.config?.nics ?? []),
+    ...sdnSteps(inventory, guest.node, details.config?.nics ?? []),
   ];
-  return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optionalToolSteps.slice(0, 1)].map(asClause);
+  return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optionalToolSteps.slice(0, 1)];
+}
+
+/** Suggests how to read the full text of a journal line that the answer shows cut or unquoted. */
+function wholeLinesStep({ guest, journal }: GuestReview): readonly Words[] {
+  const shownLines = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
+  return unquotedStep(guest.node, shownLines);
 }
 
 /** Suggests metrics. If the node made the guest wait, the node's come first, because they name the guests that were busy. */
@@ -95,7 +110,8 @@ function fencingStep({ guest, haRecovery, inventory }: GuestReview): readonly Wo
 }
 
 function unexpectedStopStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
-  if (!stoppedUnexpectedly(lastChange) || journal?.end !== undefined) return [];
+  const isExplainedByJournal = journal?.end !== undefined;
+  if (!stoppedUnexpectedly(lastChange) || isExplainedByJournal) return [];
   const metricsEnd = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
   const time = lastChange?.time ?? metricsEnd;
   const days = time === undefined ? RECENT_TASK_S / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;

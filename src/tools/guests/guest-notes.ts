@@ -21,6 +21,7 @@ import type { GuestReview } from './read-guest-review.ts';
 import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
+const MAX_NAMED_BLOCKERS = 3;
 
 /** @param statedClauses what the headline and subline already say, which the notes leave out */
 export function guestNotes(
@@ -32,6 +33,7 @@ export function guestNotes(
   const { config, network } = details;
   const isRequested = (section: string): boolean => sections?.includes(section) ?? false;
   const lacksCloudInitDrive = isRequested('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
+  const isExcerptAmbiguous = excerpt?.text !== undefined && unresolvedTasks.length > 1;
   const clauses = [
     ...guestEvents(review),
     hookStatusMeaning(excerpt?.text ?? '', config),
@@ -47,7 +49,7 @@ export function guestNotes(
       .map(asSentence),
     ...replicaNotes(review),
     ...shutdownNotes(unresolvedTasks, config),
-    ...(excerpt?.text === undefined || unresolvedTasks.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
+    ...(isExcerptAmbiguous ? [`log_excerpt is from ${excerpt.of.upid}`] : []),
     ...addressNotes(review),
     ...backupSourceNotes(details.backups),
     ...(hasBackupFinding(review) ? [] : backupNotes(details.backups, isRequested('backups'))),
@@ -65,7 +67,7 @@ export function guestNotes(
 function snapshotText({ guest, inventory, details: { config, snapshots, features } }: GuestReview): string | undefined {
   if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;
   const blockers = snapshotBlockers(config, inventory.storages);
-  return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', 3)}`;
+  return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', MAX_NAMED_BLOCKERS)}`;
 }
 
 function replicaNotes({ details: { offlineJobs = [] }, inventory }: GuestReview): readonly string[] {

@@ -30,6 +30,8 @@ export function shortenedForText(sections: Sections, review: GuestReview, stated
   const excerptAddsDetail = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
   const isQuoted = (upid: string | undefined): boolean => excerptAddsDetail && upid === excerpt?.of.upid;
   const findings = examination.findings.map(withoutStartError);
+  const isBackupInFirstLines = !examination.isWrong && statedClauses.includes(backupsText(review) ?? '');
+  const healthyGuestOverrides = examination.isWrong ? {} : shortenForHealthyGuest(sections, isBackupInFirstLines);
   return {
     ...findingSections({ ...examination, findings }).inText,
     last_change: undefined,
@@ -39,7 +41,7 @@ export function shortenedForText(sections: Sections, review: GuestReview, stated
       isQuoted(task.upid) ? { ...task, status: 'see log_excerpt', why: undefined } : task,
     ),
     log_excerpt: excerptAddsDetail ? sections.log_excerpt : undefined,
-    ...(!examination.isWrong && shortenForHealthyGuest(sections, statedClauses.includes(backupsText(review) ?? ''))),
+    ...healthyGuestOverrides,
   };
 }
 
@@ -48,13 +50,15 @@ function shortenForHealthyGuest(sections: Sections, isBackupInFirstLines: boolea
   const { guest, options = {}, disks, nics = [], addresses = [], backups = [], firewall } = sections;
   const unusualOptions = Object.entries(options).filter(([key, value]) => !USUAL_OPTIONS.has(`${key}: ${value}`));
   const showsFirewall = nics.length === 0 || nics.some((nic) => nic.firewall);
+  // `disk_traffic` is set only if the VM has used its disks less than a boot takes.
+  const mayNotHaveBooted = guest?.disk_traffic !== undefined;
   return {
     guest: guest && { ...guest, status: undefined, kernel: undefined },
     options: nonEmpty(unusualOptions) && Object.fromEntries(unusualOptions),
-    disks: disks?.map(({ storage_type, storage_used, ...disk }) => ({
+    disks: disks?.map(({ storage_type: _type, storage_used: _used, ...disk }) => ({
       ...disk,
       storage_options: nonEmpty(notableOptions(disk.storage_options)),
-      secure_boot: guest?.disk_traffic === undefined ? undefined : disk.secure_boot,
+      secure_boot: mayNotHaveBooted ? disk.secure_boot : undefined,
     })),
     nics: nonEmpty(nics)?.map((nic) => ({
       ...nic,

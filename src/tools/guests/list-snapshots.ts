@@ -31,6 +31,13 @@ const snapshotColumns = {
 };
 type SnapshotRow = RowOf<typeof snapshotColumns>;
 
+const MAX_NAMED_GUESTS = 5;
+
+/** A snapshot has a `state` only until its creation or deletion has finished. */
+function isUnfinished({ state }: Snapshot): boolean {
+  return state !== undefined;
+}
+
 export const listSnapshots = defineTool({
   name: 'list_snapshots',
   title: 'Snapshots',
@@ -56,7 +63,7 @@ async function listGuestSnapshots(call: Call, query: GuestQuery) {
   const { guest, inventory, notes } = await resolveGuest(call, query);
   requireOnlineNode(inventory, guest.node);
   const tree = await readTree(guest);
-  const unfinished = tree.snapshots.filter(({ state }) => state !== undefined);
+  const unfinished = tree.snapshots.filter(isUnfinished);
   const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
   const key = (row: SnapshotRow): SortKey => [position.get(row.name ?? '') ?? 0];
   return {
@@ -124,7 +131,7 @@ async function listAllSnapshots(
       unreadGuestGaps(scan.stoppedAfter, guests),
       offlineGaps(inventory, node === undefined ? undefined : new Set([node])),
     ),
-    next: stepToTasks(snapshots.find(({ state }) => state !== undefined)?.vmid),
+    next: stepToTasks(snapshots.find(isUnfinished)?.vmid),
   };
 }
 
@@ -142,7 +149,7 @@ function summariseSnapshots(snapshots: readonly GuestSnapshot[], guestsReadText:
   const owners = unique(oldestFirst.map(({ vmid, guest: name }) => labelOf({ vmid, name })));
   return {
     headline: `${owners.length} of ${guestsReadText} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots }, nowMs)}.`,
-    subline: `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
+    subline: `${snapshots.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', MAX_NAMED_GUESTS)}.`,
   };
 }
 
@@ -153,7 +160,7 @@ export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: 
   const times = snapshots.flatMap((s) => s.time ?? []);
   const ageLabel = snapshots.length === 1 ? '' : 'the oldest ';
   const oldest = times.length === 0 ? '' : `, ${ageLabel}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
-  const unfinished = snapshots.filter((s) => s.state !== undefined);
+  const unfinished = snapshots.filter(isUnfinished);
   const unfinishedText =
     unfinished.length === 0
       ? ''

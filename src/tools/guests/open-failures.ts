@@ -55,8 +55,9 @@ export function hasWorkedSince({ example = '', isOfTask, last: loggedAt }: LineG
   if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state.lastSync ?? 0) > loggedAt);
   if (!isOfTask) return false;
   const concurrentTasks = tasks.filter((task) => timeOfTask(task).from <= loggedAt && loggedAt <= timeOfTask(task).to);
-  // A backup job's runs aren't among the guest's own tasks.
-  if (concurrentTasks.length === 0) return (backups?.storages[0]?.newest?.time ?? 0) > loggedAt;
+  // If none of the guest's own tasks was running, the lines are a backup job's, and a newer backup resolves them.
+  const newestBackupTime = backups?.storages[0]?.newest?.time ?? 0;
+  if (concurrentTasks.length === 0) return newestBackupTime > loggedAt;
   const laterSuccesses = tasks.filter(
     (task) => hasSucceeded(task) && (task.start ?? 0) > loggedAt && !concurrentTasks.includes(task),
   );

@@ -54,20 +54,23 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
   const where = { node: guest.node, vmid: guest.vmid };
   const isEnabled = agentEnabled(config?.values.get('agent'));
   if (!canQueryAgent(guest, isEnabled)) {
-    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
+    // Called only for its gaps, which say why the VM reports no addresses.
+    const addressGaps = query.network ? await readVmAddresses(call, guest, config) : NO_GAPS;
     // Without the configuration, it is unknown whether there is an agent.
+    const reportsState = query.agent && config !== undefined;
     const state = isEnabled ? 'enabled' : 'disabled';
-    const agent = query.agent && config !== undefined ? toReport(state) : undefined;
-    return { agent, live: undefined, gaps: live ?? NO_GAPS };
+    return { agent: reportsState ? toReport(state) : undefined, live: undefined, gaps: addressGaps };
   }
   if (!query.agent) {
-    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
-    return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
+    const addresses = query.network ? await readVmAddresses(call, guest, config) : undefined;
+    return { agent: undefined, live: addresses?.data, gaps: addresses ?? NO_GAPS };
   }
   const osRead = readOsInfo(call, guest);
   const os = await attempt(where, () => osRead);
   // An `upstream` error doesn't end the query: an old agent that doesn't support one command may still support the others.
-  if (os.problems.some((p) => p.kind !== 'upstream')) {
+  const hasProbeFailed = os.problems.some(({ kind }) => kind !== 'upstream');
+  if (hasProbeFailed) {
+    // `attempt` has turned the error into a gap, so the same promise is awaited again to examine the error itself.
     const isSilent = await osRead.then(() => false, isAgentSilent);
     return { agent: toReport(isSilent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }

@@ -116,10 +116,11 @@ export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInvent
     statusReading.data === undefined ? cachedInventory : withLiveGuests(cachedInventory, new Map([[vmid, statusReading.data]]));
   const guest = liveInventory.guests.find((candidate) => candidate.vmid === vmid) ?? listedGuest;
   const stale = staleInventoryGaps(liveInventory, new Set([node]));
-  // With the live status, a stale cache is worth a line, but is no outage for this answer.
+  // With the live status to fall back on, a stale cache is still mentioned, but no longer as an outage (`broken`).
   const problems = stale.problems.map((problem) =>
     statusReading.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
   );
+  // Only the guests are updated, so that the node isn't marked as stale either.
   const inventory = { ...cachedInventory, guests: liveInventory.guests };
   return withGaps({ guest, inventory, live: statusReading.data }, statusReading, { ...stale, problems });
 }
@@ -139,6 +140,7 @@ export async function readGuestDetails(call: Call, question: DetailsQuestion): P
   const needsConfig = sections === undefined || SECTIONS_NEEDING_CONFIG.some((section) => isNamedInCall(question, section));
   const pending = await readIf(needsConfig, guest, () => readPending(call, guest));
   const runningConfig = pending.data && parseGuestConfig(pending.data.running, guest.type);
+  // Marks the volumes that the guest's backup jobs skip.
   const { data: config, ...backupJobGaps } =
     runningConfig === undefined ? NOT_ASKED : await readSkippedVolumes(call, runningConfig, guest);
 

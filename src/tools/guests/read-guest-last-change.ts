@@ -37,7 +37,7 @@ export async function readLastChange(
   const isByOtherUser = changeByGuestTasks?.task !== undefined && changeByGuestTasks.task.user !== 'root@pam';
   if (time === undefined || isByOtherUser) return withGaps(changeByGuestTasks);
   const node = changeByGuestTasks?.task?.node ?? guest.node;
-  // The guest's tasks on a node that it has left are known, but not when that node booted.
+  // On a node that the guest has left, the boot time is unknown, so that node's other tasks aren't read.
   if (node !== guest.node) return resolveHaOrRoot(call, changeByGuestTasks, now);
   const nodeTasks = await attempt({ node }, async () => {
     const query = { until: Math.ceil(time), limit: MAX_NODE_TASKS, source: 'all' } as const;
@@ -67,7 +67,8 @@ async function resolveHaOrRoot(
  * this read fails, the health checks report that.
  */
 async function confirmBootTime(call: Call, facts: PowerFacts): Promise<PowerFacts> {
-  if (lastChangeOf(facts)?.beside !== 'boot') return facts;
+  const coincidesWithBoot = lastChangeOf(facts)?.beside === 'boot';
+  if (!coincidesWithBoot) return facts;
   const { node } = facts.guest;
   const uptime = (await attempt({ node }, () => readNodeStatus(call, node))).data?.uptime;
   return uptime === undefined ? facts : { ...facts, boot: facts.now - uptime };

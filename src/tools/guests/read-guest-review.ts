@@ -80,6 +80,7 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
   const tasks = details.tasks ?? [];
   const figures = notableFigures(details);
   const { data: background, ...backgroundGaps } = await readBackground(call, question, figures);
+  // The summary of the last day in the journal of the guest's node.
   const digest = background.digests?.[0];
 
   // Anything older than this concerns an earlier guest with the same vmid.
@@ -166,7 +167,7 @@ function runHealthChecks(
     [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
   const symptoms = figures.map(({ symptom }) => symptom);
   if (isUnexplained) symptoms.push('unexplained');
-  // A journal that didn't come in time isn't waited for again.
+  // If the journal wasn't read, `NOT_READ` keeps the checks from waiting for it again.
   const preloadedFacts = {
     ...factsOfGuest(guest, inventory, details, startFacts),
     ...(journal === undefined && { journal: NOT_READ }),
@@ -204,8 +205,9 @@ async function readGuestJournal(
 function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
   const { guest, failedTasks, loggedProblems, history, lastChange, nowMs } = evidence;
   const isUndated = hasUndatedProblem(evidence);
-  const lastStart = isUndated && guest.status !== 'stopped' ? (lastChange?.task ?? []) : [];
-  const tasks = [...failedTasks, ...loggedProblems.map(({ task }) => task), lastStart].flat();
+  const tasks = [...failedTasks, ...loggedProblems.map(({ task }) => task)];
+  // An undated problem may date from the guest's last start.
+  if (isUndated && guest.status !== 'stopped' && lastChange?.task !== undefined) tasks.push(lastChange.task);
   return [
     ...tasks.filter(({ node }) => node === guest.node).map(timeOfTask),
     ...history.flatMap(({ observation, target }) => (observation.isSevere && target.node === guest.node ? observation : [])),
@@ -218,7 +220,11 @@ function hasUndatedProblem({ guest, details, figures, lastChange }: GuestEvidenc
   // If it went down on another node, this node's journal can't tell why.
   const formerNode = lastChange?.earlierStart?.node;
   const ranHere = formerNode === undefined || formerNode === guest.node;
-  if (stoppedUnexpectedly(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
+  if (stoppedUnexpectedly(lastChange) && ranHere) {
+    // If the guest runs again, `lastChange.time` is that of its new start.
+    const isStopDated = guest.status === 'stopped' && lastChange?.time !== undefined;
+    return !isStopDated;
+  }
   const isHalted = HALTED.has(guest.status) && lastChange?.event !== 'paused';
   return isHalted || details.agent?.state === 'not responding' || figures.length > 0;
 }

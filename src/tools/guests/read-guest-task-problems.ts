@@ -36,20 +36,33 @@ export interface GuestTaskProblems extends Logged {
   readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
 }
 
+/**
+ * Drops the tasks whose failure only echoes another problem: a start that is part of a migration, and a request that HA
+ * refused because the guest is in its error state.
+ */
+function withoutEchoes(guest: GuestQuestion['guest'], candidates: readonly Task[], allTasks: readonly Task[]): readonly Task[] {
+  const standaloneTasks = candidates.filter((task) => migrationBehind(task, allTasks) === undefined);
+  return withoutRefusedRequests(guest, standaloneTasks);
+}
+
+/** Picks from the guest's recent tasks those that are unresolved, those that failed, and the one whose log is quoted. */
+function selectTasks({ guest, details, isBrief }: GuestQuestion, now: number) {
+  const tasks = recentTasks(details.tasks ?? [], now);
+  const unresolvedTasks = openTasks(tasks);
+  const failedTasks = withoutEchoes(guest, unresolvedTasks, tasks).filter(
+    (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT_TASK_S),
+  );
+  const quotedTask = isBrief ? undefined : taskToQuote(withoutEchoes(guest, tasks, tasks));
+  return { unresolvedTasks, failedTasks, quotedTask };
+}
+
 export async function readTaskProblems(call: Call, question: GuestQuestion): Promise<Reading<GuestTaskProblems>> {
   const { guest, inventory, details, sections, isBrief } = question;
   const { config } = details;
   const now = call.now() / 1000;
-  const tasks = recentTasks(details.tasks ?? [], now);
-  const unresolvedTasks = openTasks(tasks);
-  // A start that fails on a migration's target is that migration's failure.
-  const isStandalone = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
-  const failedTasks = withoutRefusedRequests(guest, unresolvedTasks.filter(isStandalone)).filter(
-    (task) => FAILURES.includes(task.state) && !isTaskType(task, 'console') && wasActiveAfter(task, now - RECENT_TASK_S),
-  );
-  const quotedTask = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isStandalone)));
-  const listsStorages = sections === undefined && !question.skip?.includes('storage-content');
-  const checksNextStart = listsStorages && config !== undefined && guest.status === 'stopped';
+  const { unresolvedTasks, failedTasks, quotedTask } = selectTasks(question, now);
+  const mayListStorages = sections === undefined && !question.skip?.includes('storage-content');
+  const checksNextStart = mayListStorages && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wantsGuestSection(question, 'backups') || wantsGuestSection(question, 'tasks');
   const { data, ...gaps } = await gather({
     startFacts: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,

@@ -39,20 +39,27 @@ export async function withTasksElsewhere(
   const mayHaveRemoteTasks =
     guest.haState !== undefined || localTasks.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, since));
   if (inventory.nodes.length === 1 || (hasStayedPut && !mayHaveRemoteTasks)) return withGaps(sinceCreation(localTasks));
-  const clusterTasks = await attempt({}, () => readClusterTasks(call));
-  const knownRemoteTasks = (clusterTasks.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
-  const hasKnownTask = (node: string): boolean => knownRemoteTasks.some((task) => task.node === node);
-  const otherNodes = onlineNodes(inventory).filter((node) => node !== guest.node);
-  const candidates =
-    isBrief || hasStayedPut ? [] : otherNodes.toSorted((a, b) => Number(hasKnownTask(b)) - Number(hasKnownTask(a)));
-  const nodeLists = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
-  const remoteTasks = [...knownRemoteTasks, ...nodeLists.results.flatMap(({ data }) => data)];
-  const cutOff = findCutOff(guest, [...remoteTasks, ...localTasks], since);
-  const recentRemoteTasks = remoteTasks.filter((task) => wasActiveAfter(task, cutOff));
+
+  const asksEachNode = !isBrief && !hasStayedPut;
+  const nodesToAsk = asksEachNode ? onlineNodes(inventory).filter((node) => node !== guest.node) : [];
+  const remoteTasks = await readRemoteTasks(call, guest, nodesToAsk);
+  const cutOff = findCutOff(guest, [...remoteTasks.data, ...localTasks], since);
+  const recentRemoteTasks = remoteTasks.data.filter((task) => wasActiveAfter(task, cutOff));
   const byUpid = new Map([...recentRemoteTasks, ...localTasks].map((task) => [task.upid, task]));
-  const tasks = sinceCreation([...byUpid.values()].sort(newestTaskFirst));
-  const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
-  return withGaps(tasks, clusterTasks, nodeLists.gaps, capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why));
+  return withGaps(sinceCreation([...byUpid.values()].sort(newestTaskFirst)), remoteTasks);
+}
+
+/** Reads the guest's tasks on other nodes, from the cluster's list and from the first few of `nodes`. A task can occur twice. */
+async function readRemoteTasks(call: Call, guest: Guest, nodes: readonly string[]): Promise<Reading<readonly Task[]>> {
+  const clusterList = await attempt({}, () => readClusterTasks(call));
+  const fromClusterList = (clusterList.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
+  // Nodes that are known to have a task of the guest are asked first.
+  const rank = (node: string): number => (fromClusterList.some((task) => task.node === node) ? 0 : 1);
+  const askedNodes = nodes.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_NODES);
+  const nodeLists = await eachNode(call, askedNodes, (_, node) => readTasksOn(call, node, guest.vmid));
+  const tasks = [...fromClusterList, ...nodeLists.results.flatMap(({ data }) => data)];
+  const why = `its earlier tasks were looked for on ${MAX_NODES} of ${nodes.length} other nodes`;
+  return withGaps(tasks, clusterList, nodeLists.gaps, capGaps(nodes.length > MAX_NODES, 'the remaining nodes', why));
 }
 
 /**

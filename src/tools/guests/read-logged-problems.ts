@@ -6,6 +6,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import type { GuestRun } from '../../models/backups/history/history.ts';
 import { errorsStillRelevant, recentRunsOf } from '../../models/backups/history/history.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -19,6 +20,8 @@ import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 const QUOTED_CHARS = 140;
+/** A task that copied data counts for as long as the run of a job without a known schedule. */
+const MAX_COPY_AGE_S = UNKNOWN_SCHEDULE;
 
 export interface LoggedProblem {
   readonly task: Task;
@@ -49,27 +52,34 @@ export async function readLoggedProblems(
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
   const copyTask = tasks.find(
-    (task) =>
-      movesData(task) && !isTaskType(task, 'backup') && hasSucceeded(task) && wasActiveAfter(task, now - UNKNOWN_SCHEDULE),
+    (task) => movesData(task) && !isTaskType(task, 'backup') && hasSucceeded(task) && wasActiveAfter(task, now - MAX_COPY_AGE_S),
   );
   const [backupHistory, log] = await Promise.all([
     readBackupHistory(call, inventory, { guests: [guest] }),
     attempt({ node: guest.node }, async () => copyTask && readTaskLogForSearch(call, copyTask.node, copyTask.upid)),
   ]);
   const [lastBackup] = recentRunsOf(backupHistory.data, guest.vmid);
-  // Only a job for several guests, whose task has no id, counts here: a backup of this guest alone is in its task list.
-  const failedInJob = lastBackup?.ok === false && lastBackup.task.id === undefined;
   const problems = [
-    ...(failedInJob
-      ? [{ task: lastBackup.task, error: undefined, why: shortenError(lastBackup.why ?? 'not finished', QUOTED_CHARS) }]
-      : []),
-    ...(lastBackup === undefined ? [] : worstSurvivedError(lastBackup.task, lastBackup.errors)),
+    ...(lastBackup === undefined ? [] : [...failureInJob(lastBackup), ...worstSurvivedError(lastBackup.task, lastBackup.errors)]),
     ...(copyTask === undefined ? [] : worstSurvivedError(copyTask, survivedErrors(log.data?.lines ?? []))),
   ];
-  const isInterrupted = lastBackup?.part?.mode !== undefined || lastBackup?.part?.downtime !== undefined;
-  const backupInterruption = lastBackup?.part && isInterrupted ? { ...lastBackup.part, upid: lastBackup.task.upid } : undefined;
+  const backupInterruption = lastBackup && findInterruption(lastBackup);
   // `hidden` is dropped, because the guest's task list already says whether other users' tasks are hidden.
   return withGaps({ loggedProblems: problems, backupInterruption }, { ...backupHistory, hidden: [] }, log);
+}
+
+/** Reports a job for several guests that failed on this one. A failed backup of this guest alone is in its task list. */
+function failureInJob({ ok, task, why }: GuestRun): readonly LoggedProblem[] {
+  const isForSeveralGuests = task.id === undefined;
+  if (ok !== false || !isForSeveralGuests) return [];
+  return [{ task, error: undefined, why: shortenError(why ?? 'not finished', QUOTED_CHARS) }];
+}
+
+/** The guest's part of a backup's log gives a mode or a downtime only if the guest was suspended or stopped. */
+function findInterruption({ part, task }: GuestRun): Logged['backupInterruption'] {
+  if (part === undefined) return undefined;
+  const wasInterrupted = part.mode !== undefined || part.downtime !== undefined;
+  return wasInterrupted ? { ...part, upid: task.upid } : undefined;
 }
 
 /** Whether the problem belongs in a headline. */

@@ -15,6 +15,7 @@ import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 const MAX_REFUSING_NODES = 2;
+const MAX_NAMED_CHANGES = 4;
 
 /** @param problemClauses what the guest's tasks say went wrong */
 export function sectionSummaries(
@@ -40,7 +41,7 @@ export function sectionSummaries(
     agent && wantsGuestSection(review, 'agent') && `its guest agent is ${agent.state}`,
     fullestShare !== undefined && `its fullest file system is ${wholePercent(fullestShare)} full`,
     firewall && `its firewall is ${firewall.state}`,
-    changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', 4)}`,
+    changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', MAX_NAMED_CHANGES)}`,
     pending && wantsGuestSection(review, 'pending') && changes.length === 0 && 'it has no pending changes',
     latestTask?.start !== undefined &&
       problemClauses.length === 0 &&
@@ -51,6 +52,7 @@ export function sectionSummaries(
 /** Says what hinders a migration to any node, and why particular nodes can't take the guest at all. */
 function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
+  // A live migration is discussed only if the guest runs, and an offline one isn't ruled out.
   const mode = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
   const knownObstacles = decisiveObstaclesFor(obstacles, mode).filter((obstacle) => obstacle[mode] !== 'unknown');
   // If only HA blocks the move, the verdict from `describeMigration` already says so.

@@ -27,10 +27,9 @@ export async function readSkippedOnGuest(
   // privilege.
   const diskPrivilege =
     guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
-  const names = inSentence([
-    ...nameSkippedFacts(GUEST_FACT_LABELS, examination),
-    ...(diskPrivilege.data ? ['missing disks'] : []),
-  ]);
+  const skippedDisks = diskPrivilege.data === true ? ['missing disks'] : [];
+  const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...skippedDisks]);
+  // `textFor` drops this suggestion if the caller lacks check_health.
   const suggestion = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
   return mergeGaps(
     diskPrivilege,
@@ -45,5 +44,6 @@ export function skippedOnNode(examination: SubjectExamination | undefined, sugge
 }
 
 function nameSkippedFacts(labels: FactLabels, examination: SubjectExamination | undefined): readonly string[] {
-  return examination?.spared.flatMap((fact) => labels[fact] ?? []) ?? [];
+  const skippedFacts = examination?.spared ?? [];
+  return skippedFacts.flatMap((fact) => labels[fact] ?? []);
 }

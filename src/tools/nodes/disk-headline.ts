@@ -32,7 +32,8 @@ export function diskLines(
   hasSmart: boolean,
 ): { readonly headline: string; readonly subline?: string; readonly gapsInHeadline?: Gaps } {
   const amount = describeAmounts(hosts);
-  if (amount === '')
+  const wasNothingRead = amount === '';
+  if (wasNothingRead)
     return {
       headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now.",
       gapsInHeadline: gaps,
@@ -52,7 +53,7 @@ export function diskLines(
     return { headline: `${capitalise(worst)}.`, subline: `${otherProblems}${countSentence}${caveat}` };
   }
   const incompleteHosts = hosts.filter((host) => nameUnreadSections(host).length > 0);
-  // The renderer names what is hidden from the token.
+  // If the token lacks a privilege, the renderer says what is hidden, so the headline needn't.
   if (incompleteHosts.length > 0 && gaps.hidden.length === 0) {
     const nodes = incompleteHosts.map(({ node }) => node);
     const sections = inSentence(unique(incompleteHosts.flatMap(nameUnreadSections)), 'or');
@@ -113,38 +114,42 @@ export function smartHeadline(node: string, disk: Disk, isOver: IsOver): string 
 
 /** Counts the disks or, if they weren't read, whatever else was. Empty if nothing was read. */
 function describeAmounts(hosts: readonly NodeDisks[]): string {
-  const count = (
-    pick: (host: NodeDisks) => readonly unknown[] | undefined,
-    singular: string,
-    plural?: string,
-  ): readonly string[] =>
-    hosts.some((host) => pick(host) !== undefined)
-      ? [counted(hosts.flatMap((host) => pick(host) ?? []).length, singular, plural)]
-      : [];
-  const [disks] = count((host) => host.disks, 'disk');
-  return (
-    disks ??
-    [
-      ...count((host) => host.groups, 'volume group'),
-      ...count((host) => host.thin, 'thin pool'),
-      ...count((host) => host.zfs, 'ZFS pool'),
-      ...count((host) => host.directories, 'mounted directory', 'mounted directories'),
-    ].join(', ')
-  );
+  const [diskCount] = countIfRead(hosts, 'disks', 'disk');
+  if (diskCount !== undefined) return diskCount;
+  return [
+    ...countIfRead(hosts, 'groups', 'volume group'),
+    ...countIfRead(hosts, 'thin', 'thin pool'),
+    ...countIfRead(hosts, 'zfs', 'ZFS pool'),
+    ...countIfRead(hosts, 'directories', 'mounted directory', 'mounted directories'),
+  ].join(', ');
+}
+
+/** Returns a count such as `3 disks`, or nothing if no node's list of this kind was read. */
+function countIfRead(
+  hosts: readonly NodeDisks[],
+  kind: 'disks' | 'groups' | 'thin' | 'zfs' | 'directories',
+  singular: string,
+  plural?: string,
+): readonly string[] {
+  const lists = hosts.map((host) => host[kind]).filter((list) => list !== undefined);
+  return lists.length === 0 ? [] : [counted(lists.flat().length, singular, plural)];
 }
 
 function problemsOn({ node, disks = [], groups = [], thin = [], zfs = [] }: NodeDisks, isOver: IsOver): readonly Problem[] {
-  const toProblem = (subject: string, symptoms: readonly string[], isFailure: boolean): readonly Problem[] =>
-    symptoms.length === 0 ? [] : [{ text: `${subject} on ${node} ${inSentence(symptoms)}`, isFailure }];
+  const toProblem = (
+    subject: string,
+    symptoms: readonly string[],
+    { isFailure }: Pick<Problem, 'isFailure'>,
+  ): readonly Problem[] => (symptoms.length === 0 ? [] : [{ text: `${subject} on ${node} ${inSentence(symptoms)}`, isFailure }]);
+  const stoppedPoolsFirst = zfs.toSorted((a, b) => Number(hasStopped(b.health)) - Number(hasStopped(a.health)));
+  const brokenGroups = groups.filter((group) => missingDevices(group) > 0);
   return [
-    ...zfs
-      .toSorted((a, b) => Number(hasStopped(b.health)) - Number(hasStopped(a.health)))
-      .flatMap((pool) => toProblem(`ZFS pool ${pool.name}`, poolProblems(pool, disks, isOver), hasFailed(pool))),
-    ...groups.flatMap((group) =>
-      toProblem(`volume group ${group.name}`, missingDevices(group) > 0 ? ['has lost a disk'] : [], true),
+    ...stoppedPoolsFirst.flatMap((pool) =>
+      toProblem(`ZFS pool ${pool.name}`, poolProblems(pool, disks, isOver), { isFailure: hasFailed(pool) }),
     ),
-    ...disks.flatMap((disk) => toProblem(disk.path, diskProblems(disk, isOver), judgeDisk(disk).failing)),
-    ...thin.flatMap((pool) => toProblem(`thin pool ${pool.name}`, thinProblems(pool, isOver), false)),
+    ...brokenGroups.flatMap((group) => toProblem(`volume group ${group.name}`, ['has lost a disk'], { isFailure: true })),
+    ...disks.flatMap((disk) => toProblem(disk.path, diskProblems(disk, isOver), { isFailure: judgeDisk(disk).failing })),
+    ...thin.flatMap((pool) => toProblem(`thin pool ${pool.name}`, thinProblems(pool, isOver), { isFailure: false })),
   ];
 }
 

@@ -57,6 +57,8 @@ type Section = (typeof SECTIONS)[number];
  */
 const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
+const MAX_NAMED_MAPPINGS = 3;
+const MAX_NAMED_NODES = 4;
 /** The `guests` section is also read by default if there are no more than this many guests. */
 const MAX_GUESTS_BY_DEFAULT = 100;
 
@@ -150,7 +152,7 @@ async function readHardware(call: Call, inventory: Inventory, onlyNode: string |
     emulated: wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : NOT_ASKED,
   });
   const { pciByNode, usb, emulated } = data;
-  // The headline needs these two with their own gaps.
+  // `gather` has merged all gaps. These two are awaited again, because the headline needs each with its own gaps.
   const [mappings, claims] = await Promise.all([mappingsRead, claimsRead]);
   const entries = (mappings.data ?? []).filter((entry) => onlyNode === undefined || entry.node === onlyNode);
   const readsMdev = wanted.has('mdev') && atLeast(await call.release(), '8.0');
@@ -184,7 +186,8 @@ function summarise(hardware: Hardware, tables: Tables, query: string | undefined
     .filter(({ present }) => present === 'no' || present === 'differs')
     .map(({ id, node }) => `${id} on ${node}`);
   return firstLines([
-    brokenMappings.length > 0 && `The mapped device is missing or different for ${inSentence(brokenMappings, 'and', 3)}`,
+    brokenMappings.length > 0 &&
+      `The mapped device is missing or different for ${inSentence(brokenMappings, 'and', MAX_NAMED_MAPPINGS)}`,
     wanted.has('pci') && pciByNode.size === 0 && 'PCI devices could not be read',
     wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',
     counts.length > 0 && `Found ${inSentence(counts)}`,
@@ -366,6 +369,6 @@ function iommuSentence(devices: ReadonlyMap<string, readonly PciDevice[]>): Sent
     .map(([n]) => n);
   return (
     nodesWithoutIommu.length > 0 &&
-    `The IOMMU is off on ${inSentence(nodesWithoutIommu, 'and', 4)}, so no PCI device can be passed through there`
+    `The IOMMU is off on ${inSentence(nodesWithoutIommu, 'and', MAX_NAMED_NODES)}, so no PCI device can be passed through there`
   );
 }

@@ -286,7 +286,7 @@ async function readDiskLines(call: Call, faultyHosts: readonly NodeDisks[]): Pro
 /** Says why a pool shows more room than its storages have. */
 function spaceNotes(hosts: readonly NodeDisks[], storageMap: StorageMap | undefined): readonly string[] {
   const pools = hosts.flatMap(({ node, zfs = [] }) => zfs.map((pool) => ({ ...pool, node })));
-  const withParity = pools.filter(({ detail }) => detail?.tree[0]?.children.some(({ name }) => /^(?:raidz|draid)/.test(name)));
+  const withParity = pools.filter(hasParity);
   const withReservations = pools.filter((pool) => {
     const storagesOnPool =
       storageMap?.definitions.filter((definition) => zfsPoolOf(definition) === pool.name).map(({ storage }) => storage) ?? [];
@@ -300,6 +300,11 @@ function spaceNotes(hosts: readonly NodeDisks[], storageMap: StorageMap | undefi
     ...note(withParity, 'include parity, so less is usable, and padding on RAIDZ can make a VM disk take more than its size'),
     ...note(withReservations, 'leave out reservations and quotas, so the storages there are fuller'),
   ];
+}
+
+function hasParity({ detail }: ZfsPool): boolean {
+  const vdevs = detail?.tree[0]?.children ?? [];
+  return vdevs.some(({ name }) => /^(?:raidz|draid)/.test(name));
 }
 
 function smartNotes(disk: Disk | undefined): readonly string[] {
@@ -325,7 +330,8 @@ function guestsOn({ guests }: Inventory, hosts: readonly NodeDisks[]) {
 
 /** Reads one disk with its SMART values. It must be in the node's list of disks. */
 async function readOneDisk(call: Call, node: string, path: string, listedDisks?: readonly Disk[]): Promise<Disk> {
-  const disks = listedDisks ?? (await readDisks(call, node, false));
+  const withSmart = false;
+  const disks = listedDisks ?? (await readDisks(call, node, withSmart));
   const disk = disks.find((d) => d.path === path);
   if (disk === undefined)
     throw noSuch(

@@ -1,6 +1,7 @@
 /**
  * Words the headline and subline of get_node_status, for a node that is online, or that responds although the cluster lists
- * it as offline. The headline gives the node's state, and then the most important of several candidate statements.
+ * it as offline. The headline gives the node's state, and then the most important of several candidate statements. Each
+ * statement is a `Clauses` list: its full wording first, then any shorter one. An empty list has nothing to say.
  */
 
 import { formatDuration, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
@@ -22,6 +23,8 @@ import { clockText } from './node-records.ts';
 import type { NodeDiagnosis } from './read-node-diagnosis.ts';
 import { pastClauses } from './read-node-past.ts';
 
+const MAX_NAMED_GUESTS = 3;
+
 /** What get_node_status has read. Whatever is undefined wasn't asked for, or couldn't be read. */
 export interface NodeFacts {
   readonly node: Node;
@@ -37,17 +40,17 @@ export interface NodeFacts {
 
 /** @param summaries of the sections that were asked for by name */
 export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], nowMs: number) {
-  const { node, inventory, wantsStatus, services = [], clockFault, diagnosis, gaps } = facts;
+  const { node, inventory, wantsStatus, services = [], diagnosis } = facts;
   const missingReports = describeMissingReports(node);
-  const offlineReason = node.status === 'online' ? [] : toClauses(describeStoppedServices(services));
+  const offlineReason = node.status === 'online' ? undefined : describeStoppedServices(services);
   const halted = wantsStatus ? describeHaltedGuests(node, inventory) : undefined;
-  const clockClauses = toClauses(clockFault && clockText(clockFault));
-  const candidates =
-    diagnosis === undefined
-      ? [clockClauses, toClauses(describeFailedServices(services)), toClauses(summaries[0])]
-      : [...inOrderOfImportance(diagnosis, [toClauses(halted), clockClauses], nowMs), [allClear(diagnosis.examination, gaps)]];
-  const lead = firstNonEmpty([offlineReason, toClauses(missingReports), ...candidates]);
+  const lead = firstNonEmpty([
+    toClauses(offlineReason),
+    toClauses(missingReports),
+    ...listCandidates(facts, halted, summaries, nowMs),
+  ]);
   const examination = diagnosis?.examination;
+  // The subline leaves out what the lead says. If that is a finding, it is recognised by its full wording.
   const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
   return firstLines(
     [openingSentence(facts), lead],
@@ -55,6 +58,20 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
     examination && otherProblems(examination, [findingInHeadline]),
     asSentences([wantsStatus ? describeAbsentServices(services, inventory) : undefined, ...summaries, usageText(facts)], lead),
   );
+}
+
+/** Lists the statements from the health checks or, if those didn't run, from the sections that were read. */
+function listCandidates(
+  facts: NodeFacts,
+  haltedGuests: string | undefined,
+  summaries: readonly string[],
+  nowMs: number,
+): readonly Clauses[] {
+  const { services = [], clockFault, diagnosis, gaps } = facts;
+  const wrongClock = toClauses(clockFault && clockText(clockFault));
+  if (diagnosis === undefined) return [wrongClock, toClauses(describeFailedServices(services)), toClauses(summaries[0])];
+  const problems = inOrderOfImportance(diagnosis, [toClauses(haltedGuests), wrongClock], nowMs);
+  return [...problems, [allClear(diagnosis.examination, gaps)]];
 }
 
 function describeMissingReports({ status, reports }: Node): string | undefined {
@@ -66,7 +83,8 @@ function describeMissingReports({ status, reports }: Node): string | undefined {
 function openingSentence({ node, wantsStatus, status, gaps }: NodeFacts): string {
   const mode = node.haState === 'maintenance' ? ' and in maintenance mode' : '';
   const lead = `Node ${node.node} is ${stateText(node)}${mode}`;
-  if (node.status !== 'online' || status !== undefined || !wantsStatus) return lead;
+  const lacksLiveStatus = node.status === 'online' && wantsStatus && status === undefined;
+  if (!lacksLiveStatus) return lead;
   if (gaps.problems.some(({ kind }) => kind === 'forbidden')) return `${lead}, but this token can't read its status`;
   return `${lead} according to the cluster, but its own status can't be read right now`;
 }
@@ -114,7 +132,7 @@ function usageText({ node, status }: NodeFacts): string | undefined {
 function describeHaltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
   const halted = guests.filter((guest) => guest.node === node && HALTED.has(guest.status));
   const descriptions = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
-  return descriptions.length === 0 ? undefined : `halted guests: ${shortList(descriptions, 3)}`;
+  return descriptions.length === 0 ? undefined : `halted guests: ${shortList(descriptions, MAX_NAMED_GUESTS)}`;
 }
 
 function describeStoppedServices(services: readonly Service[]): string | undefined {

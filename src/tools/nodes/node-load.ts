@@ -56,6 +56,9 @@ export function containersAtLimit(guests: readonly Guest[], thresholdPercent: nu
     .map((guest) => ({ what: `container ${labelOf(guest)} is at its memory limit of ${formatBytes(guest.maxMem ?? 0)}` }));
 }
 
+/** A guest's network traffic is mentioned if it is at least this many times all guests' disk I/O. */
+const NETWORK_TO_DISK_RATIO = 2;
+
 /**
  * Names the guests that load the node's disks. A guest whose network traffic far exceeds all guests' disk I/O is named too,
  * because it may be using a network share that the node serves.
@@ -63,14 +66,24 @@ export function containersAtLimit(guests: readonly Guest[], thresholdPercent: nu
 export function diskLoad(ioDelay: number | undefined, guests: readonly Guest[], use: ReadonlyMap<number, DiskUse>): Load {
   const what = ioDelay === undefined ? 'IO delay' : `IO delay ${formatPercent(ioDelay)} now`;
   const diskOf = ({ vmid }: Guest): number | undefined => use.get(vmid)?.disk;
-  const trafficOf = ({ vmid }: Guest): number => use.get(vmid)?.network ?? 0;
-  const minTraffic = Math.max(MIN_GUEST_USE.networkBytesPerSecond, 2 * sum(guests.map(diskOf)));
   const diskUsers = describeBusiest(guests, diskOf, MIN_GUEST_USE.diskBytesPerSecond, formatRate);
-  const heaviest = guests.toSorted((a, b) => trafficOf(b) - trafficOf(a))[0];
-  if (diskUsers === undefined || heaviest === undefined || trafficOf(heaviest) < minTraffic) return { what, guests: diskUsers };
-  const networkUser = `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
+  const networkUser = describeNetworkUser(guests, use, sum(guests.map(diskOf)));
+  if (diskUsers === undefined || networkUser === undefined) return { what, guests: diskUsers };
+  // If no guest uses the disks much, `diskUsers` only says so, and the network user replaces that remark.
   const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= MIN_GUEST_USE.diskBytesPerSecond);
   return { what, guests: hasDiskUser ? [...diskUsers, networkUser] : [networkUser] };
+}
+
+function describeNetworkUser(
+  guests: readonly Guest[],
+  use: ReadonlyMap<number, DiskUse>,
+  totalDiskRate: number,
+): string | undefined {
+  const trafficOf = ({ vmid }: Guest): number => use.get(vmid)?.network ?? 0;
+  const minTraffic = Math.max(MIN_GUEST_USE.networkBytesPerSecond, NETWORK_TO_DISK_RATIO * totalDiskRate);
+  const [heaviest] = guests.toSorted((a, b) => trafficOf(b) - trafficOf(a));
+  if (heaviest === undefined || trafficOf(heaviest) < minTraffic) return undefined;
+  return `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
 }
 
 export function cpuLoad({ cpu = 0, maxCpu = 0 }: Node, guests: readonly Guest[]): Load {

@@ -46,7 +46,9 @@ function outOfClusterSteps({ node, inventory }: NodeFacts): readonly Words[] {
 }
 
 function busyGuestStep({ node, inventory }: NodeFacts): readonly Words[] {
-  if (!isBusy(node, false)) return [];
+  // A lasting rise would lower the threshold, but only a high CPU usage counts here.
+  const countsRise = false;
+  if (!isBusy(node, countsRise)) return [];
   const guest = busiestOnCpu(inventory.guests.filter((candidate) => candidate.node === node.node));
   return guest === undefined ? [] : [suggestCall('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
 }

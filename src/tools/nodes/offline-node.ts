@@ -24,6 +24,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     ...read,
     problems: read.problems.filter((p) => p.where.node !== name),
   });
+  // These two are awaited again below, because the first lines need their own gaps, which `gather` merges.
   const visibilityRead = guestCoverage(call);
   const guestsRead = readLostGuests(call, inventory, name).then(withoutOwnErrors);
   const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(withoutOwnErrors) : withGaps([]);
@@ -78,6 +79,7 @@ function describeMissingCopies(lostGuests: readonly LostGuest[], { problems, hid
 
 /** Returns the outages to announce before the headline, without this node's absence, which the headline reports itself. */
 export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): readonly Outage[] {
+  // The node stays in the list if it runs no corosync, so that this is still announced.
   const otherNodes = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
   return [...membershipOutages({ nodes: otherNodes }), ...outagesBehind(gaps.problems)];
 }

@@ -16,6 +16,16 @@ const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
 
 /** Runs the health checks for problems that strike when a node boots. Accepted findings count too, as they strike anyway. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
+  const verdicts = await runBootChecks(call, node);
+  const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
+  const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
+  const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
+  const bootChecks = { findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) };
+  return withGaps(bootChecks, summariseCheckGaps(checkGaps, hiddenDataText), nameUnexplainedGaps(checkGaps));
+}
+
+/** Returns the verdict on the node itself and, if a boot would start a guest that is off now, one on conflicts between guests. */
+async function runBootChecks(call: Call, node: string) {
   const base = await readHealthBase(call);
   const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
   const crossGuestChecks = checks.filter(({ needs }) => needs.includes('peers'));
@@ -28,20 +38,17 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
     host: node,
     isAboutAll: false,
   });
-  const verdicts = [nodeExamination.verdict];
-  // Only a guest that is off now can bring a new conflict, but that may be with a guest of any node.
   const guestDetails = [...(nodeExamination.facts.details.data?.values() ?? [])];
-  if (guestDetails.some(wouldStartAtBoot)) {
-    const comparison = await examine(call, base, { checks: crossGuestChecks, node, isAboutAll: false });
-    verdicts.push(comparison.verdict);
-  }
-  const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
-  const gaps = summariseCheckGaps(checkGaps, hiddenDataText);
-  const unreportedGaps = checkGaps.filter((gap) => !isReportedElsewhere(gap));
-  const unexplained = unreadGaps(unreportedGaps.length > 0, `not checked: ${inSentence(missingDataNames(unreportedGaps))}`);
-  const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
-  const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
-  return withGaps({ findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) }, gaps, unexplained);
+  if (!guestDetails.some(wouldStartAtBoot)) return [nodeExamination.verdict];
+  // Without `host`, the guests of all nodes are read, since the conflict may be with any of them.
+  const comparison = await examine(call, base, { checks: crossGuestChecks, node, isAboutAll: false });
+  return [nodeExamination.verdict, comparison.verdict];
+}
+
+/** Names the missing data that no outage, failed read or missing privilege accounts for. */
+function nameUnexplainedGaps(checkGaps: readonly CheckGap[]) {
+  const unexplained = checkGaps.filter((gap) => !isReportedElsewhere(gap));
+  return unreadGaps(unexplained.length > 0, `not checked: ${inSentence(missingDataNames(unexplained))}`);
 }
 
 /**

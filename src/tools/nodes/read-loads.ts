@@ -55,11 +55,15 @@ export async function readLoadsAround(
   const ioDelay = wasIoDelayChecked ? await attempt({ node: node.node }, () => readRecentIoDelay(call, node.node)) : NOT_ASKED;
   const isSlowedByHost = history.some(({ isOfHost, observation }) => isOfHost && observation.isOngoing);
   const hasHighIoDelay = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+  // While the node slows the guest, the lower threshold for a lasting rise in its CPU usage applies.
+  const hasRisen = true;
+  const isSlowedByCpu = isSlowedByHost && isBusy(node, hasRisen);
+  const hasHighCpu = (node.cpu ?? 0) * 100 >= thresholdOf(thresholds, 'cpu-warning');
   const loads = await readLoads(call, inventory, node, {
     findings,
     ioDelay: ioDelay.data,
     waitsForDisks: isSlowedByHost || hasHighIoDelay || isShortOf('disks', findings),
-    isCpuBusy: (isSlowedByHost && isBusy(node, true)) || (node.cpu ?? 0) * 100 >= thresholdOf(thresholds, 'cpu-warning'),
+    isCpuBusy: isSlowedByCpu || hasHighCpu,
   });
   return withGaps(loads.data, ioDelay, loads);
 }

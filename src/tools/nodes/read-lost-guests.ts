@@ -40,51 +40,67 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     attemptReading(() => readReplication(call, inventory, node)),
     attemptReading(() => readGuestVolumes(call, inventory)),
   ]);
-  const [serverBackups, backupsWithSnapshots] = await Promise.all([
-    readServerBackups(call, inventory, guests, clusterBackups.data.byGuest, MAX_SERVER_READS),
-    withSnapshots(call, clusterBackups.data, guests),
-  ]);
-  const backupsWithLogs = await addLoggedBackups(call, inventory, backupsWithSnapshots.data, serverBackups, { guests });
-  const { backups, byGuest, places } = backupsWithLogs.data;
-  const wasSkippedOnServer = ({ vmid }: Guest): boolean =>
-    byGuest.length > 0 && (!serverBackups.asked.has(vmid) || serverBackups.failed.has(vmid));
-  // Backups that the token can't list are inferred from task logs, but the latest logs are on the node that is down.
-  const dependsOnLostLogs = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
-  // When the guests were created can't be read while their node is down.
-  const copiesOf = copiesByGuest([...backups, ...serverBackups.backups], NO_CREATION_TIMES);
+  const backups = await completeBackups(call, inventory, guests, clusterBackups.data);
+  // The offline node's failure only hides the jobs' status. After any other failure, the list of jobs may be incomplete.
   const onlyThisNodeFailed = replication.problems.every(({ where }) => where.node === node);
   const jobs = onlyThisNodeFailed ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
-    backup: bestCopy(copiesOf(guest).own.filter((backup) => whyUnusable(backup, call.now() / 1000) === undefined)),
-    hasUncheckedStorage: wasSkippedOnServer(guest) || dependsOnLostLogs(guest),
+    backup: backups.findBest(guest),
+    hasUncheckedStorage: backups.wasSkippedOnServer(guest) || backups.dependsOnLostLogs(guest),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid ? [job] : [])),
   }));
-  const detailGaps = await hiddenDetails(
-    call,
-    data.flatMap(({ backup }) => backup ?? []),
-  );
+  const bestBackups = data.flatMap(({ backup }) => backup ?? []);
+  const hiddenDetailGaps = await hiddenDetails(call, bestBackups);
+  const { serverLookups } = backups;
   return {
     data,
     ...mergeGaps(
       storageGaps,
       clusterBackups,
-      backupsWithSnapshots,
-      backupsWithLogs,
+      ...backups.gaps,
       unreadGaps(
-        guests.some(dependsOnLostLogs),
+        guests.some(backups.dependsOnLostLogs),
         `this token can't list all backups, and the logs of the last ones are on ${node}`,
       ),
-      serverBackups.gaps,
-      detailGaps,
+      serverLookups.gaps,
+      hiddenDetailGaps,
       capGaps(
-        serverBackups.stoppedAfter !== undefined,
+        serverLookups.stoppedAfter !== undefined,
         "some guests' backups",
-        `${guests.length - serverBackups.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
+        `${guests.length - serverLookups.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
       ),
       deniedAsHidden(replication, 'replication jobs'),
       deniedAsHidden(volumes, 'guest disks'),
     ),
+  };
+}
+
+type StorageListings = Awaited<ReturnType<typeof readClusterBackups>>['data'];
+
+/**
+ * Adds three sources to the backups that the storages list: lookups on the backup servers that must be asked guest by guest
+ * (`byGuest`), the backup servers' own snapshots, and task logs, which show the backups that the token can't list.
+ */
+async function completeBackups(call: Call, inventory: Inventory, guests: readonly Guest[], listings: StorageListings) {
+  const [serverLookups, afterSnapshots] = await Promise.all([
+    readServerBackups(call, inventory, guests, listings.byGuest, MAX_SERVER_READS),
+    withSnapshots(call, listings, guests),
+  ]);
+  const afterLogs = await addLoggedBackups(call, inventory, afterSnapshots.data, serverLookups, { guests });
+  const { backups, byGuest: serversNeedingLookups, places: backupStorages } = afterLogs.data;
+  // When the guests were created can't be read while their node is down.
+  const backupsOf = copiesByGuest([...backups, ...serverLookups.backups], NO_CREATION_TIMES);
+  const isUsable = (backup: BackupCopy): boolean => whyUnusable(backup, call.now() / 1000) === undefined;
+  return {
+    serverLookups,
+    gaps: [afterSnapshots, afterLogs],
+    findBest: (guest: Guest) => bestCopy(backupsOf(guest).own.filter(isUsable)),
+    wasSkippedOnServer: ({ vmid }: Guest): boolean =>
+      serversNeedingLookups.length > 0 && (!serverLookups.asked.has(vmid) || serverLookups.failed.has(vmid)),
+    /** Whether only task logs show the guest's backups on some storage. The latest logs are on the node that is down. */
+    dependsOnLostLogs: ({ vmid }: Guest): boolean =>
+      backupStorages.some((storage) => usesLogs(storage) && !storage.listed?.has(vmid)),
   };
 }

@@ -55,14 +55,13 @@ export async function readNodeDiagnosis(
   });
   const { caches, ioDelay, past } = data;
   const hasHighIoDelay = (ioDelay ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
-  const markedInventory = markStaleNodes(
-    call.session,
-    inventory,
-    new Map(status.uptime === undefined ? [] : [[name, status.uptime]]),
-  );
+  // The live uptime shows whether the inventory's figures for this node are out of date, which the checks need to know.
+  const liveUptimes = new Map(status.uptime === undefined ? [] : [[name, status.uptime]]);
+  const markedInventory = markStaleNodes(call.session, inventory, liveUptimes);
   const examination = await examineSubject(call, markedInventory, {
     isNode: true,
     needs: { node: name, storages: 'all' },
+    // This symptom makes the checks look for a cause in the node and its storages.
     symptoms: hasHighIoDelay ? ['infrastructure'] : [],
     preloadedFacts: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
   });

@@ -105,19 +105,10 @@ export async function readReboot(
   const policy = isPolicyVisible ? parsePolicy(policyName) : undefined;
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
   const missingImages = await readMissingImages(call, inventory, configuredGuests(model, guests));
-  const usedStorageNames = storagesUsedBy(model, running);
-  const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) =>
-    usedStorageNames.includes(s.storage),
-  );
-  const otherNodes = model.online.map((host) => host.node).filter((name) => name !== node);
-  const { data: verdicts, ...checkGaps } = await gather({
-    stops: readWriteStops(call, inventory, { storages, node }),
-    judged: judgeTargets(call, model, running, otherNodes),
-  });
-  const writeStops = storages.flatMap((storage) => worstWriteStop(storage, verdicts.stops) ?? []);
+  const { checkedModel, writeStops, storageGaps } = await checkStorages(call, inventory, model, node, running);
   const report = {
     ...planReboot({
-      model: verdicts.judged,
+      model: checkedModel,
       node,
       policy,
       pending: changes,
@@ -129,7 +120,32 @@ export async function readReboot(
     hasNetworkChanges: network?.data.pending !== undefined,
     configuredPolicy: policy,
   };
-  return withGaps(report, gaps, missingImages, checkGaps);
+  return withGaps(report, gaps, missingImages, storageGaps);
+}
+
+/**
+ * Checks the storages that the running guests need, on this node and on those that they could move to.
+ *
+ * @param model the placement model, which says where each guest can run
+ * @returns `writeStops`, this node's storages that take no more writes, and the model with the verdicts on the other nodes
+ */
+async function checkStorages(
+  call: Call,
+  inventory: Inventory,
+  model: Reboot['model'],
+  node: string,
+  running: Inventory['guests'],
+) {
+  const usedNames = storagesUsedBy(model, running);
+  const nodeStorages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? []));
+  const storages = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
+  const otherNodes = model.online.map((host) => host.node).filter((name) => name !== node);
+  const { data, ...storageGaps } = await gather({
+    writeStops: readWriteStops(call, inventory, { storages, node }),
+    checkedModel: judgeTargets(call, model, running, otherNodes),
+  });
+  const writeStops = storages.flatMap((storage) => worstWriteStop(storage, data.writeStops) ?? []);
+  return { checkedModel: data.checkedModel, writeStops, storageGaps };
 }
 
 /** HA treats a missing or unknown policy as the default, `conditional`. */

@@ -1,4 +1,7 @@
-/** The first two lines of a reboot plan. */
+/**
+ * The first two lines of a reboot plan. The plan has a step for each guest, and its verdict says whether the reboot is safe.
+ * A danger makes it unsafe, a doubt leaves that open, and a side effect is only worth knowing.
+ */
 
 import { counted, inSentence } from '../../answer/units.ts';
 import type { CheckFinding } from '../../findings/check.ts';
@@ -41,6 +44,7 @@ export function describeReboot(plan: Plan): { readonly headline: string; readonl
 
 function describeSafeReboot(plan: Plan): string {
   const movable = guestsThat(plan, ({ action }) => MANUAL_MIGRATIONS.includes(action));
+  // `stopsWithNode` includes the movable guests, which stop unless someone migrates them.
   const stayingCount = guestsThat(plan, stopsWithNode).length - movable.length;
   const downtime = stayingCount === 0 ? '' : `, but ${counted(stayingCount, 'guest')} will be down until it is back`;
   const preparations: string[] = [];

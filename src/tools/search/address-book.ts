@@ -236,17 +236,18 @@ const MAX_VALUES = 6;
 
 /** Formats one owner's addresses with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
 export function describeEntries(entries: readonly AddressEntry[]): readonly string[] {
-  const values = new Map<string, { shown: string; sources: string[] }>();
-  for (const entry of entries) {
-    const key = canonicalKey(entry);
-    const group = values.get(key) ?? { shown: shownValue(entry), sources: [] };
+  const texts = [...groupBy(entries, canonicalKey).values()].map((sameAddress) => {
+    const notations = sameAddress.map(shownValue);
     // If an address is reported both with and without a prefix length, show the form that includes the length.
-    const shown = group.shown.includes('/') ? group.shown : shownValue(entry);
-    const source = entry.at === undefined ? entry.origin : `${entry.origin} ${entry.at}`;
-    values.set(key, { shown, sources: group.sources.includes(source) ? group.sources : [...group.sources, source] });
-  }
-  const words = [...values.values()].map(({ shown, sources }) => `${shown}: ${sources.join(', ')}`);
-  return words.length <= MAX_VALUES ? words : [...words.slice(0, MAX_VALUES), `${words.length - MAX_VALUES} more addresses`];
+    const address = notations.find((notation) => notation.includes('/')) ?? notations.at(-1);
+    return `${address}: ${listSources(sameAddress).join(', ')}`;
+  });
+  return texts.length <= MAX_VALUES ? texts : [...texts.slice(0, MAX_VALUES), `${texts.length - MAX_VALUES} more addresses`];
+}
+
+/** Names each source once, with its interface: `cloud-init net0`. */
+function listSources(entries: readonly AddressEntry[]): readonly string[] {
+  return [...new Set(entries.map(({ origin, at }) => (at === undefined ? origin : `${origin} ${at}`)))];
 }
 
 function shownValue({ what, value }: AddressEntry): string {
@@ -277,17 +278,12 @@ export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplica
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([, group]): Duplicate[] => {
       const [first] = group;
-      const holders = new Map<string, { holder: Holder; sources: string[] }>();
-      for (const { holder, origin, at } of group) {
-        const name = holderName(holder);
-        const earlier = holders.get(name) ?? { holder, sources: [] };
-        const source = at === undefined ? origin : `${origin} ${at}`;
-        holders.set(name, { holder, sources: [...new Set([...earlier.sources, source])] });
-      }
       // Several sources may report the same address for one guest, so count distinct owners.
-      if (holders.size < 2 || (first.what !== 'ip' && first.what !== 'mac')) return [];
+      const entriesByOwner = groupBy(group, ({ holder }) => holderName(holder));
+      if (entriesByOwner.size < 2 || first.what === 'vlan') return [];
+      const holders = [...entriesByOwner.values()].map((owned) => ({ holder: owned[0].holder, sources: listSources(owned) }));
       const value = first.what === 'ip' ? withoutPrefixLength(first.value) : first.value;
-      return [{ what: first.what, value, holders: [...holders.values()] }];
+      return [{ what: first.what, value, holders }];
     });
 }
 

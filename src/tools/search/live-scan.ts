@@ -56,7 +56,7 @@ export function queryableGuests(guests: readonly Guest[], query: LiveQuery): rea
  * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
  *
  * @param guests the result of `queryableGuests`, sorted by vmid
- * @param configs configurations already read (undefined if the read failed); others are read on demand
+ * @param configs by vmid. An entry of undefined is a failed read, which isn't retried; a guest without an entry is read now
  *
  * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name,get-osinfo}
  * (VM.GuestAgent.Audit, or VM.Monitor up to 8.4), .../qemu/{vmid}/config.

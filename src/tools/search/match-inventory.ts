@@ -40,7 +40,12 @@ export interface SearchHit {
 }
 
 type Candidate = Omit<SearchHit, 'match' | 'rank'>;
-type Fields = readonly (readonly [what: string, value: string | undefined])[];
+/** The values of an object that are compared, each with the label that a hit shows for it. */
+type Fields = readonly (readonly [label: string, value: string | undefined])[];
+
+const EXACT_MATCH = 0;
+const PREFIX_MATCH = 1;
+const OTHER_MATCH = 2;
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
 /** Captures the address in `192.0.2.1:6789`. */
@@ -84,7 +89,7 @@ function guestsListedWith({ guests }: Inventory, setting: Setting): readonly Sea
     const values = [INVENTORY_SETTINGS.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
     return values.length === 0
       ? []
-      : [{ ...foundGuest(guest), match: values.map((value) => `${setting.name} ${value}`), rank: 1 }];
+      : [{ ...foundGuest(guest), match: values.map((value) => `${setting.name} ${value}`), rank: PREFIX_MATCH }];
   });
 }
 
@@ -108,14 +113,16 @@ export function searchStorageDefinitions(
 
 /** Returns the candidate as a hit if any of its fields contains the text, or the text refers to it by its name or VMID. */
 function matchFields(candidate: Candidate, fields: Fields, { text, names, setting }: Search): readonly SearchHit[] {
+  // A query such as `node=pve1` refers to that node too.
   const referencedNames = setting?.name === candidate.kind ? [...names, setting.value] : names;
-  const isReferenced = ([what, value = '']: Fields[number]): boolean =>
-    (what === 'name' || what === 'vmid') && referencedNames.includes(value.toLowerCase());
-  const hits = fields.filter((field) => isReferenced(field) || field[1]?.toLowerCase().includes(text) === true);
+  const hits = fields.flatMap(([label, value]): { label: string; rank: SearchHit['rank'] }[] => {
+    const isReferenced = (label === 'name' || label === 'vmid') && referencedNames.includes((value ?? '').toLowerCase());
+    if (isReferenced) return [{ label, rank: EXACT_MATCH }];
+    return value?.toLowerCase().includes(text) ? [{ label, rank: rankOf(value, text) }] : [];
+  });
   if (hits.length === 0) return [];
-  const ranks = hits.map((field) => (isReferenced(field) ? 0 : rankOf(field[1] ?? '', text)));
-  const bestRank = ranks.reduce(betterRank);
-  return [{ ...candidate, match: hits.map(([what]) => what), rank: bestRank }];
+  const bestRank = hits.map(({ rank }) => rank).reduce(betterRank);
+  return [{ ...candidate, match: hits.map(({ label }) => label), rank: bestRank }];
 }
 
 /** Returns the better rank. Math.min would widen the type to `number`. */
@@ -123,10 +130,10 @@ export function betterRank(a: SearchHit['rank'], b: SearchHit['rank']): SearchHi
   return b < a ? b : a;
 }
 
-function rankOf(value: string, text: string): 0 | 1 | 2 {
+function rankOf(value: string, text: string): SearchHit['rank'] {
   const lower = value.toLowerCase();
-  if (lower === text) return 0;
-  return lower.startsWith(text) ? 1 : 2;
+  if (lower === text) return EXACT_MATCH;
+  return lower.startsWith(text) ? PREFIX_MATCH : OTHER_MATCH;
 }
 
 /** One row per storage, however many nodes have it. */
@@ -178,9 +185,10 @@ export function searchConfig(config: GuestConfig, search: Search, reportedOs?: O
     .sort((a, b) => byText(a.text, b.text));
   const { setting } = search;
   const seeksUnset = setting?.value === 'not set' && !isInventorySetting(setting);
+  // With an empty value, `valuesOf` leaves the defaults out.
   if (seeksUnset && valuesOf(config, { ...setting, value: '' }).length === 0) hits.push({ text: `${setting.name}: not set` });
-  const isOsShown = reportedOs?.name === undefined && hits.some(({ key }) => key === 'ostype');
-  if (!isOsShown) hits.unshift(...osMatches(config, reportedOs, search).map((text) => ({ text })));
+  const wouldRepeatOsType = reportedOs?.name === undefined && hits.some(({ key }) => key === 'ostype');
+  if (!wouldRepeatOsType) hits.unshift(...osMatches(config, reportedOs, search).map((text) => ({ text })));
   if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
   return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), { text: `${hits.length - MAX_MATCHES} more` }];
 }
@@ -213,10 +221,12 @@ function matchesLine(line: SettingLine, config: GuestConfig, search: Search): bo
   if (!matchesKeys) return matchesValue(line.value, search);
   if (setting === undefined) return isKey(text, line.key) || matchesValue(line.value, search) || matchesPair(line, text);
   const value = valueNamed(setting.name, line, config);
-  // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.
-  const matchesInsideValue =
-    (value === undefined || text.includes(',')) && line.value.includes('=') && hasPart(line.value.toLowerCase(), text);
-  return matchesInsideValue || (value !== undefined && hasValue(value, setting));
+  if (value !== undefined && hasValue(value, setting)) return true;
+  // Otherwise look for the whole query inside the line. Raw lines and QEMU's arguments hold settings that aren't parsed, and
+  // a query can have several options: `bridge=vmbr0,tag=20`.
+  const hasSeveralOptions = text.includes(',');
+  const searchesInsideLine = value === undefined || hasSeveralOptions;
+  return searchesInsideLine && line.value.includes('=') && hasPart(line.value.toLowerCase(), text);
 }
 
 /** Tries `cpu:host` or `cpu host` as a setting and its value. Such a text could also be a volume, or two words. */

@@ -167,26 +167,25 @@ async function scanGuests(call: Call, plan: Plan, guests: readonly Guest[], afte
 function findHits(plan: Plan, data: SearchData, isPastClusterStage: boolean) {
   const { search, address } = plan;
   const { inventory, addressSources, scan, liveScan, inventoryHits, definitions } = data;
-  const allMatches: AddressEntry[] = [];
-  /** Returns the entries that match, and records them for the search for duplicates. */
-  function matchAddresses(entries: readonly AddressEntry[]): readonly AddressEntry[] {
-    const matches = address === undefined ? [] : matchEntries(entries, address);
-    allMatches.push(...matches);
-    return matches;
-  }
+  const sourceAddresses = addressSources === undefined ? [] : matchAddresses(plan, entriesOfSources(addressSources.data));
   const clusterHits = [
     ...inventoryHits,
     ...searchStorageDefinitions(definitions?.data ?? [], inventory, search),
-    ...(addressSources === undefined ? [] : addressOwnerHits(matchAddresses(entriesOfSources(addressSources.data)), inventory)),
+    ...addressOwnerHits(sourceAddresses, inventory),
   ];
-  const guestHits = perGuestHits(plan, scan, liveScan, matchAddresses, addressSources?.data.vnets ?? []);
+  const { hits: guestHits, addresses: guestAddresses } = matchGuests(plan, scan, liveScan, addressSources?.data.vnets ?? []);
 
   // A guest that the inventory has matched keeps that one row.
   const matchedVmids = new Set(clusterHits.filter(({ kind }) => kind === 'guest').map(({ id }) => id));
   const hasClusterRow = ({ hit }: StagedHit): boolean => address === undefined && matchedVmids.has(hit.id);
   const mergedHits = mergeByObject([...clusterHits, ...guestHits.filter(hasClusterRow).map(({ hit }) => hit)]);
   const clusterRows = isPastClusterStage ? [] : mergedHits.map((hit): StagedHit => ({ stage: CLUSTER_STAGE, hit }));
-  return { rows: [...clusterRows, ...guestHits.filter((row) => !hasClusterRow(row))], duplicates: duplicatesOf(allMatches) };
+  const guestRows = guestHits.filter((row) => !hasClusterRow(row));
+  return { rows: [...clusterRows, ...guestRows], duplicates: duplicatesOf([...sourceAddresses, ...guestAddresses]) };
+}
+
+function matchAddresses({ address }: Plan, entries: readonly AddressEntry[]): readonly AddressEntry[] {
+  return address === undefined ? [] : matchEntries(entries, address);
 }
 
 function collectGaps(plan: Plan, data: SearchData): Gaps {
@@ -288,43 +287,68 @@ function mergeByObject(hits: readonly SearchHit[]): readonly SearchHit[] {
   return [...groups.values()];
 }
 
+/** What matched in one guest. */
+interface GuestMatch {
+  /** The matches as the guest's row shows them. */
+  readonly texts: readonly string[];
+  readonly addresses: readonly AddressEntry[];
+}
+
 /**
- * Returns the guests that match by configuration, followed by those that match only by live data. Skips guests that were shown on
- * an earlier page.
+ * Returns the guests that match by configuration, followed by those that match only by live data. Also returns all their
+ * matching addresses, for the search for duplicates.
  */
-function perGuestHits(
-  plan: Plan,
-  scan: ConfigScan | undefined,
-  liveScan: LiveScan | undefined,
-  matchAddresses: (entries: readonly AddressEntry[]) => readonly AddressEntry[],
-  vnets: AddressSources['vnets'],
-): readonly StagedHit[] {
-  const answers = new Map(liveScan?.answers.map((answer) => [answer.guest.vmid, answer]));
-  const rows: StagedHit[] = [];
+function matchGuests(plan: Plan, scan: ConfigScan | undefined, liveScan: LiveScan | undefined, vnets: AddressSources['vnets']) {
+  const unusedAnswers = new Map(liveScan?.answers.map((answer) => [answer.guest.vmid, answer]));
+  const hits: StagedHit[] = [];
+  const addresses: AddressEntry[] = [];
   for (const { guest, config } of scan?.configs ?? []) {
-    const configuredAddresses = matchAddresses(entriesOfConfig(guest.vmid, config, vnets));
-    if (configuredAddresses.length === 0 && searchConfig(config, plan.search).length === 0) continue;
-    const answer = answers.get(guest.vmid);
-    const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
-      configuredAddresses.some((entry) => isKeyOfEntry(key, entry)) ? [] : text,
-    );
-    // A match on the configured OS type falls away if the guest's agent reports another OS.
-    if (configuredAddresses.length === 0 && texts.length === 0) continue;
-    const liveAddresses = answer === undefined ? [] : matchAddresses(liveEntries(plan, answer));
-    const matches = [...describeEntries([...configuredAddresses, ...liveAddresses]), ...texts];
-    rows.push({ stage: CONFIG_STAGE, hit: guestHit(guest, matches, OTHER_MATCH) });
-    answers.delete(guest.vmid);
+    const match = matchConfig(plan, config, entriesOfConfig(guest.vmid, config, vnets), unusedAnswers.get(guest.vmid));
+    if (match === undefined) continue;
+    addresses.push(...match.addresses);
+    hits.push({ stage: CONFIG_STAGE, hit: guestHit(guest, match.texts, OTHER_MATCH) });
+    unusedAnswers.delete(guest.vmid);
   }
-  for (const answer of answers.values()) {
-    const { guest, config, hostName } = answer;
-    const hits =
-      plan.address === undefined
-        ? [...hostNameHits(guest, hostName, plan.search), ...osMatches(undefined, answer.os, plan.search)]
-        : describeEntries(matchAddresses(liveEntries(plan, answer)));
-    if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
-    rows.push({ stage: LIVE_STAGE, hit: guestHit(guest, hits, OTHER_MATCH) });
+  for (const answer of unusedAnswers.values()) {
+    const { guest, config } = answer;
+    const match = matchLiveAnswer(plan, answer);
+    addresses.push(...match.addresses);
+    if (match.texts.length === 0) continue;
+    const wasOnEarlierPage = config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets);
+    if (!wasOnEarlierPage) hits.push({ stage: LIVE_STAGE, hit: guestHit(guest, match.texts, OTHER_MATCH) });
   }
-  return rows;
+  return { hits, addresses };
+}
+
+/** If a guest's configuration matches, returns its matches, together with the matching addresses that the guest reports. */
+function matchConfig(
+  plan: Plan,
+  config: GuestConfig,
+  configEntries: readonly AddressEntry[],
+  answer: LiveAnswer | undefined,
+): GuestMatch | undefined {
+  const configuredAddresses = matchAddresses(plan, configEntries);
+  const hasAddress = configuredAddresses.length > 0;
+  if (!hasAddress && searchConfig(config, plan.search).length === 0) return undefined;
+  // Search again with the OS that the agent reports: a match on the configured OS type falls away if that is another.
+  const settings = searchConfig(config, plan.search, answer?.os).filter(
+    ({ key }) => !configuredAddresses.some((entry) => isKeyOfEntry(key, entry)),
+  );
+  if (!hasAddress && settings.length === 0) return undefined;
+  const liveAddresses = answer === undefined ? [] : matchAddresses(plan, liveEntries(plan, answer));
+  const addresses = [...configuredAddresses, ...liveAddresses];
+  return { texts: [...describeEntries(addresses), ...settings.map(({ text }) => text)], addresses };
+}
+
+/** Matches what a running guest reports: its addresses in a search for one, and otherwise its host name and OS. */
+function matchLiveAnswer(plan: Plan, answer: LiveAnswer): GuestMatch {
+  const { address, search } = plan;
+  if (address === undefined) {
+    const texts = [...hostNameHits(answer.guest, answer.hostName, search), ...osMatches(undefined, answer.os, search)];
+    return { texts, addresses: [] };
+  }
+  const addresses = matchAddresses(plan, liveEntries(plan, answer));
+  return { texts: describeEntries(addresses), addresses };
 }
 
 function matchesByConfig(
@@ -354,6 +378,8 @@ function hostNameHits({ name }: Guest, hostName: string | undefined, { text, nam
   return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
 }
 
+const MAX_NAMED_HITS = 3;
+
 function foundSentence(text: string, noun: string, rows: readonly StagedHit[]): string {
   const count = `Found ${counted(rows.length, noun)} for ${JSON.stringify(text)}`;
   const names = inOrder(rows, sortKey).map(({ hit: { kind, id, name, node } }) => {
@@ -361,7 +387,7 @@ function foundSentence(text: string, noun: string, rows: readonly StagedHit[]): 
     const label = labelInSentence({ vmid: Number(id), name });
     return rows.length === 1 && node !== undefined ? `${label} on ${node}` : label;
   });
-  return names.length === 0 ? count : `${count}: ${inSentence(names, 'and', 3)}`;
+  return names.length === 0 ? count : `${count}: ${inSentence(names, 'and', MAX_NAMED_HITS)}`;
 }
 
 /**

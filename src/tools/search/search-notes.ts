@@ -32,7 +32,8 @@ export function searchNotes(searched: Searched, hitCount: number): readonly stri
   const { search, scan: configScan } = searched;
   const { setting, os, inConfigs: isOnlyInConfigs } = search;
   if (setting !== undefined) return hitCount === 0 ? [settingNote(setting, configScan)] : [];
-  if (!search.matchesKeys && hitCount === 0) return [comparedNote(searched), NO_SETTINGS];
+  const lacksGuestsToolset = !search.matchesKeys;
+  if (lacksGuestsToolset && hitCount === 0) return [comparedNote(searched), NO_SETTINGS];
   const skippedNeededConfigs = configScan === undefined && (isOnlyInConfigs || os !== undefined);
   return [
     ...(hitCount === 0 || skippedNeededConfigs ? [comparedNote(searched)] : []),
