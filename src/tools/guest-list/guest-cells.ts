@@ -31,7 +31,7 @@ export interface GuestFacts {
   readonly guest: Guest;
   readonly inventory: Inventory;
   readonly config?: GuestConfig | undefined;
-  /** What the running guest reports about itself. */
+  /** What the running guest reports about itself. Its `why` gives the reason if it reports nothing. */
   readonly inside?: Inside | undefined;
   readonly snapshots?: readonly Snapshot[] | undefined;
   readonly backups?: GuestCoverage | undefined;

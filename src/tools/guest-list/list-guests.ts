@@ -1,3 +1,8 @@
+/**
+ * The list_guests tool. `derive(x, f)` is `f(x)`, cached for as long as `x` lives, which saves work with thousands of
+ * guests.
+ */
+
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
@@ -144,7 +149,7 @@ function selectGuests({ inventory, args }: Scope): readonly Guest[] {
     .map(({ guest }) => guest);
 }
 
-/** Answers with a row for each guest. `derive(x, f)` is `f(x)`, cached for as long as `x` lives. */
+/** Answers with a row for each guest. */
 async function listGuestRows(call: Call, scope: Scope, sort: Sort, page: PageRequest): Promise<Answer> {
   const { inventory, coverage, membershipGaps, args } = scope;
   const allListed = derive(inventory, listedGuests);

@@ -48,6 +48,7 @@ export const getGuest = defineTool({
 type GuestAnswer = Answer<typeof guestOutput>;
 
 interface GuestData {
+  /** The guest's details, its recent past and the health checks' findings. */
   readonly review: GuestReview;
   readonly migration: Migration | undefined;
   readonly gaps: Gaps;

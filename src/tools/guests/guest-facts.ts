@@ -50,6 +50,7 @@ export function factsOfGuest(
   };
 }
 
+/** Missing data becomes `NOT_READ`. Unlike a fact that is left out, that isn't read by the checks either. */
 function toFact<T>(data: T | undefined): Fact<T> {
   return data === undefined ? NOT_READ : { data, factGaps: [] };
 }

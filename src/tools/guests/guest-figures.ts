@@ -45,7 +45,10 @@ export function littleDiskTraffic({
 
 export interface Figure {
   readonly text: string;
-  /** Where the cause can lie, which decides what the health checks read. */
+  /**
+   * Where the cause can lie, which decides what the health checks read: in the node's `clock`, in the `infrastructure` (the
+   * node and its storages), or in what was read already (`self-evident`).
+   */
   readonly symptom: SuspectedCause;
   /** True if healthy guests can show this too, so it takes the headline only if there is nothing worse. */
   readonly isSlight?: boolean;

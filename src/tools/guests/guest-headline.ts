@@ -222,6 +222,7 @@ function describeSymptoms(review: GuestReview): Record<'major' | 'minor', readon
   return { major, minor };
 }
 
+/** Returns the first finding that caused one of these. The findings are listed worst first. */
 function findWorstCause(effects: readonly RankedFinding[], { examination }: GuestReview): RankedFinding | undefined {
   const causes = effects.flatMap((effect) => effect.causes);
   return examination?.findings.find(({ finding }) => causes.some((cause) => cause.finding === finding));

@@ -70,6 +70,7 @@ function snapshotText({ guest, inventory, details: { config, snapshots, features
   return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', MAX_NAMED_BLOCKERS)}`;
 }
 
+/** For a guest whose node is offline, says where its replication jobs should have left a copy. */
 function replicaNotes({ details: { offlineJobs = [] }, inventory }: GuestReview): readonly string[] {
   const replicas = offlineJobs.map(({ id, target = '?', disabled }) => `${target} (job ${id}${disabled ? ', disabled' : ''})`);
   if (replicas.length === 0) return [];

@@ -135,7 +135,7 @@ async function listAllSnapshots(
   };
 }
 
-/** @param guestsReadText the number of guests that were read, with its noun: `12 visible guests` */
+/** @param guestsReadText `readCount` with its noun: `12 visible guests` */
 function noSnapshotsHeadline(guestsReadText: string, readCount: number, guestCount: number): string {
   if (readCount === 0) return "No guest's snapshots were read.";
   const caveat = readCount < guestCount ? ` Those of ${counted(guestCount - readCount, 'guest')} weren't read.` : '';

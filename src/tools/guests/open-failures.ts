@@ -24,6 +24,7 @@ export function openFailureTasks({ unresolvedTasks, taskCauses, details, nowMs }
   });
 }
 
+/** Returns the journal lines that report an open failure of the guest, unless the administrator has accepted that fault. */
 export function openFailureLines(review: GuestReview): readonly LineGroup[] {
   const { guest, journal, examination } = review;
   const accepted = examination?.accepted.filter(({ finding }) => finding.on.vmid === guest.vmid) ?? [];

@@ -49,7 +49,10 @@ export function sectionSummaries(
   ].filter((part) => typeof part === 'string');
 }
 
-/** Says what hinders a migration to any node, and why particular nodes can't take the guest at all. */
+/**
+ * Says what hinders a migration to any node, and why particular nodes can't take the guest at all. Here and on each
+ * obstacle, `live` and `offline` say whether that kind of migration is possible.
+ */
 function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
   // A live migration is discussed only if the guest runs, and an offline one isn't ruled out.

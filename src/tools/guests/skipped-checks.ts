@@ -37,7 +37,7 @@ export async function readSkippedOnGuest(
   );
 }
 
-/** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. `step` is appended. */
+/** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. */
 export function skippedOnNode(examination: SubjectExamination | undefined, suggestion = ''): Gaps {
   const names = inSentence(nameSkippedFacts(NODE_FACT_LABELS, examination));
   return names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: `the node's ${names}${suggestion}` }] };

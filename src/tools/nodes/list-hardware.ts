@@ -134,6 +134,13 @@ function defaultSections(guestCount: number): readonly Section[] {
   return guestCount === 0 || guestCount > MAX_GUESTS_BY_DEFAULT ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests'];
 }
 
+/**
+ * Reads what the wanted sections need. In the result:
+ * - `mappings` is the reading of all resource mappings, and `entries` holds those of the nodes in scope
+ * - `claims` are the host devices and folders that guests use
+ * - `mdev` lists the types of mediated device, such as vGPUs
+ * - `emulated` has the CPU models and machine types
+ */
 async function readHardware(call: Call, inventory: Inventory, onlyNode: string | undefined, wanted: ReadonlySet<Section>) {
   const nodes = onlyNode === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, onlyNode)];
   const wantsAny = (...sections: readonly Section[]): boolean => sections.some((section) => wanted.has(section));

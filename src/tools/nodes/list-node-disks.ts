@@ -1,3 +1,8 @@
+/**
+ * The list_node_disks tool. SMART is read in two ways: `health=true` reads the status of every disk (`withSmart`), and
+ * `smart=` the attributes of one (`smartTarget`). The storage map says which pools, storages and guests lie on each disk.
+ */
+
 import { z } from 'zod';
 import { bytes, int, list, long, number, percent, prose, record, table, text } from '../../answer/spec.ts';
 import { shareOf, shortList } from '../../answer/units.ts';

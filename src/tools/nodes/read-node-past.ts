@@ -73,6 +73,7 @@ export function historyText(history: readonly Explained[], nowMs: number): strin
   return history.length === 0 ? undefined : history.map((item) => historyLine(item, nowMs)).join('\n');
 }
 
+/** Whether the history shows a rise in CPU usage, by itself or `along` with a change in another series. */
 export function hasCpuRisen({ history }: NodePast): boolean {
   return history.some(({ observation }) => 'series' in observation && [observation, ...observation.along].some(isCpuRise));
 }

@@ -213,6 +213,7 @@ function scopeNotes(plan: Plan, data: SearchData, hitCount: number): readonly st
   ];
 }
 
+/** Builds the table. A row has no column for its sort key, so the keys are kept in a map from each row object. */
 function paged(rows: readonly StagedHit[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
   const keyByRow = new Map<object, SortKey>();
   const shown = rows.map((stagedHit) => {

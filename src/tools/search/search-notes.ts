@@ -14,6 +14,7 @@ import type { Search } from './parse-search.ts';
 interface Searched {
   readonly search: Search;
   readonly address: AddressQuery | undefined;
+  /** What running guests were asked for. */
   readonly live: LiveQuery | undefined;
   /** The guests' configurations. Undefined if none were searched. */
   readonly scan: ConfigScan | undefined;
