@@ -116,14 +116,14 @@ export function classifyGoneFindings(runs: PairedRuns, statusOf: StatusLookup): 
  * Whether the finding may have begun before that time. A state that is logged again at each boot may be much older than its
  * first line.
  */
-function mayPredate({ state, at }: CurrentFinding, time: number): boolean {
-  if (state !== undefined) return !state.isOnset || state.since < time;
-  return at !== undefined && at < time;
+function mayPredate({ state: loggedFault, at: eventTime }: CurrentFinding, time: number): boolean {
+  if (loggedFault !== undefined) return !loggedFault.isOnset || loggedFault.since < time;
+  return eventTime !== undefined && eventTime < time;
 }
 
 /** Whether a state from the journal has begun anew since it was last seen. It has then ended in between, and is a new fault. */
-function hasRecurred({ seenAt }: CarriedFinding, { state }: CurrentFinding): boolean {
-  return state?.isOnset === true && state.since > seenAt;
+function hasRecurred({ seenAt }: CarriedFinding, { state: loggedFault }: CurrentFinding): boolean {
+  return loggedFault?.isOnset === true && loggedFault.since > seenAt;
 }
 
 /** Returns one change, or none if there is no kind. */

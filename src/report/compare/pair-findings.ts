@@ -114,6 +114,9 @@ function createRenameLookup(
  * Whether the earlier finding, which named no fault, lacks today's fault in its evidence, and so doesn't stand for it. This
  * can be known only for checks whose evidence includes the fault's key.
  */
-function wasFaultNotShown({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
-  return shown !== undefined && namesFault === true && !mentions(shown, fault);
+function wasFaultNotShown(
+  { shown: earlierEvidence }: SavedFinding,
+  { fault = '', namesFault: wouldEvidenceNameFault }: CurrentFinding,
+): boolean {
+  return earlierEvidence !== undefined && wouldEvidenceNameFault === true && !mentions(earlierEvidence, fault);
 }
