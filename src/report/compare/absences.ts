@@ -1,6 +1,8 @@
 /**
- * Some nodes and storages are switched off regularly, and without harm. A report remembers them in `SavedRun.told`, so that
- * each gets one message at most.
+ * Some nodes and storages are switched off regularly, and without harm. So that each gets one message at most, a report saves a key
+ * for it in `SavedRun.told`, the list of what needn't be announced again. The keys look like this:
+ * - for a node: `PVE-Q02 pve3`
+ * - for a storage: `PVE-S01 nas asleep`
  */
 
 import { type CurrentFinding, objectKey, type SavedFinding } from '../../findings/health-run.ts';
@@ -44,9 +46,9 @@ export function listUsualStorageAbsences(
   const awayAsUsual = findings.filter(
     ({ isUnexpectedAbsence, severity }) => isUnexpectedAbsence === false && severity === 'info',
   );
-  return awayAsUsual
-    .filter((finding) => !earlierVersions.has(finding) || savedKeys.includes(usualAbsenceKey(finding)))
-    .map(usualAbsenceKey);
+  const hasJustGone = (finding: CurrentFinding): boolean => !earlierVersions.has(finding);
+  const hasKeyAlready = (finding: CurrentFinding): boolean => savedKeys.includes(usualAbsenceKey(finding));
+  return awayAsUsual.filter((finding) => hasJustGone(finding) || hasKeyAlready(finding)).map(usualAbsenceKey);
 }
 
 function usualAbsenceKey(finding: SavedFinding): string {

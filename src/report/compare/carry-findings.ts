@@ -15,21 +15,43 @@ const MAX_CARRIED_AGE_S = 30 * DAY;
 const MAX_CARRIED = 10_000;
 
 export function selectFindingsToCarry(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
-  const { now, kept, gone, isSameRelease, checkById } = runs;
-  const nowMilder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
-  // Another release may have graded a finding differently, or have had checks that this one lacks.
-  const comparable = isSameRelease ? [...gone, ...nowMilder] : gone.filter(({ check }) => checkById.has(check));
-  const notChecked = comparable.filter((old) => statusOf(old).state === 'not checked');
-  // An OSD that hovers around a limit is news once. A critical finding is news whenever it returns.
-  const likelyToReturn = gone.filter((old) => statusOf(old).why === 'still raised' && old.severity !== 'critical');
-  const unexpired = [...notChecked, ...likelyToReturn].filter((old) => isWorthCarrying(old, now));
-  // A finding that is milder only by task logs never expires, or it would be "worse" on the day that a list shows it again.
-  const milderByLogs = nowMilder.filter((old) => statusOf(old).why === 'only logs');
-  const carried = [...new Set([...unexpired, ...milderByLogs])];
+  const expiring = [...selectNotChecked(runs, statusOf), ...selectLikelyToReturn(runs, statusOf)];
+  const unexpired = expiring.filter((old) => isWorthCarrying(old, runs.now));
+  const carried = [...new Set([...unexpired, ...selectMilderByTaskLogs(runs, statusOf)])];
   return carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED);
+}
+
+/** Returns the earlier findings that have gone or are milder today, but perhaps only because they can't be checked. */
+function selectNotChecked(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
+  const { gone, isSameRelease, checkById } = runs;
+  // After an upgrade, leave out milder findings, since the grading may have changed, and those of checks that no longer exist.
+  const candidates = isSameRelease ? [...gone, ...selectNowMilder(runs)] : gone.filter(({ check }) => checkById.has(check));
+  return candidates.filter((old) => statusOf(old).state === 'not checked');
+}
+
+/**
+ * Returns the findings that have gone while their code, such as `OSD_NEARFULL`, is still raised elsewhere. Carrying them means that
+ * an OSD which hovers around a limit is announced only once. Critical ones are left out, so that each return is announced.
+ */
+function selectLikelyToReturn({ gone }: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
+  return gone.filter((old) => statusOf(old).why === 'still raised' && old.severity !== 'critical');
+}
+
+/**
+ * Returns the findings that look milder only because backups can't be listed today, and are judged by task logs. These never expire,
+ * or they would be announced as worse once the backups can be listed again.
+ */
+function selectMilderByTaskLogs(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
+  return selectNowMilder(runs).filter((old) => statusOf(old).why === 'only logs');
+}
+
+/** Returns the earlier findings that are still open today, with a lower severity. */
+function selectNowMilder({ kept: inBothRuns }: PairedRuns): readonly CarriedFinding[] {
+  return inBothRuns.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
 }
 
 /** Carried findings expire, except a disk's critical ones: a failing disk hasn't recovered just because it stops reporting. */
 function isWorthCarrying(old: CarriedFinding, { asOf }: CurrentRun): boolean {
-  return asOf - old.seenAt < MAX_CARRIED_AGE_S || (old.device !== undefined && isOpenCritical(old));
+  const isAboutDisk = old.device !== undefined;
+  return asOf - old.seenAt < MAX_CARRIED_AGE_S || (isAboutDisk && isOpenCritical(old));
 }

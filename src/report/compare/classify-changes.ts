@@ -36,57 +36,95 @@ export interface FindingChange {
   readonly was?: Severity | undefined;
 }
 
-/** Returns the changes among today's findings, before any is held back. The helpers return undefined for no change. */
+/** The two runs, with what is worked out once for all their findings. */
+interface Context extends PairedRuns {
+  /** The entries that were added since the earlier run. */
+  readonly newEntryKeys: ReadonlySet<string>;
+  /** The entries that were in force in the earlier run. */
+  readonly earlierEntryKeys: ReadonlySet<string>;
+  /** True if a storage's backups couldn't be listed then, and can be now. */
+  readonly isBackupListBack: boolean;
+}
+
+/** Returns the changes among today's findings, before any is held back. */
 export function classifyCurrentFindings(runs: PairedRuns, newEntries: readonly SavedEntry[]): readonly FindingChange[] {
-  const { before, now, isSameRelease, visibleBefore, nodeOf } = runs;
-  const newEntryKeys = new Set(newEntries.map(({ key }) => key));
-  const isAcceptedByNewEntry = ({ acceptedBy = '' }: CurrentFinding): boolean => newEntryKeys.has(acceptedBy);
-  const earlierEntryKeys = new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key)));
-  const isBackupListBack = (before.unlisted ?? []).some((storage) => !now.unlisted?.includes(storage));
-
-  /** Whether the earlier run could have overlooked the finding, so that it may not be new. */
-  function mayHaveBeenMissed(finding: CurrentFinding): boolean {
-    if (!isSameRelease && mayPredate(finding, before.asOf)) return true;
-    if (isBackupListBack && now.logged?.finds.includes(finding.check)) return true;
-    return visibleBefore.missed(finding.check, nodeOf(finding));
-  }
-
-  function kindOfAppeared(finding: CurrentFinding): ChangeKind | undefined {
-    if (finding.accepted === true) return isAcceptedByNewEntry(finding) ? 'accepted' : undefined;
-    if (finding.check === UNREAD_CHECK) {
-      const wasGapAnnounced = before.told?.includes(unreadKey(finding));
-      return wasGapAnnounced ? 'held_back' : 'new';
-    }
-    if (isKnownAbsence(finding, before)) return undefined;
-    return mayHaveBeenMissed(finding) ? 'first_seen' : 'new';
-  }
-
-  function kindOfKept(old: CarriedFinding, finding: CurrentFinding): ChangeKind | undefined {
-    if (wasNeverAnnounced(old)) return kindOfAppeared(finding);
-    const isBetter = isWorse(old, finding) && isSameRelease && !isEvent(old, runs);
-    if (finding.accepted === true) return kindOfAccepted(old, finding, isBetter);
-    if (isWorse(finding, old)) return isSameRelease ? 'worse' : 'regraded';
-    if (old.accepted === true || hasRecurred(old, finding) || isAwayLongerThanUsual(finding, before)) return 'new';
-    return isBetter ? 'better' : undefined;
-  }
-
-  function kindOfAccepted(old: CarriedFinding, finding: CurrentFinding, isBetter: boolean): ChangeKind | undefined {
-    const wasOpen = old.accepted !== true;
-    if (isAcceptedByNewEntry(finding)) return wasOpen || isWorse(finding, old) ? 'accepted' : undefined;
-    if (!wasOpen) return undefined;
-    // A milder finding may just have fallen back to the severity at which it was accepted.
-    if (isWorse(old, finding)) return isBetter ? 'better' : undefined;
-    // An old entry for a tag accepts the finding once its guest gets that tag. Earlier releases saved no entries, so any of
-    // today's may be new.
-    const isNewlyTagged = finding.isByTag === true && earlierEntryKeys.has(finding.acceptedBy ?? '');
-    return isNewlyTagged || before.entries === undefined ? 'accepted' : undefined;
-  }
-
+  const { before, now, appeared, unshown: ofUnknownAge, kept: inBothRuns } = runs;
+  const context: Context = {
+    ...runs,
+    newEntryKeys: new Set(newEntries.map(({ key }) => key)),
+    earlierEntryKeys: new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key))),
+    isBackupListBack: (before.unlisted ?? []).some((storage) => !now.unlisted?.includes(storage)),
+  };
   return [
-    ...runs.appeared.flatMap((finding) => toChanges(kindOfAppeared(finding), finding)),
-    ...runs.unshown.flatMap((finding) => toChanges(finding.accepted === true ? undefined : 'first_seen', finding)),
-    ...runs.kept.flatMap(([old, finding]) => toChanges(kindOfKept(old, finding), finding, announcedSeverity(old))),
+    ...appeared.flatMap((finding) => toChanges(classifyAppeared(finding, context), finding)),
+    ...ofUnknownAge.flatMap((finding) => toChanges(finding.accepted === true ? NO_CHANGE : 'first_seen', finding)),
+    ...inBothRuns.flatMap(([old, finding]) => toChanges(classifyPair(old, finding, context), finding, announcedSeverity(old))),
   ];
+}
+
+const NO_CHANGE = undefined;
+
+/** Classifies a finding that the reader hasn't heard of. */
+function classifyAppeared(finding: CurrentFinding, context: Context): ChangeKind | undefined {
+  if (finding.accepted === true) return isAcceptedByNewEntry(finding, context) ? 'accepted' : NO_CHANGE;
+  const isLastingGap = finding.check === UNREAD_CHECK;
+  if (isLastingGap) {
+    const { told: announcedKeys = [] } = context.before;
+    return announcedKeys.includes(unreadKey(finding)) ? 'held_back' : 'new';
+  }
+  if (isKnownAbsence(finding, context.before)) return NO_CHANGE;
+  return mayHaveBeenMissed(finding, context) ? 'first_seen' : 'new';
+}
+
+/** Whether the earlier run could have overlooked the finding, so that it may not be new. */
+function mayHaveBeenMissed(finding: CurrentFinding, context: Context): boolean {
+  const { before, now, isSameRelease, isBackupListBack, visibleBefore, nodeOf } = context;
+  if (!isSameRelease && mayPredate(finding, before.asOf)) return true;
+  const backupChecks = now.logged?.finds ?? [];
+  if (isBackupListBack && backupChecks.includes(finding.check)) return true;
+  return visibleBefore.missed(finding.check, nodeOf(finding));
+}
+
+/** Classifies a finding that both runs have. */
+function classifyPair(old: CarriedFinding, finding: CurrentFinding, context: Context): ChangeKind | undefined {
+  if (wasNeverAnnounced(old)) return classifyAppeared(finding, context);
+  if (finding.accepted !== true) return classifyOpenPair(old, finding, context);
+  if (old.accepted !== true) return classifyNewlyAccepted(old, finding, context);
+  // The finding is accepted in both runs.
+  const isAcceptedAtHigherSeverity = isAcceptedByNewEntry(finding, context) && isWorse(finding, old);
+  return isAcceptedAtHigherSeverity ? 'accepted' : NO_CHANGE;
+}
+
+/** Classifies a finding that both runs have, and that is open today. */
+function classifyOpenPair(old: CarriedFinding, finding: CurrentFinding, context: Context): ChangeKind | undefined {
+  if (isWorse(finding, old)) return context.isSameRelease ? 'worse' : 'regraded';
+  if (old.accepted === true || hasRecurred(old, finding) || isAwayLongerThanUsual(finding, context.before)) return 'new';
+  return isMilder(finding, old) ? classifyMilder(old, context) : NO_CHANGE;
+}
+
+/** Classifies a finding that was open and is accepted today. The result is `accepted` only if somebody may have acted to silence it. */
+function classifyNewlyAccepted(old: CarriedFinding, finding: CurrentFinding, context: Context): ChangeKind | undefined {
+  if (isAcceptedByNewEntry(finding, context)) return 'accepted';
+  // Nobody need have acted here: the finding may have fallen back to a severity that an old entry accepts.
+  if (isMilder(finding, old)) return classifyMilder(old, context);
+  // Somebody has given the guest a tag that an old entry accepts.
+  const isNewlyTagged = finding.isByTag === true && context.earlierEntryKeys.has(finding.acceptedBy ?? '');
+  // Earlier releases saved no entries.
+  const mayEntryBeNew = context.before.entries === undefined;
+  return isNewlyTagged || mayEntryBeNew ? 'accepted' : NO_CHANGE;
+}
+
+/** A lower severity is an improvement, unless another release graded the finding, or it is an event, which fades with time. */
+function classifyMilder(old: CarriedFinding, runs: PairedRuns): ChangeKind | undefined {
+  return runs.isSameRelease && !isEvent(old, runs) ? 'better' : NO_CHANGE;
+}
+
+function isMilder(finding: CurrentFinding, old: CarriedFinding): boolean {
+  return isWorse(old, finding);
+}
+
+function isAcceptedByNewEntry({ acceptedBy = '' }: CurrentFinding, { newEntryKeys }: Context): boolean {
+  return newEntryKeys.has(acceptedBy);
 }
 
 /** Drops `better` for the findings that can't be fully checked, because they may only have lost some of their evidence. */
@@ -95,7 +133,7 @@ export function withoutUnprovenImprovements(
   { kept }: PairedRuns,
   statusOf: StatusLookup,
 ): readonly FindingChange[] {
-  const unprovenPairs = kept.filter(([old, finding]) => isWorse(old, finding) && statusOf(old).state === 'not checked');
+  const unprovenPairs = kept.filter(([old, finding]) => isMilder(finding, old) && statusOf(old).state === 'not checked');
   const unproven = new Set(unprovenPairs.map(([, finding]) => finding));
   return changes.filter(({ kind, finding }) => kind !== 'better' || !unproven.has(finding));
 }

@@ -33,10 +33,7 @@ export function pairFindings(
   const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
   const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
   const findRenamed = createRenameLookup(unmatched, release, keyOf);
-  const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
-  const byCode = groupBy(before, codeKeyOf);
-  const findMoved = (finding: CurrentFinding): CarriedFinding | undefined =>
-    finding.movesBetweenObjects === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined;
+  const findMoved = createMoveLookup(before);
   const kept: (readonly [CarriedFinding, CurrentFinding])[] = [];
   const appeared: CurrentFinding[] = [];
   const unshown: CurrentFinding[] = [];
@@ -48,6 +45,13 @@ export function pairFindings(
   }
   const matched = new Set(kept.map(([old]) => old));
   return { kept, appeared, unshown, gone: unmatched.filter((old) => !matched.has(old)) };
+}
+
+/** Returns a function that finds a fault which moves from object to object by its code alone, on whichever object it was. */
+function createMoveLookup(before: readonly CarriedFinding[]): (finding: CurrentFinding) => CarriedFinding | undefined {
+  const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
+  const byCode = groupBy(before, codeKeyOf);
+  return (finding) => (finding.movesBetweenObjects === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined);
 }
 
 /** Larger than the rank of any severity. */

@@ -30,10 +30,7 @@ export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = [])
   const gaps = new Map(run.incomplete.map((gap) => [gap.check, gap]));
   const denied = [...new Set([...(run.denied ?? []).map(requirementText), ...alsoLacking])];
   const restrictionsByCheck = new Map(
-    run.incomplete.map(({ check, reasons }) => [
-      check,
-      [...reasons.map(({ isExact, id, words }) => (isExact ? id : words)), ...denied],
-    ]),
+    run.incomplete.map(({ check, reasons }) => [check, [...reasons.map(identifyReason), ...denied]]),
   );
   return {
     ran: (check) => ran.has(check),
@@ -45,26 +42,38 @@ export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = [])
       return node !== undefined && nodesWithGaps.includes(node);
     },
     wouldFind(finding, node) {
-      const gap = gaps.get(finding.check);
       if (!ran.has(finding.check)) return false;
-      // A namespace whose own mount has gone looks empty, without any error.
-      if (finding.within !== undefined && !placesWithBackups.has(finding.within)) return false;
-      if (gap === undefined) return true;
-      const isGapOnOtherNodes = node !== undefined && gap.nodes.length > 0 && !gap.nodes.includes(node);
-      if (isGapOnOtherNodes) return true;
-      // A guest can have moved to where the check has never looked.
-      if (finding.node !== undefined && node !== finding.node) return false;
-      // A gap that didn't hide the finding when it was last seen doesn't hide it now.
-      const wasFoundDespite = ({ id, words }: GapReason): boolean =>
-        finding.despite.includes(id) || finding.despite.includes(words);
-      return gap.reasons.length > 0 && gap.reasons.every(wasFoundDespite);
+      // A backup server's namespace whose own mount has gone looks empty, without any error.
+      const isInEmptyNamespace = finding.within !== undefined && !placesWithBackups.has(finding.within);
+      if (isInEmptyNamespace) return false;
+      const gap = gaps.get(finding.check);
+      return gap === undefined || !mayHide(gap, finding, node);
     },
   };
 }
 
-/** Like `visibilityOf`, for the auxiliary data that only names a finding, sets its severity or excuses it. */
+/** A reason's id identifies it only if the location of the missing data is known. Otherwise its wording has to. */
+function identifyReason({ isExact: isLocationKnown, id, words }: GapReason): string {
+  return isLocationKnown ? id : words;
+}
+
+function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: string | undefined): boolean {
+  const isGapOnOtherNodes = currentNode !== undefined && gap.nodes.length > 0 && !gap.nodes.includes(currentNode);
+  if (isGapOnOtherNodes) return false;
+  // A guest can have moved to where the check has never looked.
+  const hasMoved = finding.node !== undefined && currentNode !== finding.node;
+  if (hasMoved) return true;
+  // A gap that didn't hide the finding when it was last seen doesn't hide it now.
+  const gapsWhenLastSeen = finding.despite;
+  const isOldReason = ({ id, words }: GapReason): boolean => gapsWhenLastSeen.includes(id) || gapsWhenLastSeen.includes(words);
+  const isOldGap = gap.reasons.length > 0 && gap.reasons.every(isOldReason);
+  return !isOldGap;
+}
+
+/** Like `visibilityOf`, for grading data, which only names a finding, sets its severity or excuses it. */
 export function gradingDataVisibility(run: SavedRun): Visibility {
-  return visibilityOf({ ...run, incomplete: run.unsure ?? [] });
+  const { unsure: gapsInGradingData = [] } = run;
+  return visibilityOf({ ...run, incomplete: gapsInGradingData });
 }
 
 /** Returns the ids of the auxiliary data that the finding's check uses and the token isn't allowed to read. */
