@@ -10,15 +10,12 @@ import type { SavedRun } from '../runs.ts';
 
 const NODE_OFFLINE = 'PVE-Q02';
 
-/**
- * Whether the finding is about an offline node that an earlier report has already seen off without harm, so that this counts
- * as usual. Storages don't need this, because their history shows what is usual.
- */
+/** Whether the finding is about a node that is harmlessly offline, and has been so before. */
 export function isKnownAbsence(finding: SavedFinding, { told: savedKeys = [] }: SavedRun): boolean {
   return isHarmlessAbsence(finding) && savedKeys.includes(objectKey(finding));
 }
 
-/** Returns the keys of the nodes that have been seen off, for `told`. */
+/** Returns the keys to save for nodes: those that the run had saved already, and those of its harmlessly offline nodes. */
 export function listKnownAbsences({ told: savedKeys = [], findings }: SavedRun): readonly string[] {
   return [...savedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
 }
@@ -34,9 +31,9 @@ export function isAwayLongerThanUsual(finding: CurrentFinding, { told: savedKeys
 }
 
 /**
- * Returns the keys of the storages that were seen to go away as usual, for `told`.
- *
- * @param earlierVersions has a key for each finding that the earlier report had too
+ * Returns the keys to save for the storages that are away as usual. A storage gets its key only in the run that sees it go,
+ * and keeps it from then on.
+ * @param earlierVersions maps today's findings to the same ones in the earlier report
  */
 export function listUsualStorageAbsences(
   findings: readonly CurrentFinding[],

@@ -1,3 +1,8 @@
+/**
+ * Says how each finding has changed since the earlier run. Throughout, `finding` is today's and `old` is the earlier run's.
+ * An entry is an item in the administrator's list of accepted findings; a finding that no entry accepts is open.
+ */
+
 import { type CurrentFinding, type SavedEntry, UNREAD_CHECK } from '../../findings/health-run.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { CarriedFinding } from '../runs.ts';
@@ -151,15 +156,15 @@ export function classifyGoneFindings(runs: PairedRuns, statusOf: StatusLookup): 
 }
 
 /**
- * Whether the finding may have begun before that time. A state that is logged again at each boot may be much older than its
- * first line.
+ * Whether the finding may have begun before that time. The journal logs some lasting faults, such as a degraded RAID, again
+ * at each boot. So a fault may be of any age, unless its line marks the onset.
  */
 function mayPredate({ state: loggedFault, at: eventTime }: CurrentFinding, time: number): boolean {
   if (loggedFault !== undefined) return !loggedFault.isOnset || loggedFault.since < time;
   return eventTime !== undefined && eventTime < time;
 }
 
-/** Whether a state from the journal has begun anew since it was last seen. It has then ended in between, and is a new fault. */
+/** Whether the journal shows a new onset of a lasting fault since it was last seen. It has then ended in between. */
 function hasRecurred({ seenAt }: CarriedFinding, { state: loggedFault }: CurrentFinding): boolean {
   return loggedFault?.isOnset === true && loggedFault.since > seenAt;
 }

@@ -12,7 +12,10 @@ export interface Pairing {
   readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
   /** The findings that only today's run has. */
   readonly appeared: readonly CurrentFinding[];
-  /** Faults that an earlier release's finding on their object didn't show. They may be new or old. */
+  /**
+   * The findings that may be new or old. An earlier release had one finding for all of their object's faults, and its
+   * evidence doesn't mention this fault.
+   */
   readonly unshown: readonly CurrentFinding[];
   /** The findings that only the earlier run has. */
   readonly gone: readonly CarriedFinding[];
@@ -109,14 +112,15 @@ function createRenameLookup(
       ...lookUp(byDevice, finding.device),
       ...lookUp(byGuest, finding.vmid?.toString()),
     ];
-    // An earlier release split a node's failed tasks into the accepted ones and the rest.
+    // Prefer a candidate that is accepted or open just as today's finding is. There can be one of each, because an earlier
+    // release split a node's failed tasks that way.
     return candidates.find(({ accepted }) => accepted === finding.accepted) ?? candidates[0];
   };
 }
 
 /**
- * Whether the earlier finding, which named no fault, lacks today's fault in its evidence, and so doesn't stand for it. This
- * can be known only for checks whose evidence includes the fault's key.
+ * Whether the earlier finding's evidence should mention today's fault, and doesn't. Evidence is kept only from releases that
+ * had one finding for all of an object's faults.
  */
 function wasFaultNotShown(
   { shown: earlierEvidence }: SavedFinding,

@@ -44,7 +44,10 @@ export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: 
   return { ...pairing, before, now, isSameRelease, checkById, nodeOf, visibleBefore, earlier, carriedBefore };
 }
 
-/** Returns the earlier run's findings, each with the time at which it was seen and the gaps that its check had then. */
+/**
+ * Returns the earlier run's findings, each with the time at which it was seen. `despite` lists the gaps and missing
+ * privileges despite which it was found, and which therefore can't be hiding it today.
+ */
 function collectEarlierFindings(
   before: SavedRun,
   now: CurrentRun,
@@ -52,13 +55,15 @@ function collectEarlierFindings(
 ): Pick<PairedRuns, 'earlier' | 'carriedBefore'> {
   // Grading data only names a finding, sets its severity or excuses it.
   const gradingDataBefore = gradingDataVisibility(before);
-  // Earlier releases didn't save which of that data the token couldn't read, so assume the same as today.
+  // `withheld` is the grading data that the token may not read. Earlier releases didn't save it, so assume the same as
+  // today.
   const assumedWithheld = before.withheld === undefined ? now.withheld : [];
   const carriedBefore = new Set<CarriedFinding>(
     before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldDataIds(old, assumedWithheld)] })),
   );
-  // If a storage's backups can no longer be listed, drop `newestBackup`, so that only a backup made since the earlier run
-  // ends a finding. Even one that was judged partly by task logs may have come from that list.
+  // A backup that is newer than a finding's `newestBackup` ends it. If a storage can no longer be listed, that time is
+  // dropped below, because the finding may have come from the lost list. Only a backup made since the earlier run then ends
+  // it.
   const hasLostBackupList = (now.unlisted ?? []).some((storage) => !before.unlisted?.includes(storage));
   const foundBefore = before.findings.map((finding) => ({
     ...withAnnouncedSeverity(finding),
@@ -78,6 +83,7 @@ export function isEvent(finding: SavedFinding, { checkById }: PairedRuns): boole
   return checkById.get(finding.check)?.resolves === 'silently' && !isLoggedState(finding);
 }
 
+/** `toldAs` is set only if an announcement was postponed: to the severity that was last announced, or to `nothing`. */
 export function wasNeverAnnounced({ toldAs }: SavedFinding): boolean {
   return toldAs === 'nothing';
 }

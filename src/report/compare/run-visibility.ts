@@ -8,7 +8,7 @@ import type { CarriedFinding, SavedRun } from '../runs.ts';
 export interface Visibility {
   ran(check: string): boolean;
   gapOf(check: string): IncompleteCheck | undefined;
-  /** Returns what the finding's check couldn't read and the privileges that the token lacked, for `CarriedFinding.despite`. */
+  /** Returns what the finding's check couldn't read, and the privileges that the token lacked. */
   restrictionsOn(finding: SavedFinding): readonly string[];
   /**
    * Whether the check certainly didn't examine that node. False if in doubt, so that a finding counts as new rather than
@@ -76,7 +76,7 @@ export function gradingDataVisibility(run: SavedRun): Visibility {
   return visibilityOf({ ...run, incomplete: gapsInGradingData });
 }
 
-/** Returns the ids of the auxiliary data that the finding's check uses and the token isn't allowed to read. */
+/** Returns the ids of the grading data that the finding's check uses and the token isn't allowed to read. */
 export function withheldDataIds({ check }: SavedFinding, withheld: readonly WithheldData[] = []): readonly string[] {
   return withheld.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
 }
@@ -89,11 +89,13 @@ export function hadPrivilege({ permissions, denied }: SavedRun, needs: Requireme
   const { privilege, path } = needs;
   if (denied === undefined) return false;
   if (permissions === undefined) return ALWAYS_NEEDED.has(privilege) && denied.every((other) => other.privilege !== privilege);
-  // The permissions don't list a path on which the token has none, so they overlook a NoAccess entry.
+  // A denial overrules the permissions. They don't list a path on which the token has none, so they overlook a NoAccess
+  // entry.
   if (denied.some((other) => other.path === path && other.privilege === privilege)) return false;
   return isHeld({ permissions }, needs);
 }
 
+/** Whether the run's list of permissions meets the requirement. Unlike `hadPrivilege`, this ignores what was actually denied. */
 export function isHeld(
   { permissions }: Pick<SavedRun, 'permissions'>,
   { privilege, or = [], and = [], path }: Requirement,
