@@ -51,9 +51,9 @@ export function parseCardCall(
 ): { readonly args: Answer | undefined; readonly forCard: boolean } {
   if (support === 'no' || !isDrawn(name)) return { args: rawArgs, forCard: false };
   // A card marks its own calls, in the arguments or else in `_meta`.
-  const { [FROM_CARD]: markInArgs, ...args } = rawArgs ?? {};
-  const mark = markInArgs === undefined ? _meta?.[FROM_CARD] : markInArgs;
-  return { args, forCard: support === 'yes' || mark === true };
+  const { [FROM_CARD]: flagInArgs, ...args } = rawArgs ?? {};
+  const isFromCard = flagInArgs === undefined ? _meta?.[FROM_CARD] : flagInArgs;
+  return { args, forCard: support === 'yes' || isFromCard === true };
 }
 
 /** Attaches the whole answer, and the name of the card that shows it, as metadata. */

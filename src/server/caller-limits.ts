@@ -13,13 +13,13 @@ export function callerLimits(
   runtime: Runtime,
   cluster: string | undefined,
 ): Pick<CallContext, 'missing' | 'logExcerpts' | 'journal' | 'guestSettings'> {
-  const missing = missingTools(runtime, cluster);
+  const unavailableTools = missingTools(runtime, cluster);
   const taskLogTool = cluster === undefined ? 'list_backup_server_tasks' : 'get_task';
   return {
-    missing,
-    logExcerpts: runtime.settings.logExcerpts !== false && !missing.names.has(taskLogTool),
+    missing: unavailableTools,
+    logExcerpts: runtime.settings.logExcerpts !== false && !unavailableTools.names.has(taskLogTool),
     journal: journalAccess(runtime, cluster),
-    guestSettings: cluster !== undefined && !missing.names.has('get_guest'),
+    guestSettings: cluster !== undefined && !unavailableTools.names.has('get_guest'),
   };
 }
 
@@ -27,8 +27,8 @@ export function callerLimits(
  * Decides whether answers can use the journal. A list of toolsets for one caller or cluster forbids that if it lacks `logs`.
  * The server's own list doesn't: it only chooses which tools are listed, and granting Sys.Syslog is the owner's consent.
  */
-function journalAccess({ settings, lacksLogs }: Runtime, cluster: string | undefined): JournalAccess {
-  if (lacksLogs === true || cluster === undefined) return 'needs-logs';
+function journalAccess({ settings, lacksLogs: callerLacksLogs }: Runtime, cluster: string | undefined): JournalAccess {
+  if (callerLacksLogs === true || cluster === undefined) return 'needs-logs';
   const clusterAllows = settings.clusters.get(cluster)?.toolsets?.includes('logs') ?? true;
   if (!clusterAllows) return 'needs-logs';
   return settings.logExcerpts === false ? 'switched-off' : 'allowed';

@@ -89,28 +89,28 @@ export async function dispatch(
   const options = { ...baseOptions, missing: missingTools(runtime), lacksClusters: runtime.lacksClusters };
   // `run` notes the sessions that it opens here, so that the outcome names them even if the call fails.
   let sessions: readonly Session[] = [];
-  const servers = runtime.backupServers();
+  const backupServers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
-    assertAllowed(tool, runtime, servers);
+    assertAllowed(tool, runtime, backupServers);
     if (tool.product === pbs) {
       sessions = clustersWithBackups(runtime);
-      return runTool(tool, rawArgs, [...servers, ...sessions], { ...options, ...callerLimits(runtime, undefined) });
+      return runTool(tool, rawArgs, [...backupServers, ...sessions], { ...options, ...callerLimits(runtime, undefined) });
     }
     const { target, args } = chooseTarget(tool, givenArguments(rawArgs), runtime, options.configured);
     if (target !== ALL) {
       const session = openSession(tool, runtime, target);
       sessions = [session];
-      return runTool(tool, args, [session, ...servers], { ...options, ...callerLimits(runtime, target) });
+      return runTool(tool, args, [session, ...backupServers], { ...options, ...callerLimits(runtime, target) });
     }
-    const targets = [...runtime.settings.clusters.keys()].map((cluster) => openOrError(tool, runtime, cluster));
-    sessions = openedSessions(targets);
-    return runOnAllClusters(tool, args, targets, runtime, options);
+    const clusterSessions = [...runtime.settings.clusters.keys()].map((cluster) => openOrError(tool, runtime, cluster));
+    sessions = openedSessions(clusterSessions);
+    return runOnAllClusters(tool, args, clusterSessions, runtime, options);
   };
   const outcome = await run().catch((thrown: unknown) => errorOutcome(thrown, runtime, options));
   return {
     ...outcome,
     clusters: sessions.map((session) => session.name),
-    identities: [...new Set([...sessions, ...(tool.product === pbs ? servers : [])].map((session) => session.identity))],
+    identities: [...new Set([...sessions, ...(tool.product === pbs ? backupServers : [])].map((session) => session.identity))],
   };
 }
 
@@ -138,10 +138,15 @@ function clustersWithBackups(runtime: Runtime): readonly Session[] {
 }
 
 /** Splits the raw arguments into the target cluster and the tool's own arguments. */
-function chooseTarget(tool: Tool, rawArgs: unknown, runtime: Runtime, configured: number): { target: string; args: unknown } {
+function chooseTarget(
+  tool: Tool,
+  rawArgs: unknown,
+  runtime: Runtime,
+  configuredClusterCount: number,
+): { target: string; args: unknown } {
   const names = [...runtime.settings.clusters.keys()];
   const [first] = names;
-  if (configured === 1 && first !== undefined) return { target: first, args: rawArgs };
+  if (configuredClusterCount === 1 && first !== undefined) return { target: first, args: rawArgs };
   const { cluster, ...args }: Record<string, unknown> = typeof rawArgs === 'object' && rawArgs !== null ? { ...rawArgs } : {};
   if (cluster !== undefined && typeof cluster !== 'string') throw new ApiError('bad-argument', 'cluster: give one name.');
   // A follow-up call may pass only the cursor, so work out the cluster from that.
@@ -171,13 +176,13 @@ function openSession(tool: Tool, runtime: Runtime, name: string): Session {
   });
 }
 
-interface Target {
+interface ClusterSession {
   readonly cluster: string;
   /** An error if the caller can't use the tool on this cluster. */
   readonly session: Session | ApiError;
 }
 
-function openOrError(tool: Tool, runtime: Runtime, cluster: string): Target {
+function openOrError(tool: Tool, runtime: Runtime, cluster: string): ClusterSession {
   try {
     return { cluster, session: openSession(tool, runtime, cluster) };
   } catch (thrown) {
@@ -185,21 +190,21 @@ function openOrError(tool: Tool, runtime: Runtime, cluster: string): Target {
   }
 }
 
-function openedSessions(targets: readonly Target[]): readonly Session[] {
-  return targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
+function openedSessions(clusterSessions: readonly ClusterSession[]): readonly Session[] {
+  return clusterSessions.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
 }
 
 /** Queries all clusters concurrently. A failure in one cluster doesn't affect the others. */
 function runOnAllClusters(
   tool: Tool,
   rawArgs: unknown,
-  targets: readonly Target[],
+  clusterSessions: readonly ClusterSession[],
   runtime: Runtime,
   options: DispatchOptions,
 ): Promise<ToolOutcome> {
-  const servers = runtime.backupServers();
+  const backupServers = runtime.backupServers();
   const stats = { requests: 0, redacted: 0 };
-  const sessions = openedSessions(targets);
+  const sessions = openedSessions(clusterSessions);
   const respondOptions = {
     ...options,
     stats,
@@ -208,14 +213,14 @@ function runOnAllClusters(
   };
 
   async function runOnCluster(
-    { cluster, session }: Target,
+    { cluster, session }: ClusterSession,
     prepared: PreparedCall,
     { after, asked }: PagePosition,
   ): Promise<ClusterAnswer> {
     if (session instanceof Error) return { cluster, answer: session };
     const limits = callerLimits(runtime, cluster);
     // No progress is reported, because progress from several clusters can't be combined.
-    const call = createCallContext([session, ...servers], { ...options, ...limits, progress: undefined });
+    const call = createCallContext([session, ...backupServers], { ...options, ...limits, progress: undefined });
     try {
       return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };
     } catch (thrown) {
@@ -227,10 +232,10 @@ function runOnAllClusters(
   }
 
   return respond(respondOptions, () => {
-    const scope = { tool: tool.name, identity: targets.map(identityOf).join(' ') };
+    const scope = { tool: tool.name, identity: clusterSessions.map(sessionKeyOrName).join(' ') };
     const prepared = tool.prepare(withCursorArgs(rawArgs, scope));
     const read = async (position: PagePosition): Promise<Answer> => {
-      const parts = await Promise.all(targets.map((target) => runOnCluster(target, prepared, position)));
+      const parts = await Promise.all(clusterSessions.map((target) => runOnCluster(target, prepared, position)));
       throwIfNothingToMerge(parts);
       const merged = mergeAnswers(tool.output, parts, { after: position.after, limit: prepared.limit });
       return withAccessNote(merged, options.lacksClusters === true);
@@ -249,7 +254,7 @@ function fieldsWithCluster({ fields }: PreparedCall): readonly string[] | undefi
   return fields === undefined || fields.length === 0 || fields.includes('cluster') ? fields : ['cluster', ...fields];
 }
 
-function identityOf({ cluster, session }: Target): string {
+function sessionKeyOrName({ cluster, session }: ClusterSession): string {
   return session instanceof Error ? cluster : session.key;
 }
 

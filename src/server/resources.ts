@@ -80,28 +80,28 @@ export type QueryOutcome = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 /**
  * Lists the cluster, its nodes and one page of guests. If the cluster is unreachable, lists only static resources.
  *
- * @param after the last vmid of the previous page
+ * @param afterVmid the last vmid of the previous page
  * @returns `lastVmid`, this page's last vmid, if more follow
  */
 export async function listResources(
   runtime: Runtime,
   session: Session,
-  after: number | undefined,
+  afterVmid: number | undefined,
   signal: AbortSignal,
 ): Promise<{ readonly resources: Resource[]; readonly lastVmid: number | undefined; readonly query: QueryOutcome }> {
   const { inventory, query } = await tryReadInventory(session, signal);
   // An empty page would read as the end of the list.
-  if (inventory === undefined && after !== undefined)
+  if (inventory === undefined && afterVmid !== undefined)
     throw new ProtocolError(ProtocolErrorCode.InternalError, `The rest of the guests can't be listed (${query.errorKind}).`);
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
   const listedFamilies = enabledFamilies(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
   const hasGuests = listedFamilies.some(({ family }) => family.variable === 'vmid');
   const allGuests = hasGuests ? (inventory?.guests ?? []) : [];
-  const remainingGuests = allGuests.filter(({ vmid }) => vmid > (after ?? 0)).sort((a, b) => a.vmid - b.vmid);
+  const remainingGuests = allGuests.filter(({ vmid }) => vmid > (afterVmid ?? 0)).sort((a, b) => a.vmid - b.vmid);
   const guests = remainingGuests.slice(0, GUESTS_PER_PAGE);
   const resources = listedFamilies.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
     // Later pages have only guests.
-    if (after !== undefined && variable !== 'vmid') return [];
+    if (afterVmid !== undefined && variable !== 'vmid') return [];
     if (variable === undefined) return [{ uri, name, description, mimeType: MIME }];
     const values =
       variable === 'node'

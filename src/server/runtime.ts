@@ -57,13 +57,13 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
   let servers: readonly { readonly connection: Connection; readonly session: Session }[] | undefined;
   // Idle sessions are evicted, and their token secrets with them. A call in progress can keep using an evicted session.
   const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: clock };
-  const callerSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
+  const verifiedSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
   /** Clears cached responses when over the size limit, starting with the least recently used sessions. */
   function trimCallerCaches(): void {
     let size = 0;
-    for (const session of callerSessions.values()) {
+    for (const session of verifiedSessions.values()) {
       size += session.cacheSize();
       if (size > MAX_CALLER_CACHE_CHARS) session.clearCache();
     }
@@ -101,13 +101,13 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
       const cluster = clusterSettings(name);
       const key = sessionKey(cluster.name, tokenId, secret);
       const session =
-        callerSessions.get(key) ??
+        verifiedSessions.get(key) ??
         unverifiedSessions.get(key) ??
         createSession(connectionTo(cluster), tokenId, secret, settings.health, caller);
       if (session.isUnverified()) unverifiedSessions.set(key, session);
       else {
         unverifiedSessions.delete(key);
-        callerSessions.set(key, session);
+        verifiedSessions.set(key, session);
         trimCallerCaches();
       }
       return session;
@@ -122,8 +122,9 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
     close: async () => {
       const serverSessions = (servers ?? []).map(({ session }) => session);
       // A cache keeps timers to evict its entries, and they would keep it in memory.
-      for (const session of [...configuredSessions.values(), ...callerSessions.values(), ...serverSessions]) session.clearCache();
-      callerSessions.clear();
+      for (const session of [...configuredSessions.values(), ...verifiedSessions.values(), ...serverSessions])
+        session.clearCache();
+      verifiedSessions.clear();
       unverifiedSessions.clear();
       const allConnections = [...connections.values(), ...(servers ?? []).map(({ connection }) => connection)];
       await Promise.all(allConnections.map((connection) => connection.close()));

@@ -78,8 +78,8 @@ export interface ViewServer {
 
 /** Serves the view on loopback, at a URL containing a random key generated for each run. */
 export async function serveView(runtime: Runtime, port: number): Promise<ViewServer> {
-  const key = randomBytes(24).toString('base64url');
-  let ticket: string | undefined = randomBytes(24).toString('base64url');
+  const secretPath = randomBytes(24).toString('base64url');
+  let oneTimePath: string | undefined = randomBytes(24).toString('base64url');
   let origin = '';
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -87,13 +87,16 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     // Check the Origin and Host headers to block cross-site requests and DNS rebinding.
     const isForeign = `http://${headers.host}` !== origin || (headers.origin !== undefined && headers.origin !== origin);
     if (isForeign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
-    if (method === 'GET' && ticket !== undefined && url === `/${ticket}`) {
-      ticket = undefined;
-      response.writeHead(303, { location: `/${key}/`, 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' }).end();
+    if (method === 'GET' && oneTimePath !== undefined && url === `/${oneTimePath}`) {
+      oneTimePath = undefined;
+      response
+        .writeHead(303, { location: `/${secretPath}/`, 'referrer-policy': 'no-referrer', 'cache-control': 'no-store' })
+        .end();
       return undefined;
     }
-    if (method === 'GET' && url === `/${key}/`) return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
-    if (method === 'POST' && url === `/${key}/call`) return handleCall(runtime, request, response);
+    if (method === 'GET' && url === `/${secretPath}/`)
+      return send(response, 200, 'text/html', livePage(await readSubject(runtime)));
+    if (method === 'POST' && url === `/${secretPath}/call`) return handleCall(runtime, request, response);
     return send(response, 404, 'text/plain', 'not found\n');
   }
 
@@ -108,8 +111,8 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
   const address = server.address();
   origin = `http://${HOST}:${typeof address === 'object' && address !== null ? address.port : port}`;
   return {
-    url: `${origin}/${key}/`,
-    once: `${origin}/${ticket}`,
+    url: `${origin}/${secretPath}/`,
+    once: `${origin}/${oneTimePath}`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -34,49 +34,51 @@ export interface Gate {
 }
 
 /** Identifies the caller of a request, or returns the reason for refusing it. */
-export async function authenticate(request: IncomingMessage, gate: Gate): Promise<Authentication> {
-  const { mode, file, limits } = gate;
+export async function authenticate(request: IncomingMessage, policy: Gate): Promise<Authentication> {
+  const { mode, file, limits } = policy;
   switch (mode.kind) {
     case 'none':
       return { who: { caller: { name: 'anonymous' }, limits } };
     case 'bearer':
-      return authenticateByToken(request, gate);
+      return authenticateByToken(request, policy);
     case 'proxy': {
       // A client that bypasses the proxy could claim to be anyone.
       if (!isPeer(mode.peers, request.socket.remoteAddress))
-        return refuseUnidentified(gate, 'Requests must come through the proxy.');
+        return refuseUnidentified(policy, 'Requests must come through the proxy.');
       // Reject a repeated header: if the proxy appends its value instead of replacing the client's, the first value could be
       // forged.
       const [value = '', secondValue] = request.headersDistinct[mode.header] ?? [];
       const name = value.trim();
       if (secondValue !== undefined || !PROXY_NAME.test(name))
-        return refuseUnidentified(gate, 'The proxy did not identify the caller.');
+        return refuseUnidentified(policy, 'The proxy did not identify the caller.');
       if (file === undefined) return { who: { caller: { name }, limits } };
       const registered = file.byName(name);
-      if (registered === undefined) return refuseToken(gate, 'invalid', `the callers file has no entry with the name "${name}"`);
-      return admitUnlessExpired(registered, gate);
+      if (registered === undefined)
+        return refuseToken(policy, 'invalid', `the callers file has no entry with the name "${name}"`);
+      return admitUnlessExpired(registered, policy);
     }
   }
 }
 
 /** Accepts a bearer token whose hash is in the callers file, or else a token from the identity provider. */
-async function authenticateByToken(request: IncomingMessage, gate: Gate): Promise<Authentication> {
+async function authenticateByToken(request: IncomingMessage, policy: Gate): Promise<Authentication> {
   const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1];
-  if (token === undefined) return refuseUnidentified(gate, 'A bearer token is required.');
+  if (token === undefined) return refuseUnidentified(policy, 'A bearer token is required.');
   const hasValidLength = token.length >= MIN_TOKEN_CHARS && token.length <= MAX_TOKEN_CHARS;
-  const registered = hasValidLength ? gate.file?.byHash(createHash('sha256').update(token).digest()) : undefined;
+  const entryByHash = hasValidLength ? policy.file?.byHash(createHash('sha256').update(token).digest()) : undefined;
   const secrets = [new Secret(token)];
-  if (registered !== undefined) return admitUnlessExpired({ ...registered, caller: { ...registered.caller, secrets } }, gate);
-  if (gate.oauth === undefined) return refuseToken(gate, 'invalid', "the token's hash is not in the callers file");
+  if (entryByHash !== undefined)
+    return admitUnlessExpired({ ...entryByHash, caller: { ...entryByHash.caller, secrets } }, policy);
+  if (policy.oauth === undefined) return refuseToken(policy, 'invalid', "the token's hash is not in the callers file");
 
-  const { claims, fault } = await gate.oauth.check(token);
+  const { claims, fault } = await policy.oauth.check(token);
   if (fault?.kind === 'no-keys') return { refusal: { ...NO_KEYS, detail: fault.detail } };
-  if (fault !== undefined) return refuseToken(gate, fault.kind, fault.detail);
-  const entry = gate.file?.byClaims(claims);
-  if (entry === undefined) return { refusal: { ...NOT_LISTED, detail: notListedDetail(claims) } };
-  if (isExpired(entry)) return { refusal: { ...NOT_LISTED, detail: expiredDetail(entry) } };
+  if (fault !== undefined) return refuseToken(policy, fault.kind, fault.detail);
+  const entryByClaims = policy.file?.byClaims(claims);
+  if (entryByClaims === undefined) return { refusal: { ...NOT_LISTED, detail: notListedDetail(claims) } };
+  if (isExpired(entryByClaims)) return { refusal: { ...NOT_LISTED, detail: expiredDetail(entryByClaims) } };
   const user = typeof claims.sub === 'string' ? claims.sub : undefined;
-  return admitUnlessExpired({ ...entry, caller: { ...entry.caller, user, secrets } }, gate);
+  return admitUnlessExpired({ ...entryByClaims, caller: { ...entryByClaims.caller, user, secrets } }, policy);
 }
 
 const NO_KEYS: Refusal = {
@@ -105,9 +107,9 @@ function expiredDetail({ caller }: RegisteredCaller): string {
   return `the entry "${caller.name}" of the callers file has expired`;
 }
 
-function admitUnlessExpired(registered: RegisteredCaller, gate: Gate): Authentication {
-  if (isExpired(registered)) return refuseToken(gate, 'expired', expiredDetail(registered));
-  const { limits } = gate;
+function admitUnlessExpired(registered: RegisteredCaller, policy: Gate): Authentication {
+  if (isExpired(registered)) return refuseToken(policy, 'expired', expiredDetail(registered));
+  const { limits } = policy;
   return {
     who: {
       caller: registered.caller,
@@ -124,14 +126,14 @@ function unauthorized({ oauth }: Gate, message: string, error: readonly string[]
   return { status: 401, reason: 'unauthenticated', message, headers: { 'www-authenticate': challenge.join(', ') } };
 }
 
-function refuseUnidentified(gate: Gate, message: string): Authentication {
-  return { refusal: unauthorized(gate, message) };
+function refuseUnidentified(policy: Gate, message: string): Authentication {
+  return { refusal: unauthorized(policy, message) };
 }
 
-function refuseToken(gate: Gate, fault: keyof typeof FAULT_MESSAGES, detail: string): Authentication {
+function refuseToken(policy: Gate, fault: keyof typeof FAULT_MESSAGES, detail: string): Authentication {
   const error = ['error="invalid_token"', `error_description="${FAULT_MESSAGES[fault]}"`];
   const reason = fault === 'expired' ? 'expired' : 'invalid-token';
-  return { refusal: { ...unauthorized(gate, FAULT_MESSAGES[fault], error), reason, detail } };
+  return { refusal: { ...unauthorized(policy, FAULT_MESSAGES[fault], error), reason, detail } };
 }
 
 const OWN_TOKEN_HEADER = 'x-proxmox-token';

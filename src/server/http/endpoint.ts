@@ -79,7 +79,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   // The MCP library passes each request's `AuthInfo` back to us, so that serves as the key for its caller.
   const callers = new WeakMap<AuthInfo, Caller>();
   const streams = new Set<ServerResponse>();
-  let inFlight = 0;
+  let runningRequests = 0;
   let isDraining = false;
 
   // A new MCP server for each request, so that no caller's state leaks into another's request.
@@ -140,11 +140,11 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     const exchange = track(request, response, admission.release);
     const body = await readJson(request);
     if (body.refusal !== undefined) return body.refusal;
-    const { count, listens } = inspectMessages(body.json);
+    const { count, listens: opensStream } = inspectMessages(body.json);
     // The first message of a batch has been counted already.
     const batchOverload = admission.add(count - 1);
     if (batchOverload !== undefined) return overloadRefusal(batchOverload);
-    if (listens) exchange.markAsStream();
+    if (opensStream) exchange.markAsStream();
 
     await waitToStart();
     if (exchange.isOver()) return undefined;
@@ -157,13 +157,13 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   /** Counts a request as in flight until its response is sent or its connection closes. */
   function track(request: IncomingMessage, response: ServerResponse, release: () => void): Exchange {
     let isOver = false;
-    inFlight += 1;
+    runningRequests += 1;
     metrics.inFlight(1);
     closeWithConnection(request, response);
     response.once('close', () => {
       isOver = true;
       const wasStream = streams.delete(response);
-      if (!wasStream) inFlight -= 1;
+      if (!wasStream) runningRequests -= 1;
       metrics.inFlight(-1);
       metrics.answered(response.statusCode);
       release();
@@ -171,7 +171,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     return {
       isOver: () => isOver,
       markAsStream() {
-        inFlight -= 1;
+        runningRequests -= 1;
         streams.add(response);
         if (isDraining) response.destroy();
       },
@@ -185,7 +185,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
       parts.refused(refusal, request.socket.remoteAddress);
       if (!response.headersSent && !response.destroyed) sendRefusal(request, response, refusal);
     },
-    inFlight: () => inFlight,
+    inFlight: () => runningRequests,
     drain() {
       isDraining = true;
       for (const response of streams) response.destroy();

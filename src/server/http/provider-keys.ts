@@ -26,8 +26,8 @@ export interface ProviderKeys {
 export function providerKeys(configuredIssuer: string, printLine: (line: string) => void): ProviderKeys {
   let issuer = configuredIssuer;
   let keys: JWTVerifyGetKey | undefined;
-  let readAt = 0;
-  let triedAt = Number.NEGATIVE_INFINITY;
+  let lastSuccessAt = 0;
+  let lastAttemptAt = Number.NEGATIVE_INFINITY;
   let lastFailure: string | undefined;
   let pendingRead: Promise<void> | undefined;
 
@@ -36,7 +36,7 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
       const metadata = await readMetadata(configuredIssuer);
       keys = createLocalJWKSet(keysSchema.parse(await getJson(metadata.jwks_uri)));
       issuer = metadata.issuer;
-      readAt = systemClock.now();
+      lastSuccessAt = systemClock.now();
       lastFailure = undefined;
     } catch (thrown) {
       const why = describeFailure(thrown);
@@ -44,18 +44,18 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
       if (why !== lastFailure) printLine(`warning: --oauth-issuer: the keys can't be read (${why}); ${effect}`);
       lastFailure = why;
     }
-    triedAt = systemClock.now();
+    lastAttemptAt = systemClock.now();
     pendingRead = undefined;
   }
 
   /** Starts a read, unless one is running or has just ended. Returns the running read, if any. */
   function renew(): Promise<void> | undefined {
-    if (systemClock.now() - triedAt >= MIN_READ_INTERVAL_MS) pendingRead ??= read();
+    if (systemClock.now() - lastAttemptAt >= MIN_READ_INTERVAL_MS) pendingRead ??= read();
     return pendingRead;
   }
 
   const keyFor: JWTVerifyGetKey = async (header, token) => {
-    const renewing = systemClock.now() - readAt >= MAX_KEY_AGE_MS ? renew() : undefined;
+    const renewing = systemClock.now() - lastSuccessAt >= MAX_KEY_AGE_MS ? renew() : undefined;
     // While the provider is down, callers with a known key don't wait for it.
     if (keys === undefined || lastFailure === undefined) await renewing;
     if (keys === undefined) throw new NoKeys(lastFailure);
