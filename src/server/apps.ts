@@ -65,9 +65,11 @@ export function withCardData(result: CallToolResult, tool: string, viewData: Ans
 
 function chooseCard(tool: string, viewData: Answer): CardName {
   const toolCard = CARDS.get(tool);
-  // The other cards rely on columns that `fields` may have left out.
-  if (toolCard === undefined || record(viewData['asked'])['fields'] !== undefined) return 'tables';
-  return toolCard === 'guest' && viewData['subject'] === undefined ? 'guests' : toolCard;
+  // Fall back to plain tables if the call chose its columns, because the other cards may need one that it left out.
+  const hasChosenColumns = record(viewData['asked'])['fields'] !== undefined;
+  if (toolCard === undefined || hasChosenColumns) return 'tables';
+  const isAboutOneObject = viewData['subject'] !== undefined;
+  return toolCard === 'guest' && !isAboutOneObject ? 'guests' : toolCard;
 }
 
 /** Returns a card's page, or undefined if the URI isn't that of a card. */

@@ -153,12 +153,19 @@ function chooseTarget(
   const cursorCluster =
     cluster === undefined && typeof args['cursor'] === 'string' ? findCursorCluster(args['cursor'], tool, runtime) : undefined;
   const wanted = cursorCluster ?? cluster?.trim().toLowerCase();
-  const wantsAll = isClusterWide(tool) && (wanted === undefined || wanted === ALL);
-  const onlyCluster = names.length === 1 ? first : undefined;
-  if (onlyCluster !== undefined && (wanted === undefined || wantsAll)) return { target: onlyCluster, args };
-  if (names.length > 0 && wantsAll) return { target: ALL, args };
-  if (wanted === undefined || !runtime.settings.clusters.has(wanted)) throw clusterChoiceError(names, wanted);
-  return { target: wanted, args };
+  return { target: resolveClusterName(wanted, names, isClusterWide(tool)), args };
+}
+
+/** Returns one of the caller's clusters (`names`), or `ALL`. Throws if the wanted one is unknown, or the caller has to choose. */
+function resolveClusterName(wanted: string | undefined, names: readonly string[], canQueryAll: boolean): string {
+  const leavesChoiceOpen = wanted === undefined || (canQueryAll && wanted === ALL);
+  const [first] = names;
+  if (leavesChoiceOpen && first !== undefined) {
+    if (names.length === 1) return first;
+    if (canQueryAll) return ALL;
+  }
+  if (wanted === undefined || !names.includes(wanted)) throw clusterChoiceError(names, wanted);
+  return wanted;
 }
 
 function findCursorCluster(cursor: string, tool: Tool, runtime: Runtime): string | undefined {

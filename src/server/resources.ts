@@ -90,8 +90,9 @@ export async function listResources(
   signal: AbortSignal,
 ): Promise<{ readonly resources: Resource[]; readonly lastVmid: number | undefined; readonly query: QueryOutcome }> {
   const { inventory, query } = await tryReadInventory(session, signal);
-  // An empty page would read as the end of the list.
-  if (inventory === undefined && afterVmid !== undefined)
+  const isFirstPage = afterVmid === undefined;
+  // Fail rather than return an empty page, which would read as the end of the list.
+  if (inventory === undefined && !isFirstPage)
     throw new ProtocolError(ProtocolErrorCode.InternalError, `The rest of the guests can't be listed (${query.errorKind}).`);
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
   const listedFamilies = enabledFamilies(runtime).filter(({ family }) => !family.uri.endsWith('/config'));
@@ -101,7 +102,7 @@ export async function listResources(
   const guests = remainingGuests.slice(0, GUESTS_PER_PAGE);
   const resources = listedFamilies.flatMap(({ family: { uri, name, description, variable } }): Resource[] => {
     // Later pages have only guests.
-    if (afterVmid !== undefined && variable !== 'vmid') return [];
+    if (!isFirstPage && variable !== 'vmid') return [];
     if (variable === undefined) return [{ uri, name, description, mimeType: MIME }];
     const values =
       variable === 'node'

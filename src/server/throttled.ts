@@ -20,7 +20,8 @@ export function throttleProgress(report: ProgressReporter, now: () => number = s
   let overallTotal = 0;
   return (done, total) => {
     overallDone += 1;
-    overallTotal = Math.max(overallTotal, overallDone + total - done);
+    const remainingInThisRead = total - done;
+    overallTotal = Math.max(overallTotal, overallDone + remainingInThisRead);
     if (now() < nextReportAt || overallDone >= overallTotal) return;
     nextReportAt = now() + MIN_INTERVAL_MS;
     report(overallDone, overallTotal);

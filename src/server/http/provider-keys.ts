@@ -56,8 +56,9 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
 
   const keyFor: JWTVerifyGetKey = async (header, token) => {
     const renewing = systemClock.now() - lastSuccessAt >= MAX_KEY_AGE_MS ? renew() : undefined;
-    // While the provider is down, callers with a known key don't wait for it.
-    if (keys === undefined || lastFailure === undefined) await renewing;
+    // While the provider is down, use the cached keys without waiting for it.
+    const isProviderDown = lastFailure !== undefined;
+    if (keys === undefined || !isProviderDown) await renewing;
     if (keys === undefined) throw new NoKeys(lastFailure);
     try {
       return await keys(header, token);
