@@ -50,7 +50,7 @@ export function parseCardCall(
   support: CardSupport,
 ): { readonly args: Answer | undefined; readonly forCard: boolean } {
   if (support === 'no' || !isDrawn(name)) return { args: rawArgs, forCard: false };
-  // A card marks its own calls, in the arguments or else in `_meta`.
+  // When a card calls a tool itself, it sets the flag `FROM_CARD`, in the arguments or else in `_meta`.
   const { [FROM_CARD]: flagInArgs, ...args } = rawArgs ?? {};
   const isFromCard = flagInArgs === undefined ? _meta?.[FROM_CARD] : flagInArgs;
   return { args, forCard: support === 'yes' || isFromCard === true };

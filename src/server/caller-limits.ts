@@ -24,8 +24,9 @@ export function callerLimits(
 }
 
 /**
- * Decides whether answers can use the journal. A list of toolsets for one caller or cluster forbids that if it lacks `logs`.
- * The server's own list doesn't: it only chooses which tools are listed, and granting Sys.Syslog is the owner's consent.
+ * Decides whether answers can use the journal. They can't if the caller or the cluster has its own list of toolsets, and
+ * that lacks `logs`. The server-wide list isn't consulted: it only chooses which tools are offered, and the owner has
+ * consented by granting Sys.Syslog.
  */
 function journalAccess({ settings, lacksLogs: callerLacksLogs }: Runtime, cluster: string | undefined): JournalAccess {
   if (callerLacksLogs === true || cluster === undefined) return 'needs-logs';

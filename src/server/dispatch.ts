@@ -40,7 +40,7 @@ export interface Dispatched extends ToolOutcome {
 /** Whether a tool can run across all clusters. Tools that require a specific node, storage, task or guest can't. */
 function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
-  // `vmid` and `name` are each optional in the schema, but one of them is required.
+  // A tool with both `vmid` and `name` is about one guest. It requires one of them, although its schema makes each optional.
   if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name') && !tool.filtersByVmid) return false;
   // Parsing empty arguments shows which are required. A search's `query` is the only one that suits every cluster.
   const required = tool.schema.safeParse({}).error?.issues.map((issue) => issue.path[0]) ?? [];
@@ -219,6 +219,7 @@ function runOnAllClusters(
     now: runtime.clock.now,
   };
 
+  /** Never throws. Adds the cluster's counts to the shared `stats`, which `respond` reports at the end. */
   async function runOnCluster(
     { cluster, session }: ClusterSession,
     prepared: PreparedCall,
@@ -239,6 +240,7 @@ function runOnAllClusters(
   }
 
   return respond(respondOptions, () => {
+    // A cursor is valid only within its scope: this tool, on these sessions.
     const scope = { tool: tool.name, identity: clusterSessions.map(sessionKeyOrName).join(' ') };
     const prepared = tool.prepare(withCursorArgs(rawArgs, scope));
     const read = async (position: PagePosition): Promise<Answer> => {

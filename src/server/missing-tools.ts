@@ -11,9 +11,11 @@ import type { Runtime } from './runtime.ts';
 import { TOOL_INDEX } from './tool-index.ts';
 
 /**
- * Returns the tools that an answer must not suggest. The result also has the setting that would enable each optional tool
- * (`settings`), and the `cluster=` argument that a suggested call needs (`scopes`).
- *
+ * Returns what an answer needs to know before it suggests a call:
+ * - `names`: the tools that it must not suggest
+ * - `everywhere`: set with the preset for small models
+ * - `settings`: for each optional tool among them, the setting that would enable it
+ * - `scopes`: for each tool that needs one, its `cluster=` argument
  * @param runtime as limited to the caller
  * @param cluster the one that is answering, if any
  */

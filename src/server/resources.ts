@@ -28,6 +28,7 @@ interface ResourceFamily {
   readonly description: string;
   readonly tool: string;
   readonly pattern: RegExp;
+  /** The placeholder in `uri`, which becomes the tool's argument. Undefined if the family is a single resource. */
   readonly variable: 'node' | 'vmid' | undefined;
 }
 

@@ -55,12 +55,16 @@ export function createRuntime(settings: Settings, clock: Clock = systemClock, op
   const connections = new Map<string, Connection>();
   const configuredSessions = new Map<string, Session>();
   let servers: readonly { readonly connection: Connection; readonly session: Session }[] | undefined;
-  // Idle sessions are evicted, and their token secrets with them. A call in progress can keep using an evicted session.
+  // The next two caches hold the sessions for callers' own tokens. A session moves to the verified ones once the API has
+  // accepted its token. Idle sessions are evicted, and their secrets with them; a call in progress can keep using one.
   const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: clock };
   const verifiedSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
-  /** Clears cached responses when over the size limit, starting with the least recently used sessions. */
+  /**
+   * Keeps the cached responses of the most recently used sessions, which `values()` yields first, and clears those beyond
+   * the size limit.
+   */
   function trimCallerCaches(): void {
     let size = 0;
     for (const session of verifiedSessions.values()) {

@@ -80,6 +80,7 @@ export interface ViewServer {
 export async function serveView(runtime: Runtime, port: number): Promise<ViewServer> {
   const secretPath = randomBytes(24).toString('base64url');
   let oneTimePath: string | undefined = randomBytes(24).toString('base64url');
+  // Set below, once the server listens and its port is known.
   let origin = '';
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {

@@ -76,6 +76,7 @@ async function authenticateByToken(request: IncomingMessage, policy: Gate): Prom
   if (fault !== undefined) return refuseToken(policy, fault.kind, fault.detail);
   const entryByClaims = policy.file?.byClaims(claims);
   if (entryByClaims === undefined) return { refusal: { ...NOT_LISTED, detail: notListedDetail(claims) } };
+  // An expired entry gets a 403 here, and not the usual 401, because a new login wouldn't help.
   if (isExpired(entryByClaims)) return { refusal: { ...NOT_LISTED, detail: expiredDetail(entryByClaims) } };
   const user = typeof claims.sub === 'string' ? claims.sub : undefined;
   return admitUnlessExpired({ ...entryByClaims, caller: { ...entryByClaims.caller, user, secrets } }, policy);

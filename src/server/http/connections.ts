@@ -22,6 +22,7 @@ export interface ConnectionBounds {
 
 /** Limits the connections in total and per address. Connections beyond a limit are closed before anything is read from them. */
 export function limitConnections(server: Server, { isExempt, refused, maxPerAddress = MAX_PER_ADDRESS }: ConnectionBounds): void {
+  // Reuse the request limiter to count each address's open connections, with its rate limit switched off.
   const limiter = createLimiter();
   const limits = { ratePerMinute: Number.MAX_SAFE_INTEGER, maxConcurrent: maxPerAddress };
   server.maxConnections = MAX_CONNECTIONS;

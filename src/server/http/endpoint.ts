@@ -133,7 +133,8 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     caller: Caller,
     limits: CallerLimits,
   ): Promise<Refusal | undefined> {
-    // A client that left while its token was checked would never release its slot.
+    // Don't admit a client that left while its token was checked. Its `close` event has passed, so it would count against
+    // its limit for ever.
     if (request.socket.destroyed) return undefined;
     const admission = limiter.admit(`${caller.name} ${caller.user ?? ''}`, limits);
     if (admission.refused !== undefined) return overloadRefusal(admission);
@@ -154,7 +155,10 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     return undefined;
   }
 
-  /** Counts a request as in flight until its response is sent or its connection closes. */
+  /**
+   * Counts a request until its response is sent or its connection closes. The metrics count every request.
+   * `runningRequests`, which a shutdown waits for, leaves out notification streams.
+   */
   function track(request: IncomingMessage, response: ServerResponse, release: () => void): Exchange {
     let isOver = false;
     runningRequests += 1;

@@ -64,6 +64,7 @@ export function providerKeys(configuredIssuer: string, printLine: (line: string)
       return await keys(header, token);
     } catch (thrown) {
       if (!(thrown instanceof errors.JWKSNoMatchingKey)) throw thrown;
+      // The provider may have rotated its keys. A successful renewal replaces `keys`, so try once more.
       await renew();
       return keys(header, token);
     }
