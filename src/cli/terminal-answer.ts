@@ -26,11 +26,11 @@ export interface Excerpt {
   readonly columns: readonly string[];
 }
 
-/** @param shown undefined keeps everything */
-export function answerForTerminal(text: string, width: number, shown?: Excerpt): readonly string[] {
+/** @param excerpt undefined keeps everything */
+export function answerForTerminal(text: string, width: number, excerpt?: Excerpt): readonly string[] {
   const allLines = splitLines(text);
   const firstRemark = allLines.find(isLabelledLine);
-  const shownLines = shown === undefined ? allLines : keepSections(allLines, shown.sections);
+  const shownLines = excerpt === undefined ? allLines : keepSections(allLines, excerpt.sections);
   const output: string[] = [];
   let table: string[][] = [];
   // A table is printed at the first line after it, so an empty line is added for a table at the very end.
@@ -40,7 +40,7 @@ export function answerForTerminal(text: string, width: number, shown?: Excerpt):
       table.push(line.split('\t').map((cell, column) => makeCommandsUnbreakable(cell, header?.[column])));
       continue;
     }
-    output.push(...layOutTable(shown === undefined ? table : keepColumns(table, shown.columns), width));
+    output.push(...layOutTable(excerpt === undefined ? table : keepColumns(table, excerpt.columns), width));
     table = [];
     if (sectionTitled(line) !== undefined || line === firstRemark) output.push('');
     output.push(...wrapWords(makeCommandsUnbreakable(line), width));

@@ -48,7 +48,7 @@ async function removeWithOrphans(
   stored: StoredEntries,
   context: AcceptContext,
 ): Promise<ExitCode> {
-  const toRemove = [...entries, ...orphansOf(new Set(entries), stored.own)];
+  const toRemove = [...entries, ...findOrphans(new Set(entries), stored.own)];
   await stored.change([], toRemove);
   context.show([
     `Removed ${counted(toRemove.length, 'entry', 'entries')} from ${context.file}:`,
@@ -58,7 +58,7 @@ async function removeWithOrphans(
 }
 
 /** Returns the entries that accept a consequence of a cause whose last entry is being removed. */
-function orphansOf(toRemove: ReadonlySet<Acceptance>, entries: readonly Acceptance[]): readonly Acceptance[] {
+function findOrphans(toRemove: ReadonlySet<Acceptance>, entries: readonly Acceptance[]): readonly Acceptance[] {
   const causeKey = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
     JSON.stringify(tag === undefined ? [id, on, fault] : [id, tag.toLowerCase()]);
   const staying = entries.filter((entry) => !toRemove.has(entry));
@@ -105,11 +105,12 @@ function entriesOfFindings(
   entries: readonly Acceptance[],
 ): readonly Acceptance[] {
   const selected = new Set(findingsNamed(name, findings, clusterObjects));
-  const faults = new Set([...selected].map(acceptNameOf));
-  const wholeObjects = new Set([...selected].map(({ finding }) => finding.on.name));
-  for (const item of findings) if (!selected.has(item)) wholeObjects.delete(item.finding.on.name);
+  const selectedFaults = new Set([...selected].map(acceptNameOf));
+  const fullySelectedObjects = new Set([...selected].map(({ finding }) => finding.on.name));
+  for (const item of findings) if (!selected.has(item)) fullySelectedObjects.delete(item.finding.on.name);
   return entries.filter(
-    ({ on = '', fault }) => wholeObjects.has(on) || (fault !== undefined && faults.has(faultName({ name: on, fault }))),
+    ({ on = '', fault }) =>
+      fullySelectedObjects.has(on) || (fault !== undefined && selectedFaults.has(faultName({ name: on, fault }))),
   );
 }
 

@@ -66,7 +66,7 @@ export async function deliver(
   send: Send,
   isJson = false,
 ): Promise<Delivery> {
-  const failed = new Map<number, Message>();
+  const undelivered = new Map<number, Message>();
   const newSender = (): Send => (isJson ? withResends(send) : withShortFallback(withResends(send)));
   // Old messages that are always refused mustn't use up the fresh one's retries.
   const sendWaiting = newSender();
@@ -76,10 +76,10 @@ export async function deliver(
     const attempt = position < waiting.length ? sendWaiting : newSender();
     const failure: SendFailure | undefined = lastFailure?.hasHung === true ? lastFailure : await attempt(message);
     if (failure === undefined) continue;
-    failed.set(position, message);
+    undelivered.set(position, message);
     lastFailure = failure;
   }
-  return { failed, failure: lastFailure };
+  return { failed: undelivered, failure: lastFailure };
 }
 
 /** Pushover takes 1,024 characters, Discord 2,000, and Telegram 4,096. */

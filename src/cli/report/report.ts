@@ -153,16 +153,16 @@ function readEarlier({ plan, notify, pageErrors }: Run): EarlierReport | undefin
  * Prints or sends the message that the cluster can't be read. That message is never kept for later: every run repeats it
  * while the failure lasts, and the first report afterwards names it.
  */
-async function passOnFailure(name: string | undefined, failure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
+async function passOnFailure(name: string | undefined, readFailure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
   const markerError = plan.series === undefined ? undefined : await noteFailure(plan.series);
   if (markerError !== undefined) notify(markerError);
-  const code = exitCodeFor(failure.kind);
-  const message = unreadableMessage(name, failure, plan);
+  const code = exitCodeFor(readFailure.kind);
+  const message = unreadableMessage(name, readFailure, plan);
   if (send === undefined) {
     // Someone who reads only standard output, through a pipe, mustn't take a failure for a lack of news.
     if (plan.isOnlyNews || plan.json === true) return { code, output: message.text };
-    printLine(failure.error);
+    printLine(readFailure.error);
     return { code, output: '' };
   }
   const delivery = await deliver(fitDelayedMessages(outbox.unsent, plan), message, send, plan.json);
@@ -208,11 +208,11 @@ async function savePage({ html }: Report, outbox: Outbox, { plan, pageErrors }: 
 }
 
 /** What wasn't delivered is printed, because the scheduler may mail or log it. */
-function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: Notify): Outcome {
+function afterDelivery(code: ExitCode, { failure, failed: undelivered }: Delivery, notify: Notify): Outcome {
   if (failure === undefined) return { code, output: '' };
   notify(describeSendFailure(failure));
   notify('the next run tries again');
-  return { code: EXIT.failed, output: [...failed.values()].map(({ text }) => text).join('\n') };
+  return { code: EXIT.failed, output: [...undelivered.values()].map(({ text }) => text).join('\n') };
 }
 
 function describeSendFailure({ what }: SendFailure, wereErrorsShown = false): string {
@@ -238,14 +238,14 @@ function makeReportWithRetries(settings: Settings, options: ReportOptions, plan:
     const data = await readForReport(runtime, deep, { budgetMs, signal }, options.previous?.unreached);
     return 'error' in data ? data : makeReport(data, options);
   }
-  function isUnsettled(result: Report | Failure): boolean {
+  function mayBeTemporary(result: Report | Failure): boolean {
     // Without an earlier report nothing is news, and the demo's problems stay as they are.
     if (options.previous === undefined || demo) return false;
     if ('error' in result) return options.failedSince === undefined && NO_ANSWER_FAILURES.has(result.kind);
     return result.news.comparison !== undefined && needsRecheck(result.news.comparison);
   }
   const restoreSignals = closeOnSignal(runtime.close);
-  return retryUntilSettled(runtime.clock, attempt, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
+  return retryUntilSettled(runtime.clock, attempt, mayBeTemporary, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
 /** Marks the connections as a report's, which waits longer for a response than a chat does. */

@@ -43,15 +43,15 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
     const variables = toVariables(target, connection, token);
     if (!connection.responds) return { target, variables, checked: undefined };
 
-    const checked = await testAnswers(ui, target, variables, options.saved);
-    showTestResult(ui, token, checked);
-    if (checked.exit === EXIT.ok) return { target, variables, checked };
+    const testResult = await testAnswers(ui, target, variables, options.saved);
+    showTestResult(ui, token, testResult);
+    if (testResult.exit === EXIT.ok) return { target, variables, checked: testResult };
 
-    switch (await askNextStep(ui, target, checked)) {
+    switch (await askNextStep(ui, target, testResult)) {
       case 'skip':
         throw new Skipped();
       case 'go':
-        return { target, variables, checked };
+        return { target, variables, checked: testResult };
       case 'again':
         break;
       case 'secret':
@@ -73,16 +73,17 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
   }
 }
 
-function showTestResult(ui: Dialog, token: TokenAnswers, checked: ConnectionTestResult): void {
-  if (checked.readsSystemLog !== undefined) reportSystemLogMismatch(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
-  if (checked.exit === EXIT.ok) announceSuccess(ui, token, checked);
-  else ui.warn(checked.reasons.join('; '));
+function showTestResult(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
+  if (testResult.readsSystemLog !== undefined)
+    reportSystemLogMismatch(ui, token.id, token.wantsSystemLog, testResult.readsSystemLog);
+  if (testResult.exit === EXIT.ok) announceSuccess(ui, token, testResult);
+  else ui.warn(testResult.reasons.join('; '));
 }
 
-function announceSuccess(ui: Dialog, token: TokenAnswers, checked: ConnectionTestResult): void {
-  const lacksSystemLog = token.wantsSystemLog && checked.readsSystemLog === false;
+function announceSuccess(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
+  const lacksSystemLog = token.wantsSystemLog && testResult.readsSystemLog === false;
   const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
-  if (checked.writePrivileges?.length) ui.info(`${opening} token sees everything it should, but it isn't read-only.`);
+  if (testResult.writePrivileges?.length) ui.info(`${opening} token sees everything it should, but it isn't read-only.`);
   else ui.success(`${opening} token is set up correctly: it sees everything it should, and has no extra privileges.`);
 }
 
@@ -122,9 +123,9 @@ function suggestNextStep({ exit, isRefused, hasNoPermissions }: ConnectionTestRe
   return isRefused === true ? 'secret' : 'connection';
 }
 
-function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, checked: ConnectionTestResult): Promise<NextStep> {
-  const works = isWorking(checked);
-  const isProductConfirmed = checked.exit === EXIT.failed;
+function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, testResult: ConnectionTestResult): Promise<NextStep> {
+  const works = isWorking(testResult);
+  const isProductConfirmed = testResult.exit === EXIT.failed;
   return ui.choose<NextStep>(
     works ? 'It works, but the check found problems. What next?' : 'The check failed. What next?',
     [
@@ -137,7 +138,7 @@ function askNextStep(ui: Dialog, { host, isOptional, orElse }: SetupTarget, chec
       ...(orElse === undefined || isProductConfirmed ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
       ...(isOptional ? [SKIP] : []),
     ],
-    suggestNextStep(checked),
+    suggestNextStep(testResult),
   );
 }
 

@@ -63,13 +63,13 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
       continue;
     }
 
-    const checked = await testAnswers(ui, target, variables, saved);
-    if (checked.exit === EXIT.ok) {
+    const testResult = await testAnswers(ui, target, variables, saved);
+    if (testResult.exit === EXIT.ok) {
       ui.success('The connection works.');
-      return { target, variables, checked };
+      return { target, variables, checked: testResult };
     }
-    step = await askNextStep(ui, checked, hasKeptSecret);
-    if (step === 'keep') return { target, variables, checked };
+    step = await askNextStep(ui, testResult, hasKeptSecret);
+    if (step === 'keep') return { target, variables, checked: testResult };
   }
 }
 
@@ -85,9 +85,9 @@ async function askForReplacement(ui: Dialog, target: SetupTarget, variables: Env
  * Asks how to go on after a failed test. If the token was refused, preselects a new secret, unless the user has just
  * declined to enter one.
  */
-function askNextStep(ui: Dialog, checked: ConnectionTestResult, hasKeptSecret: boolean): Promise<Step> {
-  ui.warn(checked.reasons.join('; '));
-  const needsSecret = checked.isRefused === true && !hasKeptSecret;
+function askNextStep(ui: Dialog, testResult: ConnectionTestResult, hasKeptSecret: boolean): Promise<Step> {
+  ui.warn(testResult.reasons.join('; '));
+  const needsSecret = testResult.isRefused === true && !hasKeptSecret;
   return ui.choose<Step>(
     'The check found problems. What next?',
     [{ value: 'keep', label: 'Continue with these settings' }, { value: 'test', label: 'Check again' }, ...CHANGE_CHOICES],

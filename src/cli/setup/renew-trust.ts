@@ -29,9 +29,9 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   if (untrustedNodes.length === 0) return 'trusted';
 
   const savedPins = connection.tls.fingerprints;
-  const currentPins = [...new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []))];
-  const unusedPins = savedPins.filter((pin) => !currentPins.includes(pin));
-  for (const node of untrustedNodes) showCertificate(ui, node, unusedPins);
+  const presentedFingerprints = [...new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []))];
+  const unmatchedPins = savedPins.filter((pin) => !presentedFingerprints.includes(pin));
+  for (const node of untrustedNodes) showCertificate(ui, node, unmatchedPins);
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
   const hasOnlyPinMismatches = untrustedNodes.every(({ tls }) => tls.why === 'pin');
   if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
@@ -39,13 +39,13 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
 
   // Drop the unused pins only if every node responded and a new pin replaces each. Otherwise, one may belong to a node that
   // is off, or to another node behind the same address.
-  const newPins = currentPins.filter((pin) => !savedPins.includes(pin));
-  const canDropUnusedPins = respondingUrls.length === nodes.length && unusedPins.length <= newPins.length;
-  if (canDropUnusedPins) return { TLS_FINGERPRINT: currentPins.join(',') };
+  const unpinnedFingerprints = presentedFingerprints.filter((pin) => !savedPins.includes(pin));
+  const canDropUnmatchedPins = respondingUrls.length === nodes.length && unmatchedPins.length <= unpinnedFingerprints.length;
+  if (canDropUnmatchedPins) return { TLS_FINGERPRINT: presentedFingerprints.join(',') };
   ui.info(
     'The old fingerprints stay pinned, because other nodes may use them. Remove any that you no longer need from the file.',
   );
-  return { TLS_FINGERPRINT: [...savedPins, ...newPins].join(',') };
+  return { TLS_FINGERPRINT: [...savedPins, ...unpinnedFingerprints].join(',') };
 }
 
 function showCertificate(ui: Dialog, { url, tls }: InspectedNode, oldPins: readonly string[]): void {

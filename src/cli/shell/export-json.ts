@@ -18,24 +18,24 @@ const COVERAGES = ['partial', 'unknown', 'complete'];
  * @param readPage must return tables too, and structured answers that no length limit has cut
  */
 export async function exportJson(readPage: (cursor: string | undefined) => Promise<ToolOutcome>): Promise<ToolOutcome> {
-  const first = await readPage(undefined);
-  const pagedTable = first.tables?.tables.find((table) => table.paged)?.name;
-  if (first.structured?.['cursor'] === undefined || pagedTable === undefined) return first;
-  const pages: Structured[] = [first.structured];
-  for (let cursor = first.tables?.cursor; cursor !== undefined; ) {
+  const firstOutcome = await readPage(undefined);
+  const pagedTable = firstOutcome.tables?.tables.find((table) => table.paged)?.name;
+  if (firstOutcome.structured?.['cursor'] === undefined || pagedTable === undefined) return firstOutcome;
+  const pages: Structured[] = [firstOutcome.structured];
+  for (let cursor = firstOutcome.tables?.cursor; cursor !== undefined; ) {
     const next = await readPage(cursor);
     if (next.structured === undefined) return next;
     pages.push(next.structured);
     cursor = next.tables?.cursor;
   }
-  const { cursor: _cursor, shown: _shown, ...firstPage } = first.structured;
+  const { cursor: _cursor, shown: _shown, ...firstPage } = firstOutcome.structured;
   const fromAllPages = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
   const notes = pages.flatMap((page) => notesToKeep(page, pagedTable));
   // The headline knows only the gaps of the first page.
-  const hasLaterGaps = gapCount(pages) > gapCount([first.structured]);
+  const hasLaterGaps = gapCount(pages) > gapCount([firstOutcome.structured]);
   const structured = {
     ...firstPage,
-    summary: sentences([first.tables?.headline, hasLaterGaps && "Some data couldn't be read"]),
+    summary: sentences([firstOutcome.tables?.headline, hasLaterGaps && "Some data couldn't be read"]),
     [pagedTable]: fromAllPages(pagedTable),
     coverage: COVERAGES.find((coverage) => fromAllPages('coverage').includes(coverage)),
     coverage_why: distinct(fromAllPages('coverage_why')).join('; ') || undefined,
@@ -44,7 +44,7 @@ export async function exportJson(readPage: (cursor: string | undefined) => Promi
     redacted: fromAllPages('redacted').reduce((sum: number, count) => sum + Number(count), 0),
     notes: distinct(notes),
   };
-  return { ...first, structured };
+  return { ...firstOutcome, structured };
 }
 
 /** Drops the first note of an unfinished page, which says only that it is unfinished. */
