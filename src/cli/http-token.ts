@@ -46,9 +46,13 @@ export function makeHttpToken(
 
 /** Parses `--expires`: a date, a period such as `90d`, or a date with a time of day, as in the --auth-file. */
 function parseExpiry(typed: string, now: number): ReturnType<typeof parseEndTime> {
-  // A date without a time needs the stricter parser, which refuses 30 February. Date.parse would make it 2 March.
-  const ms = typed.includes('T') ? parseExpiryTime(typed) : Number.NaN;
-  return Number.isNaN(ms) ? parseEndTime(typed, now) : { ms };
+  // Only a text with a time of day goes to the auth file's parser, which would turn 30 February into 2 March.
+  const hasTimeOfDay = typed.includes('T');
+  if (hasTimeOfDay) {
+    const ms = parseExpiryTime(typed);
+    if (!Number.isNaN(ms)) return { ms };
+  }
+  return parseEndTime(typed, now);
 }
 
 /** Prints a new token and its auth file entry. The entry contains only the hash, so the token can't be shown again. */

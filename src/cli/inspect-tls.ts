@@ -72,14 +72,16 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMI
 /** Decides whether a certificate is trusted under these settings. `fault` is the chain or host name error, if any. */
 export function judgeCertificate(tls: TlsSettings, leaf: Leaf | undefined, fault: string | undefined): Omit<TlsState, 'leaf'> {
   if (!tls.verify) return { state: 'unchecked', by: undefined, why: fault };
-  const by = tls.caPem === undefined ? 'system' : 'ca';
-  if (tls.fingerprints.length > 0) {
-    if (leaf === undefined || !tls.fingerprints.includes(leaf.fingerprint))
-      return { state: 'untrusted', by: undefined, why: 'pin' };
+  const authority = tls.caPem === undefined ? 'system' : 'ca';
+  const hasPins = tls.fingerprints.length > 0;
+  if (hasPins) {
+    const matchesPin = leaf !== undefined && tls.fingerprints.includes(leaf.fingerprint);
+    if (!matchesPin) return { state: 'untrusted', by: undefined, why: 'pin' };
+    // A matching pin is enough, unless a CA is configured too.
     if (tls.caPem === undefined) return { state: 'pinned', by: undefined, why: undefined };
-    if (fault === undefined) return { state: 'pinned', by: 'ca', why: undefined };
   }
-  return fault === undefined ? { state: 'verified', by, why: undefined } : { state: 'untrusted', by, why: fault };
+  if (fault !== undefined) return { state: 'untrusted', by: authority, why: fault };
+  return { state: hasPins ? 'pinned' : 'verified', by: authority, why: undefined };
 }
 
 function parseLeaf(certificate: PeerCertificate) {

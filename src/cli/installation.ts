@@ -81,7 +81,8 @@ function formatProgramCommand(installation: Installation): string {
 
 /** Returns a quoted path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */
 function formatPathForShell({ platform, home }: Installation, path: string): string {
-  const fullPath = /^(?:~|[a-z]:)[\\/]/i.test(path) ? path : resolve(path);
+  const startsAtHomeOrDrive = /^(?:~|[a-z]:)[\\/]/i.test(path);
+  const fullPath = startsAtHomeOrDrive ? path : resolve(path);
   const homePrefix = [`${home}/`, '~/'].find((prefix) => fullPath.startsWith(prefix));
   if (platform === 'win32' || homePrefix === undefined) return wordFor(platform, fullPath);
   return `~/${shellWord(fullPath.slice(homePrefix.length))}`;

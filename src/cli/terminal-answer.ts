@@ -101,21 +101,42 @@ function layOutTable(table: Table, width: number): readonly string[] {
   const wholeTable = hangingColumns(table, width).flat();
   if (fits(wholeTable)) return wholeTable;
 
-  const [header = []] = table;
-  const alignFirstColumns = (count: number) => alignColumns(table.map((row) => row.slice(0, count)));
-  let fittingColumns = header.length;
-  while (fittingColumns > 1 && !fits(alignFirstColumns(fittingColumns))) fittingColumns -= 1;
-  const firstTableLines = alignFirstColumns(fittingColumns);
-
+  const fittingColumns = countFittingColumns(table, fits);
+  const leftLines = alignFirstColumns(table, fittingColumns);
   // A second table repeats the first column, followed by those that didn't fit.
-  const secondTable = table.map((row) => row.toSpliced(1, fittingColumns - 1));
-  const longRows = secondTable.filter((row) => row.some((cell) => cell.length > MAX_SHORT_CELL_CHARS));
-  const isMostlyShort = longRows.length < table.length / 4;
-  const isFirstColumnUnique = new Set(alignFirstColumns(1)).size === table.length;
-  if (fittingColumns > 1 && isMostlyShort && isFirstColumnUnique)
-    return [...firstTableLines, '', ...layOutTable(secondTable, width)];
+  const secondTable = table.map((row) => [...row.slice(0, 1), ...row.slice(fittingColumns)]);
+  if (fittingColumns > 1 && isReadableAlone(secondTable)) return [...leftLines, '', ...layOutTable(secondTable, width)];
+  return withOverflowUnderRows(leftLines, table, fittingColumns, width);
+}
 
-  return firstTableLines.flatMap((line, rowIndex) => {
+function alignFirstColumns(table: Table, count: number): readonly string[] {
+  return alignColumns(table.map((row) => row.slice(0, count)));
+}
+
+/** The first column always counts as fitting. */
+function countFittingColumns(table: Table, fits: (lines: readonly string[]) => boolean): number {
+  const [header = []] = table;
+  let count = header.length;
+  while (count > 1 && !fits(alignFirstColumns(table, count))) count -= 1;
+  return count;
+}
+
+/** Whether the first column tells the rows apart, and fewer than a quarter of them hold prose. */
+function isReadableAlone(table: Table): boolean {
+  const proseRows = table.filter((row) => row.some((cell) => cell.length > MAX_SHORT_CELL_CHARS));
+  const isFirstColumnUnique = new Set(alignFirstColumns(table, 1)).size === table.length;
+  return isFirstColumnUnique && proseRows.length < table.length / 4;
+}
+
+/** Follows each row's line with a `name: value` line for each of its cells that didn't fit. */
+function withOverflowUnderRows(
+  leftLines: readonly string[],
+  table: Table,
+  fittingColumns: number,
+  width: number,
+): readonly string[] {
+  const [header = []] = table;
+  return leftLines.flatMap((line, rowIndex) => {
     const isHeader = rowIndex === 0;
     if (isHeader) return wrapWords(line, width);
     const labelledCells = header.map((name, column) => [`  ${name}:`, table[rowIndex]?.[column] ?? '']);

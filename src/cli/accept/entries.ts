@@ -70,7 +70,10 @@ export interface Chain {
 
 export function groupIntoChains(findings: readonly CheckFinding[]): readonly Chain[] {
   const causesOf = causesAmong(findings);
-  return problemsIn(findings.map((item) => ({ ...item, causes: causesOf(item), priority: 0 }))).map((problem) => {
+  // Group the findings as the health check does. The order of the groups isn't needed, so all get the same priority.
+  const problems = problemsIn(findings.map((item) => ({ ...item, causes: causesOf(item), priority: 0 })));
+  return problems.map((problem) => {
+    // A problem is itself a finding, and is its own cause unless it names another.
     const cause = problem.cause ?? problem;
     return { cause, consequences: findingsOf(problem).filter((item) => item !== cause) };
   });
@@ -83,5 +86,6 @@ export function asCause(item: CheckFinding, tag?: string): AcceptedCause {
 
 /** Equal for two entries of one cluster if the newer replaces the older. */
 export function replacementKey(entry: Acceptance): string {
-  return JSON.stringify([entryKey(entry), entry.cluster === undefined, entry.allWarnings === true]);
+  const isForAnyCluster = entry.cluster === undefined;
+  return JSON.stringify([entryKey(entry), isForAnyCluster, entry.allWarnings === true]);
 }

@@ -15,9 +15,10 @@ export function acceptNameOf({ finding: { on, fault } }: CheckFinding): string {
  */
 export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterObjects): string {
   const { check, finding, severity } = checkFinding;
-  const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;
-  const label = [ownWord(acceptNameOf(checkFinding)), guestOf(finding.on, clusterObjects)?.name ?? title]
-    .filter(Boolean)
-    .join(' ');
+  const object = finding.on;
+  const distinctTitle = titleOf(object) === object.name ? undefined : object.title;
+  const description = guestOf(object, clusterObjects)?.name ?? distinctTitle;
+  const quotedName = ownWord(acceptNameOf(checkFinding));
+  const label = [quotedName, description].filter(Boolean).join(' ');
   return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
 }

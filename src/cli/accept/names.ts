@@ -30,7 +30,9 @@ export function itemsNamed<T>(
   const wholeNameMatches = itemsOn(name);
   if (wholeNameMatches.length > 0) return wholeNameMatches;
   for (const { index } of name.matchAll(/:/g)) {
-    const faultMatches = matchSpelling(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
+    const object = name.slice(0, index);
+    const fault = name.slice(index + 1);
+    const faultMatches = matchSpelling(fault, itemsOn(object), (item) => [faultIn(item)]);
     if (faultMatches.length > 0) return faultMatches;
   }
   return [];
@@ -63,22 +65,27 @@ export function findingsNamed(
   return itemsNamed(name, (object) => findingsOn(object, findings, clusterObjects), faultOf);
 }
 
-/**
- * Returns the findings on an object, which can be given by its name, a guest's label or a title. An object's whole name
- * means only that object.
- */
+/** Returns the findings on an object, which can be given by a name, a guest's label or a title. */
 function findingsOn(typed: string, findings: readonly CheckFinding[], clusterObjects: ClusterObjects): readonly CheckFinding[] {
   const knownNames = new Set(
     findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, clusterObjects)]),
   );
-  const asTyped = matchSpelling(typed, [...knownNames], (name) => [name]);
-  const names = asTyped.length > 0 ? asTyped : [...knownNames].filter((name) => name === guestInLabel(typed)?.vmid.toString());
-  // A job's title is shown in quotation marks, which the shell takes off.
+  const names = resolveTypedName(typed, [...knownNames]);
+  // Compare titles without their quotation marks, which the shell takes off what is typed.
   if (names.length === 0) return matchSpelling(typed, findings, ({ finding }) => [finding.on.title?.replaceAll('"', '')]);
   return names.flatMap((name) => {
-    const wholeNameMatches = findings.filter(({ finding }) => finding.on.name === name);
-    return wholeNameMatches.length > 0 ? wholeNameMatches : namedBy({ on: name }, findings, clusterObjects);
+    // An object's full name means only that object. Any other name, such as a guest's host name, means all that go by it.
+    const fullNameMatches = findings.filter(({ finding }) => finding.on.name === name);
+    return fullNameMatches.length > 0 ? fullNameMatches : namedBy({ on: name }, findings, clusterObjects);
   });
+}
+
+/** Returns the known names that are spelt like the typed one, or else the VMID of a label such as `110 web-01`. */
+function resolveTypedName(typed: string, knownNames: readonly string[]): readonly string[] {
+  const sameSpelling = matchSpelling(typed, knownNames, (name) => [name]);
+  if (sameSpelling.length > 0) return sameSpelling;
+  const vmid = guestInLabel(typed)?.vmid.toString();
+  return knownNames.filter((name) => name === vmid);
 }
 
 /** Includes the findings that are accepted already, so that an entry can get another reason or end date. */

@@ -53,11 +53,12 @@ async function confirmAndReplace(
 ): Promise<ExitCode> {
   const { clusterObjects } = verdict;
   const cluster = await context.readCluster();
-  const entries = broad.flatMap(({ entry: { on, tag, until, reason }, covers }) => {
+  const narrowEntries = broad.flatMap(({ entry: { on, tag, until, reason }, covers: acceptedToday }) => {
     const terms = { ...cluster, until, reason };
-    return tag === undefined || on !== undefined
-      ? entriesAccepting(covers, clusterObjects, terms)
-      : entriesForTag(tag, covers, clusterObjects, terms);
+    const isForWholeTag = tag !== undefined && on === undefined;
+    return isForWholeTag
+      ? entriesForTag(tag, acceptedToday, clusterObjects, terms)
+      : entriesAccepting(acceptedToday, clusterObjects, terms);
   });
   for (const broadEntry of broad) context.show(previewLines(broadEntry, verdict));
   if (!(await context.confirm(`Narrow ${counted(broad.length, 'entry', 'entries')}?`))) {
@@ -65,26 +66,41 @@ async function confirmAndReplace(
     return EXIT.failed;
   }
   const oldEntries = broad.map(({ entry }) => entry);
-  // An entry that names neither a cluster nor a server applies to the other clusters too, so it isn't removed here.
-  const isShared = ({ cluster, server }: Acceptance): boolean =>
-    context.hasOtherClusters && cluster === undefined && server === undefined;
-  // Where broad entries overlap, the one that ends last counts.
-  const newEntries = new Map(entries.toSorted(byEnd).map((entry) => [replacementKey(entry), entry]));
-  // An entry that is narrow already keeps its own reason and expiry.
-  const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
-  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) newEntries.delete(replacementKey(entry));
-  await stored.change(
-    [...newEntries.values()],
-    oldEntries.filter((entry) => !isShared(entry)),
-  );
-  const configured = oldEntries.filter((entry) => context.configured.includes(entry));
-  const shared = oldEntries.filter((entry) => !configured.includes(entry) && isShared(entry));
+  const toAdd = withoutDuplicates(narrowEntries, verdict);
+  const toRemove = oldEntries.filter((entry) => !isSharedWithOtherClusters(entry, context));
+  await stored.change(toAdd, toRemove);
   context.show([
-    `Wrote ${counted(newEntries.size, 'entry', 'entries')}, each for one fault, to ${context.file}.`,
-    ...manualRemovalLines('Now remove these from health.ignore in the configuration file', configured, context),
-    ...manualRemovalLines('Now remove these from that file', shared, context),
+    `Wrote ${counted(toAdd.length, 'entry', 'entries')}, each for one fault, to ${context.file}.`,
+    ...describeLeftovers(oldEntries, context),
   ]);
   return EXIT.ok;
+}
+
+/**
+ * Keeps one entry for each fault: the one that ends last. A fault that has a working entry of its own already gets none, so that it
+ * keeps its reason and expiry.
+ */
+function withoutDuplicates(entries: readonly Acceptance[], verdict: HealthVerdict): readonly Acceptance[] {
+  const lastToEndByKey = new Map(entries.toSorted(byEnd).map((entry) => [replacementKey(entry), entry]));
+  const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
+  const workingEntries = verdict.entries.inForce.filter(({ entry }) => !lapsed.has(entry));
+  for (const { entry } of workingEntries) lastToEndByKey.delete(replacementKey(entry));
+  return [...lastToEndByKey.values()];
+}
+
+/** An entry that names neither a cluster nor a server applies to all clusters. */
+function isSharedWithOtherClusters({ cluster, server }: Acceptance, { hasOtherClusters }: AcceptContext): boolean {
+  return hasOtherClusters && cluster === undefined && server === undefined;
+}
+
+/** Lists the broad entries that the owner has to remove by hand. */
+function describeLeftovers(oldEntries: readonly Acceptance[], context: AcceptContext): readonly string[] {
+  const inConfigFile = oldEntries.filter((entry) => context.configured.includes(entry));
+  const shared = oldEntries.filter((entry) => !inConfigFile.includes(entry) && isSharedWithOtherClusters(entry, context));
+  return [
+    ...manualRemovalLines('Now remove these from health.ignore in the configuration file', inConfigFile, context),
+    ...manualRemovalLines('Now remove these from that file', shared, context),
+  ];
 }
 
 /** Sorts after every ISO date. */

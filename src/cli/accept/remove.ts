@@ -62,9 +62,10 @@ function findOrphans(toRemove: ReadonlySet<Acceptance>, entries: readonly Accept
   const causeKey = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
     JSON.stringify(tag === undefined ? [id, on, fault] : [id, tag.toLowerCase()]);
   const staying = entries.filter((entry) => !toRemove.has(entry));
-  const removedCauses = new Set([...toRemove].map(causeKey));
-  for (const entry of staying) if (entry.cause === undefined) removedCauses.delete(causeKey(entry));
-  return staying.filter(({ cause }) => cause !== undefined && removedCauses.has(causeKey(cause)));
+  const removedKeys = new Set([...toRemove].map(causeKey));
+  const stillAcceptedKeys = new Set(staying.filter(({ cause }) => cause === undefined).map(causeKey));
+  const losesLastEntry = (key: string): boolean => removedKeys.has(key) && !stillAcceptedKeys.has(key);
+  return staying.filter(({ cause }) => cause !== undefined && losesLastEntry(causeKey(cause)));
 }
 
 function hasCheckAndTag(entry: Acceptance, { id, tag }: Wanted): boolean {

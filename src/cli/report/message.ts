@@ -50,7 +50,8 @@ function withClusterName(cluster: string | undefined, { title, priority }: Label
  */
 export function savedLabel(title: string): Label {
   const [cluster, words] = title.split(': ');
-  if (words === 'Sign of life') return withClusterName(cluster, LABELS.heartbeat);
+  const isFormerHeartbeatTitle = words === 'Sign of life';
+  if (isFormerHeartbeatTitle) return withClusterName(cluster, LABELS.heartbeat);
   const label = Object.values(LABELS).find((known) => known.title === words);
   return withClusterName(cluster, label ?? LABELS.unlabelled);
 }

@@ -45,7 +45,9 @@ const MAX_UNSENT = 20;
 
 /** @param dropped the message that stands for the oldest ones, if there are too many */
 export function capUnsent(unsent: readonly Message[], dropped: Message): readonly Message[] {
-  return unsent.length <= MAX_UNSENT ? unsent : [dropped, ...unsent.slice(1 - MAX_UNSENT)];
+  if (unsent.length <= MAX_UNSENT) return unsent;
+  const keptCount = MAX_UNSENT - 1;
+  return [dropped, ...unsent.slice(-keptCount)];
 }
 
 export interface Delivery {
@@ -68,13 +70,18 @@ export async function deliver(
 ): Promise<Delivery> {
   const undelivered = new Map<number, Message>();
   const newSender = (): Send => (isJson ? withResends(send) : withShortFallback(withResends(send)));
-  // Old messages that are always refused mustn't use up the fresh one's retries.
+  // A sender has a limited number of retries. The fresh message gets its own, so that old messages can't use them up.
   const sendWaiting = newSender();
+  const sendFresh = newSender();
   let lastFailure: SendFailure | undefined;
   const messages = fresh === undefined ? waiting : [...waiting, fresh];
   for (const [position, message] of messages.entries()) {
-    const attempt = position < waiting.length ? sendWaiting : newSender();
-    const failure: SendFailure | undefined = lastFailure?.hasHung === true ? lastFailure : await attempt(message);
+    if (lastFailure?.hasHung === true) {
+      undelivered.set(position, message);
+      continue;
+    }
+    const isFresh = position === waiting.length;
+    const failure = await (isFresh ? sendFresh(message) : sendWaiting(message));
     if (failure === undefined) continue;
     undelivered.set(position, message);
     lastFailure = failure;
@@ -95,6 +102,7 @@ function withShortFallback(send: Send): Send {
     const failure = await send(message);
     if (failure === undefined || failure.hasHung) return failure;
     const short = shortenMessage(message, SHORT_BYTES, SHORT_NOTE);
-    return short === message ? failure : send(short);
+    const wasShortAlready = short === message;
+    return wasShortAlready ? failure : send(short);
   };
 }

@@ -38,6 +38,7 @@ import {
   writePage,
 } from './files.ts';
 import { planReport, type ReportFlags, type ReportPlan } from './flags.ts';
+import type { Message } from './message.ts';
 import { capUnsent, type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withOutbox } from './outbox.ts';
 import { retryUntilSettled } from './retry.ts';
 import { createCommandSender, type Send, type SendFailure, withResends } from './send-command.ts';
@@ -178,26 +179,43 @@ async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<O
   const { series, failOn } = plan;
   const hasMessage = !plan.isOnlyNews || report.isNews || report.isHeartbeat;
   const silentSince = hasMessage ? nowInSeconds() : (outbox.silentSince ?? nowInSeconds());
-  const isToSend = send !== undefined && hasMessage;
-  const waiting = isToSend ? [...outbox.unsent, delayedSummaryMessage(report, plan)] : outbox.unsent;
-  const unsent = capUnsent(waiting, droppedMessage(report.news.saved.cluster, plan));
+  const sendsNewMessage = send !== undefined && hasMessage;
+  // The outbox gets a version of today's message that says it is late, in case a later run has to send it.
+  const lateVersion = sendsNewMessage ? [delayedSummaryMessage(report, plan)] : [];
+  const unsent = capUnsent([...outbox.unsent, ...lateVersion], droppedMessage(report.news.saved.cluster, plan));
   // The message is saved before it is sent, so a run that is killed in between repeats it rather than loses it.
   await savePage(report, { unsent, silentSince }, run);
   const isWritten = run.pageErrors.length === 0;
-  if (isWritten && series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
+  const hasRecovered = report.news.failedSince !== undefined;
+  if (isWritten && series !== undefined && hasRecovered) await forgetFailure(series, notify);
 
   const message = hasMessage ? summaryMessage(report, plan, isWritten) : undefined;
   const isPrinted = send === undefined && hasMessage;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
   if (send === undefined || unsent.length === 0) return { code, output: message?.text };
 
-  // The last of `unsent` is the saved copy of today's message.
-  const delayed = isToSend ? unsent.slice(0, -1) : unsent;
-  const delivery = await deliver(fitDelayedMessages(delayed, plan), message, send, plan.json);
+  return afterDelivery(code, await deliverAndUpdatePage(report, unsent, message, send, run), notify);
+}
+
+/**
+ * Sends the outbox, and saves the page again without what was delivered.
+ *
+ * @param todaysMessage if given, is sent in place of the last of `unsent`, which is its late version
+ */
+async function deliverAndUpdatePage(
+  report: Report,
+  unsent: Outbox['unsent'],
+  todaysMessage: Message | undefined,
+  send: Send,
+  run: Run,
+): Promise<Delivery> {
+  const { plan } = run;
+  const earlierMessages = todaysMessage === undefined ? unsent : unsent.slice(0, -1);
+  const delivery = await deliver(fitDelayedMessages(earlierMessages, plan), todaysMessage, send, plan.json);
   const stillUnsent = unsent.filter((_, position) => delivery.failed.has(position));
-  if (series !== undefined && stillUnsent.length < unsent.length)
+  if (plan.series !== undefined && stillUnsent.length < unsent.length)
     await savePage(report, { unsent: stillUnsent, silentSince: nowInSeconds() }, run);
-  return afterDelivery(code, delivery, notify);
+  return delivery;
 }
 
 async function savePage({ html }: Report, outbox: Outbox, { plan, pageErrors }: Run): Promise<void> {

@@ -70,18 +70,21 @@ export async function askConnection(
     const target = await identifyTarget(ui, withScheme(typed), expectedTarget);
     const { value: urls = [] } = parseBaseUrls(withScheme(typed), target.product);
     const trust = await askHowToTrust(ui, target, urls, proposal);
-    if (trust === 'url') continue;
-    const tls = trust === 'untested' ? proposedPin(proposal) : trust;
-    return { target, variables: { URL: urls.join(','), ...tls }, responds: trust !== 'untested' };
+    const wantsOtherUrl = trust === 'url';
+    if (wantsOtherUrl) continue;
+    const responds = trust !== 'untested';
+    const tls = responds ? trust : proposedPin(proposal);
+    return { target, variables: { URL: urls.join(','), ...tls }, responds };
   }
 }
 
 /** Returns the expected target, unless the user was asked for a cluster and gave a backup server's address. */
 async function identifyTarget(ui: Dialog, address: string, expectedTarget: SetupTarget): Promise<SetupTarget> {
-  if (expectedTarget.orElse === undefined) return expectedTarget;
+  const { orElse: backupServerTarget } = expectedTarget;
+  if (backupServerTarget === undefined) return expectedTarget;
   if (!(await isBackupServer(address, (url) => inspectTls(url, SYSTEM_TRUST)))) return expectedTarget;
   ui.info('This is a Proxmox Backup Server. It works without a cluster.');
-  return expectedTarget.orElse;
+  return backupServerTarget;
 }
 
 /**

@@ -7,6 +7,7 @@ import type { Dialog } from './dialog.ts';
 import { setVariables } from './env-file-text.ts';
 import { offerToolsets } from './offer-toolsets.ts';
 import { restrictToOwner } from './protect-file.ts';
+import type { SettingsFile } from './settings-file.ts';
 import { preservedVariables, readSettingsFile, usesOnlySavedHosts, variableChangesFor } from './settings-file.ts';
 import type { ConnectionTestResult } from './verify.ts';
 
@@ -56,10 +57,7 @@ export async function writeSettings(
 ): Promise<boolean> {
   const file = await readSettingsFile(typedPath);
   const { path, text: oldText } = file;
-  const wantedValues = { ...variableChangesFor(product, variables) };
-  // An undefined value removes its variable. Spare PROXMOX_CONFIG if this file already defines the cluster: the
-  // configuration file that it names then holds no clusters that could conflict.
-  if (isSet(file.env['PROXMOX_URL'])) delete wantedValues['PROXMOX_CONFIG'];
+  const wantedValues = planVariables(file, product, variables);
   const changes = Object.entries(wantedValues).filter(([name, value]) => value !== file.env[name]);
   const newText = setVariables(oldText ?? NEW_FILE_HEADER, Object.fromEntries(changes));
   if (newText === oldText) {
@@ -84,6 +82,15 @@ export async function writeSettings(
   const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: restrictToOwner });
   ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
   return true;
+}
+
+/** Returns the value that each variable should have. Undefined means "remove it", whereas a variable that is left out stays as it is. */
+function planVariables(file: SettingsFile, product: ProductSettings, variables: Environment): Environment {
+  const wantedValues = { ...variableChangesFor(product, variables) };
+  // PROXMOX_CONFIG is normally removed, because the file that it names could define conflicting clusters. It can't have any if the
+  // settings file already defines the cluster, so leave it alone then.
+  if (isSet(file.env['PROXMOX_URL'])) delete wantedValues['PROXMOX_CONFIG'];
+  return wantedValues;
 }
 
 function maskSecret(line: string): string {

@@ -63,9 +63,12 @@ function commandCandidates(command: string, words: readonly string[], program: C
   if (definition === undefined) return [];
   const option = definition.options.find((o) => o.long === previous);
   if (option?.argChoices !== undefined) return option.argChoices;
-  if (option !== undefined && (option.required || option.optional)) return valuesAfter(previous) ?? [];
+  // In Commander, `required` and `optional` describe an option's value.
+  const expectsValue = option !== undefined && (option.required || option.optional);
+  if (expectsValue) return valuesAfter(previous) ?? [];
   const [argument] = definition.registeredArguments;
-  const positional = words.some((word) => !word.startsWith('-')) ? [] : (argument?.argChoices ?? []);
+  const hasArgumentAlready = words.some((word) => !word.startsWith('-'));
+  const positional = hasArgumentAlready ? [] : (argument?.argChoices ?? []);
   return [...positional, ...definition.options.filter((o) => !o.hidden).flatMap((o) => o.long ?? [])];
 }
 

@@ -28,14 +28,19 @@ export async function exportJson(readPage: (cursor: string | undefined) => Promi
     pages.push(next.structured);
     cursor = next.tables?.cursor;
   }
-  const { cursor: _cursor, shown: _shown, ...firstPage } = firstOutcome.structured;
+  return { ...firstOutcome, structured: mergePages(pages, pagedTable, firstOutcome.tables?.headline) };
+}
+
+/** Returns the first page, with the rows, gaps and notes of all pages, and without the two fields about paging. */
+function mergePages(pages: readonly Structured[], pagedTable: string, headline: string | undefined): Structured {
+  const { cursor: _cursor, shown: _shown, ...firstPage } = pages[0] ?? {};
   const fromAllPages = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
   const notes = pages.flatMap((page) => notesToKeep(page, pagedTable));
-  // The headline knows only the gaps of the first page.
-  const hasLaterGaps = gapCount(pages) > gapCount([firstOutcome.structured]);
-  const structured = {
+  // The headline mentions only the first page's gaps, so later ones need a sentence of their own.
+  const hasLaterGaps = gapCount(pages) > gapCount([firstPage]);
+  return {
     ...firstPage,
-    summary: sentences([firstOutcome.tables?.headline, hasLaterGaps && "Some data couldn't be read"]),
+    summary: sentences([headline, hasLaterGaps && "Some data couldn't be read"]),
     [pagedTable]: fromAllPages(pagedTable),
     coverage: COVERAGES.find((coverage) => fromAllPages('coverage').includes(coverage)),
     coverage_why: distinct(fromAllPages('coverage_why')).join('; ') || undefined,
@@ -44,14 +49,14 @@ export async function exportJson(readPage: (cursor: string | undefined) => Promi
     redacted: fromAllPages('redacted').reduce((sum: number, count) => sum + Number(count), 0),
     notes: distinct(notes),
   };
-  return { ...firstOutcome, structured };
 }
 
 /** Drops the first note of an unfinished page, which says only that it is unfinished. */
 function notesToKeep(page: Structured, pagedTable: string): readonly unknown[] {
   const notes = [page['notes'] ?? []].flat();
   const progress = rawOf(rawOf(page['shown'])[pagedTable]);
-  return progress['so_far'] ? notes.slice(1) : notes;
+  const isUnfinished = Boolean(progress['so_far']);
+  return isUnfinished ? notes.slice(1) : notes;
 }
 
 function gapCount(pages: readonly Structured[]): number {
