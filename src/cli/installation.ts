@@ -50,7 +50,7 @@ export function invocationOf(installation: Installation, argv: readonly string[]
   const stringOption = { type: 'string' } as const;
   const options = { settings: stringOption, 'env-file': stringOption, config: stringOption };
   const { values } = parseArgs({ args: [...argv], options, strict: false });
-  // Callers over HTTP are on other machines, and must not learn this one's paths.
+  // Callers over HTTP must not learn this machine's paths, so they get the plain `mcp-proxmox`, which `ANYWHERE` stands for.
   if (values['http'] !== undefined) return { ...ANYWHERE, isRemote: true };
   const files = Object.entries({ '--settings': values.settings ?? values['env-file'], '--config': values.config });
   const fileFlags = files.flatMap(([flag, path]) =>
@@ -70,9 +70,10 @@ export function isOwnDockerImage({ isContainer, script }: Installation): boolean
 /** Returns what the user types to start this program, such as `mcp-proxmox` or `node ~/app/mcp-proxmox.mjs`. */
 function formatProgramCommand(installation: Installation): string {
   const { platform, node, script, runs } = installation;
-  // A container can't see the options that it was started with.
+  // The word OPTIONS is a placeholder, because a container can't see the options that it was started with.
   if (isOwnDockerImage(installation)) return 'docker run -it --rm OPTIONS mcp-proxmox';
-  // PowerShell blocks npm's launchers by default, and takes a quoted path at the start of a line for a string.
+  // Begin with a bare `node`, because PowerShell blocks npm's launchers by default, and takes a leading quoted path for a
+  // string.
   if (platform === 'win32') return `node ${formatPathForShell(installation, script)}`;
   if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
   const runtime = node === undefined || runs('node', node) ? 'node' : formatPathForShell(installation, node);
@@ -104,7 +105,8 @@ export function commandLine({ command, args }: Launch, flags: readonly string[],
 function ownScript(): string {
   const script = process.argv[1];
   if (script === undefined) throw new Error('the path of mcp-proxmox is not known');
-  // A globally installed command is a symbolic link into the package. `mcp-proxmox-check.mjs` lies beside the main file.
+  // Follow the link that a global installation makes. If this run began as `mcp-proxmox-check.mjs`, return the main file
+  // beside it.
   return realpathSync(script).replace(/-check\.mjs$/, '.mjs');
 }
 

@@ -29,7 +29,7 @@ export function entriesAccepting(
       on: name,
       exact: true,
       fault: faultOf(group[0]),
-      // A backup server can serve several clusters, or none.
+      // Tie a backup server's finding to that server and not to the cluster, because it can serve several clusters, or none.
       ...(server === undefined ? { cluster, clusterIdentity } : { server }),
       severity: worstSeverity(group),
       identity: guest && { type: guest.type, name: guest.name, created: guest.created },

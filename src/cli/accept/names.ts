@@ -21,7 +21,10 @@ export interface Wanted {
   readonly tag?: string | undefined;
 }
 
-/** Picks the findings or entries that a name stands for. Objects and faults can have colons of their own, so each split is tried. */
+/**
+ * Picks the findings or entries that a name stands for. The name is first taken for an object, and then for `object:fault`.
+ * Both parts can have colons of their own, so each colon is tried as the separator.
+ */
 export function itemsNamed<T>(
   name: string,
   itemsOn: (object: string) => readonly T[],

@@ -57,7 +57,10 @@ async function removeWithOrphans(
   return EXIT.ok;
 }
 
-/** Returns the entries that accept a consequence of a cause whose last entry is being removed. */
+/**
+ * An entry with a `cause` accepts a consequence for as long as that cause is accepted. Returns the orphans: those whose
+ * cause loses its last entry.
+ */
 function findOrphans(toRemove: ReadonlySet<Acceptance>, entries: readonly Acceptance[]): readonly Acceptance[] {
   const causeKey = ({ id, on, fault, tag }: Pick<Acceptance, 'id' | 'on' | 'fault' | 'tag'>): string =>
     JSON.stringify(tag === undefined ? [id, on, fault] : [id, tag.toLowerCase()]);
@@ -115,6 +118,7 @@ function entriesOfFindings(
   );
 }
 
+/** Matches a name as `--list` shows it. A guest's entry can be named as `110`, `web-01` or `110 web-01`. */
 function entriesListedAs(name: string, entries: readonly Acceptance[]): readonly Acceptance[] {
   const namesOf = ({ on, identity }: Acceptance): readonly string[] => {
     if (on === undefined) return [];

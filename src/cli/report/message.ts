@@ -36,8 +36,8 @@ export function messageLabel(cluster: string | undefined, occasion: keyof typeof
 }
 
 /**
- * Puts the cluster's name before the title, if it is one plain word. The title reaches the command in a variable: cmd.exe
- * reads its value as part of the command, and sh splits an unquoted one into arguments.
+ * Puts the cluster's name before the title. Anything but one plain word is replaced, because the title reaches the command
+ * in a variable: cmd.exe would run its value as part of the command, and sh would split an unquoted one into arguments.
  */
 function withClusterName(cluster: string | undefined, { title, priority }: Label): Label {
   const name = cluster !== undefined && PLAIN_WORD.test(cluster) ? cluster : 'Proxmox';

@@ -1,3 +1,10 @@
+/**
+ * Runs `mcp-proxmox report`: makes the report, saves its page, and prints or sends its summary.
+ * - In a series, each run reads the page that the last one wrote. `plan.series` is that page's path, and undefined for a
+ * single run.
+ * - The outbox, which is saved in the page, holds the messages that haven't been delivered yet.
+ */
+
 import { setFlagsFromString } from 'node:v8';
 import { ConfigErrors } from '../../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../../config/settings.ts';
@@ -66,9 +73,12 @@ interface Outcome {
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   const plan = planReport(flags);
   if (plan.send !== undefined && plan.test === true) return sendTest(plan, plan.send);
-  // Notices go to standard error last, and only if there is output: cron mails them too, and a push shows the first line.
+  // Collect the notices, and print them last and only if there is output. Cron mails standard error too, so they would cause
+  // a mail without news, or take the first line of a push notification.
   const notices: string[] = [];
   const notify: Notify = (line) => void notices.push(line);
+  // This first sender only serves to report settings that can't be loaded. It is replaced once the secrets to withhold are
+  // known.
   let send = plan.send === undefined ? undefined : createCommandSender(plan.send, undefined);
   try {
     const opened = await openCluster(plan, notify);
@@ -124,7 +134,7 @@ async function makeAndPassOn({ settings, others }: OneCluster, run: Run): Promis
   const previous = earlier?.run;
   const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
   const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
-  // A clock that was set back mustn't put off the heartbeat.
+  // Use the absolute difference, so that a clock that was set back doesn't put off the heartbeat.
   const silentSeconds = Math.abs(nowInSeconds() - (outbox.silentSince ?? nowInSeconds()));
   const { name } = configuredSubject(settings);
   const options = {
@@ -244,7 +254,7 @@ function nowInSeconds(): number {
 
 function makeReportWithRetries(settings: Settings, options: ReportOptions, plan: ReportPlan): Promise<Report | Failure> {
   const { deep = false, demo = false } = plan;
-  // V8 lets the heap grow fourfold between collections, which takes hundreds of MiB on a cluster with thousands of guests.
+  // Collect garbage sooner. By default V8 lets the heap grow fourfold, which takes hundreds of MiB with thousands of guests.
   setFlagsFromString('--heap-growing-percent=20');
   const runtime = createRuntime({
     ...settings,

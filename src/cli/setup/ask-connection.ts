@@ -133,7 +133,10 @@ function showCertificates(ui: Dialog, nodes: readonly InspectedNode[]): void {
   }
 }
 
-/** Offers a pin or a CA file. Returns undefined if the chosen method didn't establish trust. */
+/**
+ * Offers a pin or a CA file. Returns `url` if the user wants another URL, and undefined if the chosen method didn't
+ * establish trust.
+ */
 async function askTrustMethod(
   ui: Dialog,
   target: SetupTarget,
@@ -162,7 +165,7 @@ async function askAfterFailure(
     { value: 'again', label: 'Try again' },
     ...(target.isOptional ? ([untested, SKIP] as const) : []),
   ] as const;
-  // The cluster may know its backup server by an address that this machine can't reach, and Enter would only try it again.
+  // Preselect skipping if the address came from the cluster, since this machine may not be able to reach it at all.
   const preselected = target.isOptional && proposal !== undefined ? 'skip' : 'url';
   const next = await ui.choose('No connection. What next?', choices, preselected);
   if (next === 'skip') throw new Skipped();

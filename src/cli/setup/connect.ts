@@ -63,6 +63,7 @@ export async function connect(ui: Dialog, expectedTarget: SetupTarget, options: 
       case 'connection':
         connection = await askConnection(ui, expectedTarget, options.proposal);
         break;
+      /** The user says that the address is a backup server's, which `orElse` is the target for. */
       case 'other':
         connection = { ...connection, target: target.orElse ?? target };
         break;

@@ -45,6 +45,7 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
   let step: Step = choice;
   for (;;) {
     const editedVariables = await askForReplacement(ui, target, variables, step);
+    // `replaceSecret` returns the very same object if the user keeps the old secret.
     const hasKeptSecret = step === 'secret' && editedVariables === variables;
     variables = editedVariables;
 
@@ -105,7 +106,7 @@ async function confirmCertificates(
     const connection = onlyConnection(await loadAnswers(target, variables, saved));
     return await renewTrust(ui, target, connection);
   } catch (thrown) {
-    // The test that follows reports invalid settings, and sends nothing with them.
+    // Let invalid settings pass here. The test that follows reports them, and sends nothing with them.
     if (thrown instanceof ConfigErrors) return 'trusted';
     throw thrown;
   }
@@ -133,10 +134,11 @@ async function replaceAddress(ui: Dialog, target: SetupTarget, variables: Enviro
   const { product } = target;
   const oldPins = parseFingerprints(variables[`${product.prefix}_TLS_FINGERPRINT`]?.split(',') ?? []).value ?? [];
   if (oldPins.length > 0) ui.show('Pinned so far:', oldPins);
-  // The token belongs to this product, so the new address must too.
+  // Switch off the detection of a backup server (`orElse`), because the saved token works only with this product.
   const sameProduct = { ...target, orElse: undefined };
   const { variables: address, responds } = await askConnection(ui, sameProduct, undefined, variables[`${product.prefix}_URL`]);
-  // A server that is off can't show its certificate, so the saved pin or CA stays.
+  // Remove the saved TLS settings, by making them undefined. A server that is off can't show its certificate, so its pin or
+  // CA stays.
   const removedVariables = responds ? NO_TLS_ANSWERS : { VERIFY_TLS: undefined };
   const newVariables = withAnswers(variables, product, { ...removedVariables, ...address });
   if (isDeepStrictEqual(newVariables, variables)) return variables;

@@ -37,8 +37,8 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
   if (!(await confirmFingerprint(ui, target))) return 'untrusted';
 
-  // Drop the unused pins only if every node responded and a new pin replaces each. Otherwise, one may belong to a node that
-  // is off, or to another node behind the same address.
+  // Drop the pins that match no certificate only if every node responded, and a new fingerprint replaces each. Otherwise,
+  // one may belong to a node that is off, or to another node behind the same address.
   const unpinnedFingerprints = presentedFingerprints.filter((pin) => !savedPins.includes(pin));
   const canDropUnmatchedPins = respondingUrls.length === nodes.length && unmatchedPins.length <= unpinnedFingerprints.length;
   if (canDropUnmatchedPins) return { TLS_FINGERPRINT: presentedFingerprints.join(',') };

@@ -77,6 +77,7 @@ function valuesAfter(flag: string): readonly string[] | undefined {
 }
 
 function callCandidates(words: readonly string[]): readonly string[] {
+  // Normalise the previous word, so that `--guest_type` counts as `--guest-type`.
   const previous = flagOf((words.at(-1) ?? '').replace(/^--/, ''));
   if (previous === '--output') return ['text', 'json', 'csv'];
   const expectsValue = Object.entries(CALL_FLAGS).some(([name, type]) => `--${name}` === previous && type === 'value');

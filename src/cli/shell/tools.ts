@@ -49,8 +49,9 @@ export async function runTools(flags: ToolsFlags): Promise<ExitCode> {
 }
 
 /**
- * Returns the saved settings, unless there are none or `--toolsets` asks for other tools. In that case, a backup server's
- * tools are listed only if one is configured or the flag names them.
+ * Returns the settings whose tools are listed. These are the saved ones, if there are any and `--toolsets` isn't given.
+ * Otherwise they are built from the flag and the environment, with a backup server's tools only if one is configured or the
+ * flag names them.
  */
 async function settingsToList({ toolsets: toolsetsFlag, settings: envFile }: ToolsFlags): Promise<Settings> {
   const saved = await readSavedSettings(envFile);
