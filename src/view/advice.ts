@@ -14,22 +14,22 @@ const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */
 export function drawAdvice(findings: readonly Row[]): Element {
-  const asSentence = (key: string) => (finding: Row) => {
+  const sentenceFromColumn = (key: string) => (finding: Row) => {
     const words = text(finding, key);
     return words === undefined ? undefined : h('p', `${sentenceCase(words)}.`);
   };
-  const asCommand = (key: string) => (finding: Row) => {
+  const commandFromColumn = (key: string) => (finding: Row) => {
     const command = text(finding, key);
     return command === undefined ? undefined : copyableCommand(command);
   };
   return h(
     'dl',
-    adviceEntry('Why', findings, asSentence('why')),
-    adviceEntry('Look', findings, asCommand('command')),
-    adviceEntry('What to do', findings, asSentence('remark'), { namesObjects: true }),
+    adviceEntry('Why', findings, sentenceFromColumn('why')),
+    adviceEntry('Look', findings, commandFromColumn('command')),
+    adviceEntry('What to do', findings, sentenceFromColumn('remark'), { namesObjects: true }),
     adviceEntry('Change', findings, drawChange, { namesObjects: true }),
     adviceEntry('Assistant', findings, drawToolCall),
-    adviceEntry('Accept', findings, asCommand('accept'), { most: MAX_ACCEPT_LINES }),
+    adviceEntry('Accept', findings, commandFromColumn('accept'), { most: MAX_ACCEPT_LINES }),
   );
 }
 
@@ -41,7 +41,7 @@ function adviceEntry(
   heading: string,
   findings: readonly Row[],
   draw: (finding: Row) => Element | undefined,
-  { most = MAX_VARIANTS, namesObjects = false } = {},
+  { most: maxVariants = MAX_VARIANTS, namesObjects = false } = {},
 ): Child {
   const drawn = findings.flatMap((finding) => {
     const element = draw(finding);
@@ -49,11 +49,11 @@ function adviceEntry(
   });
   const variants = [...groupBy(drawn, ({ element }) => JSON.stringify(element)).values()];
   if (variants.length === 0) return undefined;
-  const shown = variants.slice(0, most).map((group) => {
+  const shown = variants.slice(0, maxVariants).map((group) => {
     const needsObjectNames = namesObjects && group.length < findings.length;
     return [needsObjectNames && h('b', shortList(labelsOf(group.map(({ finding }) => finding)))), group[0].element];
   });
-  return [h('dt', heading), h('dd', shown, andMore(variants.length - most))];
+  return [h('dt', heading), h('dd', shown, andMore(variants.length - maxVariants))];
 }
 
 function drawChange(finding: Row): Element | undefined {

@@ -75,9 +75,9 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
   return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const checkedGuests = rows(answer, 'guests');
     const checkedVmids = new Set(checkedGuests.map((row) => row['vmid']));
-    const otherGuests =
+    const uncheckedGuests =
       answer['cursor'] === undefined ? [] : rows(answerOf(guestList), 'guests').filter((row) => !checkedVmids.has(row['vmid']));
-    const guests = [...checkedGuests, ...otherGuests];
+    const guests = [...checkedGuests, ...uncheckedGuests];
     return part(context, 'Backups', backupHeading(answer), guests.length > 0 && backupMap(context, guests, alarms));
   });
 }

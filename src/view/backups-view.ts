@@ -97,7 +97,7 @@ const SERVER_LEGEND = [
 const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
 
 /** For each CSS class that takes the colour of a guest's alarm, the column and the character that it is drawn for. */
-const COLOURED_MARKS: Readonly<Record<string, readonly string[]>> = {
+const COLUMN_AND_LETTER_BY_CLASS: Readonly<Record<string, readonly string[]>> = {
   s: ['days', 'o'],
   x: ['days', 'n'],
   vno: ['days_verified', 'x'],
@@ -129,10 +129,10 @@ function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Al
 }
 
 function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
-  const drawEntry = ([kind, words]: readonly [string, string]): Element => {
-    const [column = '', letter = ''] = COLOURED_MARKS[kind] ?? [];
+  const drawEntry = ([cssClass, words]: readonly [string, string]): Element => {
+    const [column = '', letter = ''] = COLUMN_AND_LETTER_BY_CLASS[cssClass] ?? [];
     const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
-    return h('span', h(withLevel(`i.c.${kind}`, worstLevel(levels))), words);
+    return h('span', h(withLevel(`i.c.${cssClass}`, worstLevel(levels))), words);
   };
   const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
   return h('p.key', LEGEND.map(drawEntry), hasServerData && SERVER_LEGEND.map(drawEntry), h('span.m', 'days in UTC'));
@@ -147,11 +147,11 @@ export function dayCells(row: Row, level: Level): Element {
   const verified = text(row, 'days_verified') ?? '';
   const copies = text(row, 'days_copies') ?? '';
   const cells = [...(text(row, 'days') ?? '')].map((day, index) => {
-    const kind = DAY_CLASSES[day] ?? 'u';
-    const partial = hasExcludedVolumes && kind === 'b' ? '.p' : '';
+    const cssClass = DAY_CLASSES[day] ?? 'u';
+    const partial = hasExcludedVolumes && cssClass === 'b' ? '.p' : '';
     const verification = VERIFICATION_CLASSES[verified.charAt(index)] ?? '';
     const secondCopy = Number(copies.charAt(index)) > 1 ? '.cp' : '';
-    return h(`i.${kind}${partial}${verification}${secondCopy}`);
+    return h(`i.${cssClass}${partial}${verification}${secondCopy}`);
   });
   return h(withLevel('span.d', level), ARIA_HIDDEN, cells);
 }
@@ -196,9 +196,9 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
 
 /** Returns undefined instead of 0 if any guest's state is unknown for that day, so that the day isn't shown as good. */
 function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): number | undefined {
-  const marks = guests.map((row) => text(row, 'days')?.[dayIndex]);
-  const oldOrNone = marks.filter((mark) => mark === 'o' || mark === 'n').length;
-  return oldOrNone === 0 && marks.includes('?') ? undefined : oldOrNone;
+  const letters = guests.map((row) => text(row, 'days')?.[dayIndex]);
+  const oldOrNone = letters.filter((letter) => letter === 'o' || letter === 'n').length;
+  return oldOrNone === 0 && letters.includes('?') ? undefined : oldOrNone;
 }
 
 /** Draws one day of a node: hatched if unknown, and darker the larger the share of affected guests. */
@@ -232,9 +232,9 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
 
 /** Draws a job's name above its schedule and target. Those are left out if the name is made of them, for lack of a comment. */
 function jobLabel(job: Row): Child {
-  const isDescribed = job['comment'] !== undefined || job['name'] === job['id'];
+  const isScheduleMissingFromName = job['comment'] !== undefined || job['name'] === job['id'];
   const when = `${text(job, 'schedule') ?? 'unscheduled'} to ${text(job, 'storage') ?? '?'}`;
-  return [h('span', { title: text(job, 'id') }, text(job, 'name')), isDescribed && [h('br'), muted(when)]];
+  return [h('span', { title: text(job, 'id') }, text(job, 'name')), isScheduleMissingFromName && [h('br'), muted(when)]];
 }
 
 function nextRun(row: Row, now: number): Child {

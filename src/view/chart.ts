@@ -46,11 +46,11 @@ const TARGET_MARK_COUNT = 3;
  * @param isBinary whether its marks are to be round in KiB, MiB and so on
  */
 export function chooseScale(highest: number, limit: number | undefined, isBinary: boolean): Scale {
-  const minimumReach = isBinary ? 1024 : 1;
-  const reach = Math.max(highest, limit || minimumReach);
+  const defaultTop = isBinary ? 1024 : 1;
+  const valueToFit = Math.max(highest, limit || defaultTop);
   // The largest power of 1024 that fits. The factor 1.024 switches early: from 1,000 MiB on, the next round mark is 1 GiB.
-  const unit = isBinary ? 1024 ** Math.floor(Math.log2(reach * 1.024) / 10) : 1;
-  const top = limit ? reach : nice(0, reach / unit, TARGET_MARK_COUNT)[1] * unit;
+  const unit = isBinary ? 1024 ** Math.floor(Math.log2(valueToFit * 1.024) / 10) : 1;
+  const top = limit ? valueToFit : nice(0, valueToFit / unit, TARGET_MARK_COUNT)[1] * unit;
   return { top, marks: ticks(0, top / unit, TARGET_MARK_COUNT).map((mark) => mark * unit) };
 }
 
@@ -73,13 +73,13 @@ interface LineChart extends Frame {
 /** A line with a band between the lowest and the highest values. It is hatched where data is missing. */
 export function lineChart({ samples, scale, warn, format, ...frame }: LineChart): Element {
   const { period, height } = frame;
-  const y = (value: number): number => Number((height * (1 - value / scale.top)).toFixed(1));
-  const path = (run: readonly Sample[], key: 'average' | 'low' | 'high'): string =>
-    run.map((sample) => `${sample.at - period.from} ${y(sample[key] ?? sample.average ?? 0)}`).join('L');
+  const toPixelY = (value: number): number => Number((height * (1 - value / scale.top)).toFixed(1));
+  const pathPoints = (run: readonly Sample[], key: 'average' | 'low' | 'high'): string =>
+    run.map((sample) => `${sample.at - period.from} ${toPixelY(sample[key] ?? sample.average ?? 0)}`).join('L');
   const runs = measuredRuns(samples);
-  const bands = runs.map((run) => `M${path(run, 'high')}L${path(run.toReversed(), 'low')}z`);
+  const bands = runs.map((run) => `M${pathPoints(run, 'high')}L${pathPoints(run.toReversed(), 'low')}z`);
   // With its round caps, `h0` shows a single point as a dot.
-  const lines = runs.map((run) => `M${path(run, 'average')}h0`);
+  const lines = runs.map((run) => `M${pathPoints(run, 'average')}h0`);
   // A missing sample is hatched halfway to each of its neighbours.
   const gaps = samples.map(({ at, average }, index) => {
     const [before, after] = [samples[index - 1]?.at ?? at, samples[index + 1]?.at ?? at];
@@ -87,10 +87,10 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
     return average === undefined && h('rect.gap', { x: axisPosition(period, (before + at) / 2), width, height });
   });
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;
-  const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: y(warn) });
+  const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: toPixelY(warn) });
   const gridLines = scale.marks.map((mark) => [
-    h('line.g', { x2: '100%', y1: y(mark), y2: y(mark) }),
-    h('text', { x: -6, y: y(mark) + 4, 'text-anchor': 'end' }, format(mark)),
+    h('line.g', { x2: '100%', y1: toPixelY(mark), y2: toPixelY(mark) }),
+    h('text', { x: -6, y: toPixelY(mark) + 4, 'text-anchor': 'end' }, format(mark)),
   ]);
   const curves = h(
     'svg',

@@ -62,7 +62,7 @@ export function urgentProblemsPart(context: ViewContext, health: Answer): Elemen
   const urgent = problems.filter(({ severity }) => severity === worst && (severity !== 'info' || context.card));
   const maxShown = context.card ? 1 : MAX_UNFOLDED_WARNINGS;
   const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, maxShown);
-  const folded = SEVERITIES.map((severity) => {
+  const foldsBySeverity = SEVERITIES.map((severity) => {
     const foldedProblems = problems.filter((problem) => problem.severity === severity && !shown.includes(problem));
     const [singular, plural] = NOUNS[severity].map((noun) => (severity === shown[0]?.severity ? `more ${noun}` : noun));
     const summary = h('summary', severityMark(severity), count(foldedProblems.length, singular ?? '', plural));
@@ -71,7 +71,7 @@ export function urgentProblemsPart(context: ViewContext, health: Answer): Elemen
       h('details.mo', { open: isReport && severity !== 'info' }, summary, problemList(context, foldedProblems))
     );
   });
-  const body = [shown.length > 0 && problemList(context, shown, true), h('div.fo', folded, acceptedList(health))];
+  const body = [shown.length > 0 && problemList(context, shown, true), h('div.fo', foldsBySeverity, acceptedList(health))];
   return context.card ? h('div', body) : findingsPart(context, health, body);
 }
 
@@ -106,46 +106,47 @@ function problemList(context: ViewContext, problems: readonly Problem[], hasPrev
 }
 
 function problemBox(
-  { id, severity, what, own: mainFindings, others }: Problem,
+  { id, severity, what, own: mainFindings, others: relatedFindings }: Problem,
   hasPreview: boolean,
   drawLine: (finding: Row) => Element,
 ): Element {
-  const faultsByObject = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
-  const listedObjects = faultsByObject.length > MAX_CLOSED_LINES ? faultsByObject.slice(0, MAX_CLOSED_LINES - 1) : faultsByObject;
-  const unlistedFaults = faultsByObject.slice(listedObjects.length).flat();
-  const overflowLine = unlistedFaults.length > 0 && mutedLine(`also ${shortList(labelsOf(unlistedFaults), 6)}`);
+  const findingsByObject = [...groupBy(mainFindings, (finding) => text(finding, 'on')).values()];
+  const objectsInClosedBox =
+    findingsByObject.length > MAX_CLOSED_LINES ? findingsByObject.slice(0, MAX_CLOSED_LINES - 1) : findingsByObject;
+  const overflowFindings = findingsByObject.slice(objectsInClosedBox.length).flat();
+  const overflowLine = overflowFindings.length > 0 && mutedLine(`also ${shortList(labelsOf(overflowFindings), 6)}`);
 
-  const othersByCheck = [...groupBy(others, (finding) => text(finding, 'check')).values()];
+  const relatedByCheck = [...groupBy(relatedFindings, (finding) => text(finding, 'check')).values()];
   const relatedLines = RELATIONS.map((relation) => {
-    const groups = othersByCheck.filter((group) => relationOf(group) === relation && text(group[0], 'what') !== what);
+    const groups = relatedByCheck.filter((group) => relationOf(group) === relation && text(group[0], 'what') !== what);
     return relatedLine(relation, groups, mainFindings);
   });
 
   // The opened box adds a line for each fault that has none of its own yet, to match the accept commands.
-  const mergedFaults = listedObjects.filter((faults) => faults.length > 1).flat();
-  const mainDetails = [h('p'), drawDetails(mainFindings, [...mergedFaults, ...unlistedFaults], drawLine)];
-  const otherDetails = othersByCheck.map((group) => [
+  const findingsSharingLine = objectsInClosedBox.filter((faults) => faults.length > 1).flat();
+  const mainDetails = [h('p'), drawDetails(mainFindings, [...findingsSharingLine, ...overflowFindings], drawLine)];
+  const relatedDetails = relatedByCheck.map((group) => [
     h('p', h('b', text(group[0], 'what')), ' ', muted(text(group[0], 'check'))),
     drawDetails(group, group, drawLine),
   ]);
   return h(
     `li.${SEVERITY_CLASSES[severity]}${hasPreview ? '.do' : ''}`,
     h('p.ti', severityMark(severity), h('b', { title: id }, what)),
-    h('div.ob', listedObjects.map(mergeFaults).map(drawLine), overflowLine),
+    h('div.ob', objectsInClosedBox.map(mergeIntoOneRow).map(drawLine), overflowLine),
     relatedLines,
     hasPreview && advicePreview(mainFindings),
-    h('details', h('summary', { 'aria-label': `${id}: what to do` }, id), h('div.op', mainDetails, otherDetails)),
+    h('details', h('summary', { 'aria-label': `${id}: what to do` }, id), h('div.op', mainDetails, relatedDetails)),
   );
 }
 
 /** Draws one check's share of an opened box: a line for each of `faults`, and the advice for all its `findings`. */
-function drawDetails(findings: readonly Row[], faults: readonly Row[], drawLine: (finding: Row) => Element): Element {
-  const lines = faults.slice(0, MAX_OPENED_LINES).map(drawLine);
-  return h('div', h('div.ob', lines), andMore(faults.length - MAX_OPENED_LINES), drawAdvice(findings));
+function drawDetails(findings: readonly Row[], findingsToList: readonly Row[], drawLine: (finding: Row) => Element): Element {
+  const lines = findingsToList.slice(0, MAX_OPENED_LINES).map(drawLine);
+  return h('div', h('div.ob', lines), andMore(findingsToList.length - MAX_OPENED_LINES), drawAdvice(findings));
 }
 
 /** Turns the faults of one object into one row. `object_evidence` covers them all. */
-function mergeFaults([first]: readonly [Row, ...Row[]]): Row {
+function mergeIntoOneRow([first]: readonly [Row, ...Row[]]): Row {
   return { ...first, evidence: text(first, 'object_evidence') ?? text(first, 'evidence') };
 }
 

@@ -55,14 +55,21 @@ export interface Cause {
 /** Failures come first, then missing privileges, then the other causes. */
 export function collectGapCauses({ Rights: _, ...replies }: Replies): readonly Cause[] {
   const answers = answersIn(replies);
-  const failed = [...groupBy(failedReplies(replies), ({ why }) => why)].map(([why, group]) => ({
+  const failedCalls = [...groupBy(failedReplies(replies), ({ why }) => why)].map(([why, group]) => ({
     names: group.map(({ name }) => name),
     why,
   }));
-  const denied = privilegeCauses(answers);
-  const isRepeated = ({ names, isByDesign }: Cause): boolean =>
-    isByDesign === true && names.length > 0 && denied.some((cause) => names.every((name) => cause.names.includes(name)));
-  return [...failed, ...problemCauses(answers), ...denied, ...otherCauses(answers).filter((cause) => !isRepeated(cause))];
+  const missingPrivileges = privilegeCauses(answers);
+  const isCoveredByPrivilege = ({ names, isByDesign }: Cause): boolean =>
+    isByDesign === true &&
+    names.length > 0 &&
+    missingPrivileges.some((cause) => names.every((name) => cause.names.includes(name)));
+  return [
+    ...failedCalls,
+    ...failedReadCauses(answers),
+    ...missingPrivileges,
+    ...otherCauses(answers).filter((cause) => !isCoveredByPrivilege(cause)),
+  ];
 }
 
 /** Names the first few things that these causes hide, each cause's first before any second. */
@@ -84,14 +91,14 @@ export function summariseUnexpectedGaps(replies: Replies): string | undefined {
  * Returns the causes of failed reads. A place is named once, under the widest problem that has it. A node that can't be
  * reached stands for all that is on it.
  */
-function problemCauses(answers: readonly Answer[]): readonly Cause[] {
+function failedReadCauses(answers: readonly Answer[]): readonly Cause[] {
   const isOnHost = (problem: Row): boolean => placesOf(problem).some(isHost);
   const widestFirst = answers
-    .flatMap(problemsOf)
+    .flatMap(listFailedReads)
     .sort((a, b) => trueFirst(isOnHost(a), isOnHost(b)) || placesOf(b).length - placesOf(a).length);
   const unreachable = widestFirst.filter(({ kind }) => kind === 'node-unreachable').flatMap(placesOf);
   const downNodes = new Set<unknown>(unreachable.filter(isHost).flatMap((place) => place.node ?? []));
-  const usedKeys = new Set<string>();
+  const alreadyNamed = new Set<string>();
   const causes: Cause[] = [];
   for (const problem of widestFirst) {
     const why = [text(problem, 'message'), text(problem, 'needs')].filter(Boolean).join(' Needs ');
@@ -100,8 +107,8 @@ function problemCauses(answers: readonly Answer[]): readonly Cause[] {
     // A problem without a place is told apart by its message.
     const names = hasPlaces ? places.flatMap((place) => nameGapAt(place, downNodes.has(place.node))) : [why];
     const keyOf = (name: string): string => `${problem['kind']} ${name}`;
-    const newNames = [...new Set(names)].filter((name) => !usedKeys.has(keyOf(name)));
-    for (const name of newNames) usedKeys.add(keyOf(name));
+    const newNames = [...new Set(names)].filter((name) => !alreadyNamed.has(keyOf(name)));
+    for (const name of newNames) alreadyNamed.add(keyOf(name));
     if (newNames.length > 0) causes.push({ names: hasPlaces ? newNames : texts(problem, 'what'), why });
   }
   return causes;
@@ -119,11 +126,11 @@ function nameGapAt(place: Where, isNodeDown: boolean): readonly string[] {
  * Returns an answer's failed reads. In the health check's `problems`, only nodes are named as places, so its other failures
  * are taken from the table `unseen`.
  */
-function problemsOf(answer: Answer): readonly Row[] {
+function listFailedReads(answer: Answer): readonly Row[] {
   const problems = items(answer['problems']).map(record);
-  const failures = rows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
-  if (failures.length === 0) return problems;
-  const placedFailures = failures.map((row) => ({
+  const checkFailures = rows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
+  if (checkFailures.length === 0) return problems;
+  const placedFailures = checkFailures.map((row) => ({
     ...row,
     message: text(row, 'why'),
     where: texts(row, 'storages').map((storage) => ({ storage })),
@@ -221,12 +228,12 @@ export function subjectsWithFailedReads({ Health: health, Rights: _, ...others }
   return Object.entries(others).flatMap(([key, reply]) => {
     if (reply === undefined) return [];
     const failures = 'error' in reply ? [{ kind: reply.kind }] : items(reply.answer['problems']).map(record);
-    return failures.some((failure) => isFailedRead(failure) && !isKnownToHealthCheck(failure)) ? subjectOf(key) : [];
+    return failures.some((failure) => countsAsFailure(failure) && !isKnownToHealthCheck(failure)) ? subjectOf(key) : [];
   });
 }
 
 /** An unreachable storage doesn't count: it may be off on purpose, which is for the health check to judge. */
-function isFailedRead({ kind, where }: Row): boolean {
+function countsAsFailure({ kind, where }: Row): boolean {
   const places = items(where).map(record);
   if (kind === 'unreachable' && places.length > 0 && places.every(({ storage }) => storage !== undefined)) return false;
   return isFailure(kind);

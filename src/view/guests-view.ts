@@ -118,21 +118,21 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
 function usageColumns(alarms: Alarms): readonly Column[] {
   return [
     ['Boot disk', (row) => formatted(row, 'boot_disk_bytes', formatBytes), 'n.xl'],
-    ...loadColumns(alarms).map(([heading, cell, kind]): Column => [heading, cell, `${kind}.xl`]),
+    ...loadColumns(alarms).map(([heading, cell, classes]): Column => [heading, cell, `${classes}.xl`]),
   ];
 }
 
 /** On a large cluster the answer covers only the first guests, and the others show "not read". */
 function addressColumns(answer: Answer | undefined): readonly Column[] {
   const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
-  const cell = (values: (row: Row) => readonly string[]) => (guest: Row) => {
+  const createCellDrawer = (values: (row: Row) => readonly string[]) => (guest: Row) => {
     const row = byVmid.get(guest['vmid']);
     if (row === undefined) return answer !== undefined && muted('not read');
     return values(row).map((value) => h('div', value));
   };
   return [
-    ['Addresses', cell((row) => texts(row, 'ip')), 'own'],
-    ['OS', cell((row) => [text(row, 'os') ?? '']), 'own'],
+    ['Addresses', createCellDrawer((row) => texts(row, 'ip')), 'own'],
+    ['OS', createCellDrawer((row) => [text(row, 'os') ?? '']), 'own'],
   ];
 }
 
@@ -172,12 +172,12 @@ function reportsOwnMemory(guest: Row): boolean {
 
 function loadColumns(alarms: Alarms): readonly Column[] {
   const level = (row: Row) => alarms('memory', row['vmid']);
-  const [, figure] = usageBarColumns('Memory', 'mem_pct', { on: isRunning, level });
-  const gauge = (row: Row): Child => {
+  const [, memoryPercentColumn] = usageBarColumns('Memory', 'mem_pct', { on: isRunning, level });
+  const memoryBarOrNote = (row: Row): Child => {
     if (reportsOwnMemory(row)) return bar(number(row, 'mem_pct'), level(row));
     return isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
   };
-  return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', gauge, 'w'], figure];
+  return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', memoryBarOrNote, 'w'], memoryPercentColumn];
 }
 
 function lockLabel(guest: Row, alarms: Alarms): Child {

@@ -89,13 +89,13 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
 /** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
 function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
   const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
-  const gapBox = { y: 11, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
+  const unreadSpan = { y: 11, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
   return h(
     'svg',
     ARIA_HIDDEN,
     grid,
     h('line.g', { x2: '100%', y1: '50%', y2: '50%' }),
-    journal['journal'] !== 'read' && h('rect.gap', gapBox),
+    journal['journal'] !== 'read' && h('rect.gap', unreadSpan),
     incidents.toSorted((a, b) => drawingOrder(a) - drawingOrder(b)).map((incident) => drawMarks(period, incident)),
   );
 }
@@ -105,8 +105,8 @@ function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly
  * its first and last, whose times aren't known.
  */
 function drawMarks(period: Period, incident: Row): Child {
-  const times = incidentTimes(incident);
-  const [first, last] = [Math.min(...times), time(incident, 'until') ?? Math.max(...times)];
+  const knownTimes = incidentTimes(incident);
+  const [first, last] = [Math.min(...knownTimes), time(incident, 'until') ?? Math.max(...knownTimes)];
   const [x1, x2] = [first, last].map((at) => axisPosition(period, at));
   const mark = (at: number): Element =>
     h(
@@ -115,6 +115,6 @@ function drawMarks(period: Period, incident: Row): Child {
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
       drawShape(incident),
     );
-  const needsDottedLine = (number(incident, 'times') ?? 1) > times.length || (times.length === 1 && last > first);
-  return [needsDottedLine && h('line', { class: `rp ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }), times.map(mark)];
+  const needsDottedLine = (number(incident, 'times') ?? 1) > knownTimes.length || (knownTimes.length === 1 && last > first);
+  return [needsDottedLine && h('line', { class: `rp ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }), knownTimes.map(mark)];
 }

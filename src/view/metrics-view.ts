@@ -108,20 +108,20 @@ export function drawMetrics(context: ViewContext, replies: Replies): readonly El
   const frame = isCustomPeriod ? undefined : (text(args, 'timeframe') ?? 'day');
   const points = rows(answer, 'points');
   const period = periodOf(points);
-  const step = (period.to - period.from) / Math.max(1, points.length - 1);
+  const secondsPerPoint = (period.to - period.from) / Math.max(1, points.length - 1);
   const periodName = frame === undefined ? 'this period' : `the last ${frame}`;
   const title = titleOf(text(subject, 'name') ?? id ?? '', periodName, seriesOf(answer));
   const scope = [filterLabels({ series: args['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `];
   const legend =
-    step > 0 &&
+    secondsPerPoint > 0 &&
     mutedLine(
-      `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`,
+      `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(secondsPerPoint)}. Band: lowest and highest value.`,
     );
   const periodLinks = frameLinks(context, FRAMES, frame, (each) => route('metrics', kind, id, each, node));
   return [
     drawHeader(context, replies, title, scope, [legend, periodLinks]),
     h('div', observationList(answer)),
-    h('div', seriesPanels(answer), step > 0 && tasksPanel(replies['Tasks'], period)),
+    h('div', seriesPanels(answer), secondsPerPoint > 0 && tasksPanel(replies['Tasks'], period)),
   ];
 }
 
@@ -168,35 +168,44 @@ function isWaiting(series: string): boolean {
 
 function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
   const [last, min = 0, max = 0] = ['last', 'min', 'max'].map((stat) => number(row, stat + unit));
-  const size = number(row, 'limit_bytes');
-  const limit = unit === '_pct' ? 100 : (size ?? number(row, 'cpus'));
-  const warnAt = number(row, 'warn_pct');
+  const capacityBytes = number(row, 'limit_bytes');
+  const fullValue = unit === '_pct' ? 100 : (capacityBytes ?? number(row, 'cpus'));
+  const warnPercent = number(row, 'warn_pct');
   const samples = points.map((point): Sample => {
     const [average, low, high] = ['', '_low', '_high'].map((suffix) => number(point, name + suffix + unit));
     return { at: time(point, 'time') ?? 0, average, low, high };
   });
   const title = SERIES_TITLES[name] ?? name;
-  const values = `${format(min)} to ${format(max)}`;
-  const shareOfSize = size ? `${percentRange(min / size, max / size)} of ${format(size)}` : values;
-  const isHostView = name === 'mem' && size !== undefined && max > size;
-  const range = isHostView
-    ? `${values}; above its ${format(size)}, this is the host's view, which includes QEMU itself`
-    : shareOfSize;
+  const absoluteRange = `${format(min)} to ${format(max)}`;
+  const usualRange = capacityBytes
+    ? `${percentRange(min / capacityBytes, max / capacityBytes)} of ${format(capacityBytes)}`
+    : absoluteRange;
+  const isHostView = name === 'mem' && capacityBytes !== undefined && max > capacityBytes;
+  const rangeText = isHostView
+    ? `${absoluteRange}; above its ${format(capacityBytes)}, this is the host's view, which includes QEMU itself`
+    : usualRange;
   const gapNote = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
   const latest = last === undefined ? 'not known' : format(last);
   return h(
     'div.pn',
-    h('p', h('span.m', title), ' ', h('b', latest), ' ', muted(range, warnAt !== undefined && ` · threshold ${warnAt}%`)),
+    h(
+      'p',
+      h('span.m', title),
+      ' ',
+      h('b', latest),
+      ' ',
+      muted(rangeText, warnPercent !== undefined && ` · threshold ${warnPercent}%`),
+    ),
     lineChart({
-      label: `${title}: now ${latest}, ${range}${gapNote}`,
+      label: `${title}: now ${latest}, ${rangeText}${gapNote}`,
       height: ['cpu', 'mem', 'memused', 'used'].includes(name) ? 120 : 72,
       period: periodOf(points),
       readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
       samples,
       scale: isWaiting(name)
         ? chooseScale(Math.max(max, MIN_WAITING_AXIS_PCT), undefined, false)
-        : chooseScale(max, limit, unit.startsWith('_bytes')),
-      warn: warnAt === undefined || !limit ? undefined : (limit * warnAt) / 100,
+        : chooseScale(max, fullValue, unit.startsWith('_bytes')),
+      warn: warnPercent === undefined || !fullValue ? undefined : (fullValue * warnPercent) / 100,
       format,
     }),
   );
@@ -216,7 +225,7 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   const tasks = rows(answer, 'tasks').filter((row) => startOf(row) >= period.from);
   const failed = tasks.filter((row) => text(row, 'state') === 'failed');
   const others = tasks.filter((row) => text(row, 'state') !== 'failed');
-  const mark = (tag: string, y: number) => (row: Row) =>
+  const tickDrawer = (tag: string, y: number) => (row: Row) =>
     h(tag, { x: axisPosition(period, startOf(row)), y, width: 3, height: 16 - y });
   const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed`;
   const words = tasks.length === 0 ? emptyMessage(answer, 'none ran') : summary;
@@ -224,7 +233,11 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
     at: startOf(row),
     words: `${taskName(row)} ${text(row, 'id') ?? ''} (${text(row, 'state')})`,
   }));
-  const marks = [h('rect.zn', { width: '100%', height: 16 }), others.map(mark('rect', 8)), failed.map(mark('rect.bad', 0))];
+  const marks = [
+    h('rect.zn', { width: '100%', height: 16 }),
+    others.map(tickDrawer('rect', 8)),
+    failed.map(tickDrawer('rect.bad', 0)),
+  ];
   return h(
     'div.pn',
     h('p', h('span.m', 'Tasks'), ' ', h('b', words)),

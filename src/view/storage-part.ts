@@ -19,12 +19,12 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
   const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(byUrgency);
-  const spaceLevel = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
+  const ownColour = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
   // Storages on one file system have the same figures, and one finding between them.
   const level = (row: Row) =>
     row['state'] === 'unwritable'
       ? 'bad'
-      : worstLevel(storages.filter((other) => other === row || sharesFileSystem(other, row)).map(spaceLevel));
+      : worstLevel(storages.filter((other) => other === row || sharesFileSystem(other, row)).map(ownColour));
   const unreadPlaces = items(answer['problems']).flatMap((problem) => items(record(problem)['where']).map(record));
   const withoutFigures = [
     ...new Set(unreadPlaces.flatMap((each) => text(each, 'storage') ?? [])),

@@ -53,8 +53,8 @@ function reportSize(): void {
 export function connectHost(pageTool: string | undefined, onResult: (result: Result) => void): Host {
   const pendingRequests = new Map<unknown, (response: Row) => void>();
   let lastId = 0;
-  let tool = pageTool;
-  let args: Row | undefined;
+  let openingTool = pageTool;
+  let openingArgs: Row | undefined;
   let canCall = false;
   /** True once the host has proved to drop a request's `_meta`. */
   let dropsMeta = false;
@@ -66,12 +66,12 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
   }
 
   /** Calls a tool, and marks the call as the card's own, so that the server attaches the data to draw. */
-  async function call({ tool: name, args: toolArgs }: Question, marksArguments: boolean): Promise<Result> {
-    const mark = { [FROM_CARD]: true };
+  async function sendToolCall({ tool: name, args: toolArgs }: Question, putsFlagInArguments: boolean): Promise<Result> {
+    const fromCardFlag = { [FROM_CARD]: true };
     const { result, error } = await request('tools/call', {
       name,
-      arguments: { ...toolArgs, ...(marksArguments && mark) },
-      _meta: mark,
+      arguments: { ...toolArgs, ...(putsFlagInArguments && fromCardFlag) },
+      _meta: fromCardFlag,
     });
     if (error === undefined) return parseToolResult(record(result));
     return { error: `The chat refused the card's call: ${record(error)['message']}`, kind: NOT_DELIVERED };
@@ -83,7 +83,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
     if (method === undefined) {
       pendingRequests.get(id)?.(data);
       pendingRequests.delete(id);
-    } else if (method === 'ui/notifications/tool-input') args = record(record(params)['arguments']);
+    } else if (method === 'ui/notifications/tool-input') openingArgs = record(record(params)['arguments']);
     else if (method === 'ui/notifications/tool-result') onResult(parseToolResult(record(params)));
     else if (method === 'ui/notifications/tool-cancelled') onResult({ cancelled: true });
     else if (method === 'ui/notifications/host-context-changed') applyTheme(record(params));
@@ -99,7 +99,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
     const { hostContext, hostCapabilities } = record(result);
     const context = record(hostContext);
     applyTheme(context);
-    tool ??= text(record(record(context['toolInfo'])['tool']), 'name');
+    openingTool ??= text(record(record(context['toolInfo'])['tool']), 'name');
     canCall = record(hostCapabilities)['serverTools'] !== undefined;
     send({ method: 'ui/notifications/initialized', params: {} });
     new ResizeObserver(reportSize).observe(document.body);
@@ -107,15 +107,16 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
 
   return {
     canCall: () => canCall,
-    opening: () => (tool === undefined || args === undefined ? undefined : { tool, args }),
+    opening: () =>
+      openingTool === undefined || openingArgs === undefined ? undefined : { tool: openingTool, args: openingArgs },
     async call(question) {
-      const markedArguments = dropsMeta;
-      const first = await call(question, markedArguments);
-      if (markedArguments || !('lines' in first)) return first;
+      const isFlagInArguments = dropsMeta;
+      const firstResult = await sendToolCall(question, isFlagInArguments);
+      if (isFlagInArguments || !('lines' in firstResult)) return firstResult;
       // Only text came back, so the host may have dropped the mark in `_meta`. Retry with it among the arguments.
-      const second = await call(question, true);
-      dropsMeta ||= 'answer' in second;
-      return 'answer' in second ? second : first;
+      const retryResult = await sendToolCall(question, true);
+      dropsMeta ||= 'answer' in retryResult;
+      return 'answer' in retryResult ? retryResult : firstResult;
     },
   };
 }

@@ -13,7 +13,7 @@ const DATA_DROPPED: Failure = { error: "The chat didn't pass on the data.", kind
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
 export function runCard(tool: string | undefined): void {
-  let result: Result | undefined;
+  let openingResult: Result | undefined;
   let route = ANSWER_ROUTE;
   let cluster = '';
   let notice = '';
@@ -34,7 +34,7 @@ export function runCard(tool: string | undefined): void {
   }
 
   function showResult(latest: Result): void {
-    result = latest;
+    openingResult = latest;
     if ('answer' in latest) cluster ||= clusterNameInReply(latest);
     draw();
   }
@@ -46,10 +46,10 @@ export function runCard(tool: string | undefined): void {
   /** A failure never replaces an answer, whether that is data or text, and is returned instead. */
   async function repeatOpeningCall(question: Question): Promise<Failure | undefined> {
     const latest = await host.call(question);
-    const hasAnswer = result !== undefined && ('answer' in result || 'lines' in result);
-    if ('answer' in latest || !hasAnswer) showResult(latest);
+    const showsDataOrText = openingResult !== undefined && ('answer' in openingResult || 'lines' in openingResult);
+    if ('answer' in latest || !showsDataOrText) showResult(latest);
     else if ('error' in latest) return latest;
-    else if (result !== undefined && 'answer' in result) return DATA_DROPPED;
+    else if (openingResult !== undefined && 'answer' in openingResult) return DATA_DROPPED;
     return undefined;
   }
 
@@ -65,13 +65,16 @@ export function runCard(tool: string | undefined): void {
 
   function footer(hasFailed: boolean): Child {
     const button = h('button', { type: 'button', 'data-again': true }, hasFailed ? 'Try again' : 'Refresh');
-    return result !== undefined && h('footer', h('p.m', { role: 'status' }, notice), canRefresh() && button);
+    return openingResult !== undefined && h('footer', h('p.m', { role: 'status' }, notice), canRefresh() && button);
   }
 
   function draw(): void {
     const context: ViewContext = { cluster, card: true, live: host.canCall() };
     if (route === ANSWER_ROUTE) {
-      paint(drawCard(context, result, notice === REFRESHING), footer(result === undefined || !('answer' in result)));
+      paint(
+        drawCard(context, openingResult, notice === REFRESHING),
+        footer(openingResult === undefined || !('answer' in openingResult)),
+      );
       return;
     }
     const view = viewAt(route);
