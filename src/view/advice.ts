@@ -34,8 +34,8 @@ export function drawAdvice(findings: readonly Row[]): Element {
 }
 
 /**
- * Draws a heading, and each distinct variant of the advice under it, up to `most`. With `namesObjects`, a variant that
- * applies to only some of the findings names their objects.
+ * Draws a heading, and each distinct variant of the advice under it. With `namesObjects`, a variant that applies to only
+ * some of the findings names their objects.
  */
 function adviceEntry(
   heading: string,
@@ -47,6 +47,7 @@ function adviceEntry(
     const element = draw(finding);
     return element === undefined ? [] : [{ finding, element }];
   });
+  // Findings share a variant if their advice is drawn exactly alike.
   const variants = [...groupBy(drawn, ({ element }) => JSON.stringify(element)).values()];
   if (variants.length === 0) return undefined;
   const shown = variants.slice(0, maxVariants).map((group) => {
@@ -72,6 +73,7 @@ function drawToolCall(finding: Row): Element | undefined {
   return next === undefined ? undefined : h('p', `Ask it to call ${next}`);
 }
 
+/** The button starts hidden, because it doesn't work in a saved report. A live page's script reveals it. */
 export function copyableCommand(command: string): Element {
   return h('p.cm', h('code', command), h('button', { type: 'button', hidden: true, 'data-copy': command }, 'Copy'));
 }

@@ -38,6 +38,8 @@ export function createAlarmLookup(health: Answer | undefined): Alarms {
   for (const row of rows(health, 'details')) {
     const gauge = text(row, 'gauge');
     const objects = [text(row, 'on'), ...texts(row, 'vmids')];
+    // File each finding under all three forms of question: about the whole object, about one figure, and about that figure
+    // of one part.
     const keys = objects.flatMap((on) => [keyOf('any', on), keyOf(gauge, on), keyOf(gauge, on, text(row, 'fault'))]);
     for (const key of keys) levelByKey.set(key, worstLevel([levelByKey.get(key), LEVELS.get(row['severity'])]));
   }

@@ -75,6 +75,7 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
   return partOrPlaceholder(context, 'Backups', reply, (answer) => {
     const checkedGuests = rows(answer, 'guests');
     const checkedVmids = new Set(checkedGuests.map((row) => row['vmid']));
+    // A cursor means that the answer stopped before the last guest.
     const uncheckedGuests =
       answer['cursor'] === undefined ? [] : rows(answerOf(guestList), 'guests').filter((row) => !checkedVmids.has(row['vmid']));
     const guests = [...checkedGuests, ...uncheckedGuests];
@@ -82,7 +83,10 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
   });
 }
 
-/** The colour of a guest's marks. If there is no job at all, the finding is the cluster's. */
+/**
+ * Returns the colour of a guest's cell. A guest that may lack a backup also takes the colour of a cluster-wide finding, such
+ * as that there is no backup job at all.
+ */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
   // Overdue, none found, can't be seen, or in no job.
   const mayLackBackup = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
@@ -93,6 +97,7 @@ export function hasTooManyToLabel(guests: readonly Row[]): boolean {
   return guests.length > MAX_LABELLED_GUESTS;
 }
 
+/** Draws a legend (`key`), and then for each node either a labelled cell (`c`) per guest, or a block (`bk`) of tiny squares. */
 export function backupMap(context: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
   const byNode = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
@@ -144,6 +149,7 @@ function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], a
       h('path', { class: classes, d: group.map(squarePath).join('') }),
     ),
   );
+  // Count the guests that are overdue, have no backup, or are in no job.
   const withoutFreshBackup = squares.filter(({ kind }) => kind === 's' || kind === 'x' || kind === 'nj').length;
   const badge = areAllUnknown ? '?' : withoutFreshBackup;
   const label = [drawing, node, ' ', badge !== 0 && h('b', badge)];
@@ -156,6 +162,7 @@ interface Square {
   readonly level: Level;
 }
 
+/** A square is either hatched (`pu`) or filled with its alarm's colour (`mk`). */
 function squareClasses({ kind, level }: Square): string {
   const isHatched = kind === 'u' && level === undefined;
   return `${isHatched ? 'pu' : 'mk'} ${kind} ${level ?? ''}`;

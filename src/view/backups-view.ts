@@ -75,9 +75,17 @@ export function sourceNote(guests: readonly Row[]): Child {
   return guests.some(isByLogs) && footnote('Task logs show that a backup was made, not that it still exists.');
 }
 
-/** The `days` column has a character per day. This maps each to its CSS class, which `LEGEND` explains. */
+/**
+ * The `days` column has a character per day, oldest first. This maps each character to a CSS class:
+ * - `b` (backed up that day) to `b`
+ * - `f` (an earlier backup is still fresh) to `k`
+ * - `o` (too old) to `s`
+ * - `n` (none found) to `x`
+ * - `?` (not known) to `u`
+ */
 const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
 
+/** Each CSS class of a day's cell, with its explanation. */
 const LEGEND = [
   ['b', 'backed up that day'],
   ['k', 'earlier one still fresh'],
@@ -86,17 +94,17 @@ const LEGEND = [
   ['u', 'not known'],
 ] as const;
 
-/** The marks that need data from a backup server. */
+/** Like `LEGEND`, for the symbols that need data from a backup server. */
 const SERVER_LEGEND = [
   ['b.vok', 'verified'],
   ['vno', 'failed verification'],
   ['b.cp', 'in two places'],
 ] as const;
 
-/** Maps the characters in the `days_verified` column that are drawn to their CSS classes. */
+/** Maps the characters of the `days_verified` column, `v` for verified and `x` for failed, to CSS classes. */
 const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
 
-/** For each CSS class that takes the colour of a guest's alarm, the column and the character that it is drawn for. */
+/** For the legend's entries that can be red or amber: how to find the guests that have such a day. */
 const COLUMN_AND_LETTER_BY_CLASS: Readonly<Record<string, readonly string[]>> = {
   s: ['days', 'o'],
   x: ['days', 'n'],
@@ -128,6 +136,7 @@ function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Al
   return [drawLegend(guests, alarms), h('table.t.hm', headings, sections)];
 }
 
+/** Each entry's sample takes the worst colour among the guests that have such a day. */
 function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
   const drawEntry = ([cssClass, words]: readonly [string, string]): Element => {
     const [column = '', letter = ''] = COLUMN_AND_LETTER_BY_CLASS[cssClass] ?? [];
@@ -201,7 +210,10 @@ function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): numb
   return oldOrNone === 0 && letters.includes('?') ? undefined : oldOrNone;
 }
 
-/** Draws one day of a node: hatched if unknown, and darker the larger the share of affected guests. */
+/**
+ * Draws one day of a node: hatched (`u`) if unknown, fresh (`k`) if no guest is affected, and otherwise in one of three
+ * shades, `h1` to `h3`, by the share of affected guests.
+ */
 function heatCell(affected: number | undefined, guestCount: number): Element {
   if (affected === undefined) return h('i.u');
   if (affected === 0) return h('i.k');
@@ -230,7 +242,10 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
   });
 }
 
-/** Draws a job's name above its schedule and target. Those are left out if the name is made of them, for lack of a comment. */
+/**
+ * Draws a job's name above its schedule and target. A job without a comment can be named after those, and then they aren't
+ * repeated.
+ */
 function jobLabel(job: Row): Child {
   const isScheduleMissingFromName = job['comment'] !== undefined || job['name'] === job['id'];
   const when = `${text(job, 'schedule') ?? 'unscheduled'} to ${text(job, 'storage') ?? '?'}`;

@@ -50,6 +50,7 @@ export function chooseScale(highest: number, limit: number | undefined, isBinary
   const valueToFit = Math.max(highest, limit || defaultTop);
   // The largest power of 1024 that fits. The factor 1.024 switches early: from 1,000 MiB on, the next round mark is 1 GiB.
   const unit = isBinary ? 1024 ** Math.floor(Math.log2(valueToFit * 1.024) / 10) : 1;
+  // `nice` widens a range to round values, and returns its start and end.
   const top = limit ? valueToFit : nice(0, valueToFit / unit, TARGET_MARK_COUNT)[1] * unit;
   return { top, marks: ticks(0, top / unit, TARGET_MARK_COUNT).map((mark) => mark * unit) };
 }
@@ -76,6 +77,7 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   const toPixelY = (value: number): number => Number((height * (1 - value / scale.top)).toFixed(1));
   const pathPoints = (run: readonly Sample[], key: 'average' | 'low' | 'high'): string =>
     run.map((sample) => `${sample.at - period.from} ${toPixelY(sample[key] ?? sample.average ?? 0)}`).join('L');
+  // Build the SVG paths. A band's outline runs along the highest values, and back along the lowest.
   const runs = measuredRuns(samples);
   const bands = runs.map((run) => `M${pathPoints(run, 'high')}L${pathPoints(run.toReversed(), 'low')}z`);
   // With its round caps, `h0` shows a single point as a dot.
@@ -86,6 +88,7 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
     const width = axisPosition(period, period.from + (after - before) / 2);
     return average === undefined && h('rect.gap', { x: axisPosition(period, (before + at) / 2), width, height });
   });
+  // Within the curves, x is in seconds since the period began, and the browser stretches that to the chart's width.
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;
   const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: toPixelY(warn) });
   const gridLines = scale.marks.map((mark) => [

@@ -1,4 +1,7 @@
-/** Draws the problems of a health check. Each gets a box with a line for each object, which opens to show the advice. */
+/**
+ * Draws the problems of a health check. A problem is one check's findings (the main ones), together with related findings of
+ * other checks. Each problem gets a box with a line for each object, which opens to show the advice.
+ */
 
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
@@ -52,8 +55,11 @@ export function severityCounts(health: Answer | undefined): Element {
 }
 
 /**
- * Lists the most urgent problems, and folds the others by severity. Critical ones are never folded, nor are warnings in a
- * report.
+ * Lists the problems of the worst severity, and folds the others by severity. How many stay unfolded depends on that
+ * severity:
+ * - critical: all
+ * - warning: all in a report, a few on the live page, and one in a chat card
+ * - info: one in a chat card, and otherwise none
  */
 export function urgentProblemsPart(context: ViewContext, health: Answer): Element {
   const problems = problemsOf(health);
@@ -89,7 +95,7 @@ function findingsPart(context: ViewContext, health: Answer, body: Child): Elemen
   if (worst === 'critical') return part(context, 'Do first', count(length, 'critical finding'), body);
   if (worst === 'warning') return part(context, 'This week', `${count(length, 'warning')}, nothing critical${caveat}`, body);
   const verdict = record(health['verdict']);
-  // An outage can hide what the checks would have found.
+  // Even without alarms, say "nothing to act on" only after an all-clear, because an outage can hide findings.
   return part(context, 'Findings', verdict['all_clear'] === true ? `nothing to act on${caveat}` : text(verdict, 'says'), body);
 }
 
@@ -105,6 +111,10 @@ function problemList(context: ViewContext, problems: readonly Problem[], hasPrev
   );
 }
 
+/**
+ * Draws a problem's box. Closed, it shows the title (`ti`), the first few objects (`ob`) and the names of the related
+ * findings. Opened (`op`), it adds the remaining findings and each check's advice.
+ */
 function problemBox(
   { id, severity, what, own: mainFindings, others: relatedFindings }: Problem,
   hasPreview: boolean,
@@ -122,7 +132,7 @@ function problemBox(
     return relatedLine(relation, groups, mainFindings);
   });
 
-  // The opened box adds a line for each fault that has none of its own yet, to match the accept commands.
+  // The opened box gives a line to each finding that had none of its own, because each has its own accept command.
   const findingsSharingLine = objectsInClosedBox.filter((faults) => faults.length > 1).flat();
   const mainDetails = [h('p'), drawDetails(mainFindings, [...findingsSharingLine, ...overflowFindings], drawLine)];
   const relatedDetails = relatedByCheck.map((group) => [
@@ -139,13 +149,13 @@ function problemBox(
   );
 }
 
-/** Draws one check's share of an opened box: a line for each of `faults`, and the advice for all its `findings`. */
+/** Draws one check's share of an opened box: a line for each of `findingsToList`, and the advice for all its `findings`. */
 function drawDetails(findings: readonly Row[], findingsToList: readonly Row[], drawLine: (finding: Row) => Element): Element {
   const lines = findingsToList.slice(0, MAX_OPENED_LINES).map(drawLine);
   return h('div', h('div.ob', lines), andMore(findingsToList.length - MAX_OPENED_LINES), drawAdvice(findings));
 }
 
-/** Turns the faults of one object into one row. `object_evidence` covers them all. */
+/** Merges the findings of one object. Each has an `object_evidence` that covers them all, so the first will do. */
 function mergeIntoOneRow([first]: readonly [Row, ...Row[]]): Row {
   return { ...first, evidence: text(first, 'object_evidence') ?? text(first, 'evidence') };
 }

@@ -1,7 +1,10 @@
 /**
- * Gathers the gaps in a view's answers, with one entry for each cause. An answer lists failed reads under `problems`, and
- * missing privileges under `hidden`. The health check adds a table, `unseen`, of the data that its checks lacked.
- *
+ * Gathers the gaps in a view's answers, with one entry for each cause. Answers list their gaps under these keys:
+ * - `problems`: failed reads, each with its places (nodes, storages, guests or backup servers)
+ * - `hidden`: missing privileges
+ * - `coverage_why`: any other reason
+ * - `unseen`: only in the health check, a table of the data that its checks lacked. A row has a `kind` if a read failed, a
+ *   `privilege` if one is missing, and otherwise neither.
  * The reply named `Rights` is not counted: it only supplies the commands that grant privileges, so its gaps hide nothing.
  */
 
@@ -88,8 +91,8 @@ export function summariseUnexpectedGaps(replies: Replies): string | undefined {
 }
 
 /**
- * Returns the causes of failed reads. A place is named once, under the widest problem that has it. A node that can't be
- * reached stands for all that is on it.
+ * Returns the causes of failed reads. Reads of whole hosts go first, and then those with the most places. Each read names
+ * only the places that no earlier read of its kind has named, and is dropped if none is left.
  */
 function failedReadCauses(answers: readonly Answer[]): readonly Cause[] {
   const isOnHost = (problem: Row): boolean => placesOf(problem).some(isHost);
@@ -154,7 +157,7 @@ function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
   const checkGaps = answers.flatMap((answer) => rows(answer, 'unseen')).filter(({ privilege }) => privilege !== undefined);
   const hidden = answers.flatMap((answer) => items(answer['hidden']).map(record));
   return [...groupBy([...checkGaps, ...hidden], ({ privilege }) => privilege)].map(([privilege, group]) => {
-    // Each tool has its own name for the same data, so the health check's is enough.
+    // Prefer the health check's names, because other tools name the same data differently. Only its `what` is a list.
     const fromChecks = group.flatMap((row) => texts(row, 'what'));
     const names = fromChecks.length > 0 ? fromChecks : group.flatMap((row) => text(row, 'what') ?? []);
     const paths = [...new Set(group.flatMap((row) => texts(row, 'paths')))].sort(byName);
@@ -177,7 +180,7 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
     const why = text(answer, 'coverage_why');
     if (why === undefined || rows(answer, 'unseen').length > 0) return [];
     const isByDesign = answer['by_design'] === true;
-    // A timeline has a clause for each node, and its lanes show the same.
+    // Only a timeline has a `period`. Give its gap a short name, because its reason has a clause for each node.
     return { names: isByDesign && 'period' in answer ? ['parts of this period'] : [], why, isByDesign };
   });
   return [...groupBy([...fromChecks, ...fromOtherTools], ({ why }) => why).values()].map(([first]) => first);
@@ -194,7 +197,7 @@ export function placesWithGaps({ Rights: _, ...replies }: Replies): readonly Whe
 /** Names each place and answer that is missing, in words that stay the same for as long as it is. */
 export function stableGapNames(replies: Replies): readonly string[] {
   const places = placesWithGaps(replies);
-  // A list that is cut short should name the nodes and servers, not what is on them.
+  // Put the nodes and servers first, so that they survive if the list is cut short.
   const hosts = places.filter(isHost);
   const others = [...namesOf(places), ...failedReplies(replies).map(({ name }) => name)];
   return [...new Set([...namesOf(hosts).toSorted(byName), ...others.sort(byName)])];

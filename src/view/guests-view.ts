@@ -95,6 +95,7 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
       health === undefined && placeholderPart(context, 'Findings', replies['Health']),
       hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
       links(context, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
+      /** Offer a link to each node if the list is cut short, or if only some guests' addresses were read. */
       (isCut || addresses?.['cursor'] !== undefined) && h('p.tf', nodeLinks),
       table(
         [
@@ -115,6 +116,7 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   ];
 }
 
+/** The class `xl` shows these columns only on wide screens. */
 function usageColumns(alarms: Alarms): readonly Column[] {
   return [
     ['Boot disk', (row) => formatted(row, 'boot_disk_bytes', formatBytes), 'n.xl'],
@@ -170,6 +172,10 @@ function reportsOwnMemory(guest: Row): boolean {
   return isRunning(guest) && guest['mem_from_host'] !== true;
 }
 
+/**
+ * Returns a bar and a percentage each for CPU and memory. The memory bar gives way to a note if only the host's figure is
+ * known.
+ */
 function loadColumns(alarms: Alarms): readonly Column[] {
   const level = (row: Row) => alarms('memory', row['vmid']);
   const [, memoryPercentColumn] = usageBarColumns('Memory', 'mem_pct', { on: isRunning, level });
@@ -180,6 +186,7 @@ function loadColumns(alarms: Alarms): readonly Column[] {
   return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', memoryBarOrNote, 'w'], memoryPercentColumn];
 }
 
+/** A lock counts as stale if the health check has an alarm about it. */
 function lockLabel(guest: Row, alarms: Alarms): Child {
   const lock = text(guest, 'lock');
   const level = alarms('lock', guest['vmid']);

@@ -20,7 +20,7 @@ export function drawHeader(
   return h('header', clusterAndTimeLine(context, replies, prefix), h('h1', title), belowTitle, gapLines(replies));
 }
 
-/** A card's header, with the answer's first line as its title. */
+/** A card's header. The answer's summary begins with its headline, which becomes the title; the remainder goes below. */
 export function answerHeader(context: ViewContext, answer: Answer, prefix: Child): Element {
   const summary = text(answer, 'summary') ?? '';
   const title = text(answer, 'headline') ?? summary;
@@ -44,6 +44,8 @@ function gapLines(replies: Replies): Child {
   const expectedGaps = causes.filter(({ isByDesign }) => isByDesign === true);
   const unexpectedGaps = causes.filter((cause) => !expectedGaps.includes(cause));
   const grants = answersIn(replies).flatMap((answer) => rows(answer, 'grants'));
+  // Draws one line. `grantKind` picks its commands: for the privileges that a token needs (`core`), or for the `optional`
+  // ones.
   const line = (tag: string, label: Child, gaps: readonly Cause[], grantKind: string): Child => {
     const offered = grants.filter((grant) => grant['kind'] === grantKind);
     const byArea = groupBy(offered, (grant) => `${text(grant, 'gives_access_to')} ${text(grant, 'risk')}`);

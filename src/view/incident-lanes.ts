@@ -44,7 +44,10 @@ function shapeName(row: Row): string {
   return isReboot(row) ? 'reboot' : (text(row, 'severity') ?? 'info');
 }
 
-/** Red is for serious errors. Only incidents have the `serious` column, so an event's severity alone decides. */
+/**
+ * An error is red (`bad`), unless it is an incident that isn't `serious`. That is amber (`warn`), like a warning. Single
+ * events have no `serious` column.
+ */
 function colourClass({ severity, serious }: Row): string {
   if (severity === 'error' && (serious === undefined || serious === true)) return 'bad';
   return severity === 'error' || severity === 'warning' ? 'warn' : '';
@@ -68,7 +71,7 @@ export function incidentTimes(incident: Row): readonly number[] {
 export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): Child {
   const period = { from: time(record(answer['period']), 'from') ?? 0, to: time(record(answer['period']), 'to') ?? 0 };
   const journalByNode = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
-  // Only the node that rebooted gets the flag.
+  // Put an incident in the lane of each node that it involves, but a reboot only in that of the node that rebooted.
   const incidentsOnNodes = rows(answer, 'incidents').flatMap((row) =>
     (isReboot(row) ? [text(row, 'node') ?? ''] : incidentNodes(row)).map((node) => ({ node, row })),
   );
@@ -89,6 +92,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
 /** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
 function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly Row[]): Element {
   const drawingOrder = (incident: Row): number => Object.keys(SHAPES).indexOf(shapeName(incident));
+  // The hatching runs from the period's start to where the journal was read from, or to the end if none of it was.
   const unreadSpan = { y: 11, height: 6, width: axisPosition(period, time(journal, 'journal_from') ?? period.to) };
   return h(
     'svg',
@@ -115,6 +119,7 @@ function drawMarks(period: Period, incident: Row): Child {
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
       drawShape(incident),
     );
+  // The column `times` says how often the incident occurred.
   const needsDottedLine = (number(incident, 'times') ?? 1) > knownTimes.length || (knownTimes.length === 1 && last > first);
   return [needsDottedLine && h('line', { class: `rp ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }), knownTimes.map(mark)];
 }

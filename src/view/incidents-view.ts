@@ -90,8 +90,8 @@ export function drawIncidents(
     ];
   const scope = node !== undefined && [link(context, route('incidents', frame), '‹ All nodes'), ' · '];
   const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
-  // Show only the period's notes. The answer's other notes give the period on the nodes' clock, in a form that `since=`
-  // takes as UTC.
+  // Show only the notes under `period`. The answer's general notes give times on the nodes' clock, which would be taken for
+  // UTC if the reader pasted them into `since=`.
   const notes = drawNotes(record(answer['period']));
   return [
     drawHeader(context, replies, title, scope, periodLinks),
@@ -114,8 +114,8 @@ export function guestIncidents(context: ViewContext, reply: Replies[string], gue
 }
 
 /**
- * Draws the chat card. A search of the journal and a later page have events but no incidents. A full timeline's notes are
- * left out, because they are about the text answer, which has fewer events.
+ * Draws the chat card. A full timeline, which has a `period`, is drawn with its incidents. Its notes are left out, because
+ * they describe the shorter text answer. A search of the journal or a later page has only events, and is drawn as a list.
  */
 export function incidentsCard(context: ViewContext, answer: Answer): Child {
   const hasIncidents = answer['period'] !== undefined;

@@ -27,8 +27,8 @@ import { type Child, type Element, h } from './tree.ts';
 
 const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
 /**
- * How far back to list tasks: as far as a time frame reaches before release 9, where each has 70 points. Longer ones show no tasks,
- * because clusters don't keep them that long.
+ * How far back to list tasks, for each time frame. Each covers the 70 points that its chart has before Proxmox VE 9. Longer
+ * frames show no tasks, because clusters don't keep them that long.
  */
 const TASKS_SINCE: Readonly<Record<string, string>> = { hour: '72m', day: '36h', week: '9d' };
 
@@ -80,6 +80,7 @@ interface Series {
   readonly unit: string;
 }
 
+/** Collects the series from the answer's four tables, of which each has its own column suffix and format. */
 function seriesOf(answer: Answer | undefined): readonly Series[] {
   const plain = (value: number): string => String(Math.round(value * 10) / 10);
   const units = [
@@ -169,6 +170,7 @@ function isWaiting(series: string): boolean {
 function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
   const [last, min = 0, max = 0] = ['last', 'min', 'max'].map((stat) => number(row, stat + unit));
   const capacityBytes = number(row, 'limit_bytes');
+  // The value that counts as full: 100 for a percentage, the capacity for a size, and the number of CPUs for the load.
   const fullValue = unit === '_pct' ? 100 : (capacityBytes ?? number(row, 'cpus'));
   const warnPercent = number(row, 'warn_pct');
   const samples = points.map((point): Sample => {
@@ -225,6 +227,8 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
   const tasks = rows(answer, 'tasks').filter((row) => startOf(row) >= period.from);
   const failed = tasks.filter((row) => text(row, 'state') === 'failed');
   const others = tasks.filter((row) => text(row, 'state') !== 'failed');
+  // Returns a function that draws a task as a tick from `y` down to the bottom of the 16-pixel strip. Failed tasks get the
+  // full height.
   const tickDrawer = (tag: string, y: number) => (row: Row) =>
     h(tag, { x: axisPosition(period, startOf(row)), y, width: 3, height: 16 - y });
   const summary = `${failed.length} of ${tasks.length}${answer['coverage'] === 'complete' ? '' : ' visible'} failed`;

@@ -19,8 +19,9 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
   const storages = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(byUrgency);
+  // A finding can name a storage with its node or without.
   const ownColour = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
-  // Storages on one file system have the same figures, and one finding between them.
+  // Storages on one file system get only one finding between them, so each takes the worst colour of the group.
   const level = (row: Row) =>
     row['state'] === 'unwritable'
       ? 'bad'
@@ -74,6 +75,7 @@ function freeText(row: Row): string {
   return free === undefined ? '–' : formatBytes(free);
 }
 
+/** Equal figures on the same host are taken to mean the same file system. */
 function sharesFileSystem(a: Row, b: Row): boolean {
   return ['node', 'server', 'total_bytes', 'free_bytes'].every((key) => a[key] === b[key]);
 }

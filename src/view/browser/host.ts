@@ -65,7 +65,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
     return new Promise((resolve) => pendingRequests.set(lastId, resolve));
   }
 
-  /** Calls a tool, and marks the call as the card's own, so that the server attaches the data to draw. */
+  /** Calls a tool with the flag `FROM_CARD`, which makes the server attach the data to draw. */
   async function sendToolCall({ tool: name, args: toolArgs }: Question, putsFlagInArguments: boolean): Promise<Result> {
     const fromCardFlag = { [FROM_CARD]: true };
     const { result, error } = await request('tools/call', {
@@ -80,6 +80,7 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
   addEventListener('message', ({ source, data }) => {
     if (source !== parent) return;
     const { id, method, params } = record(data);
+    // A message without a method is the response to one of our requests.
     if (method === undefined) {
       pendingRequests.get(id)?.(data);
       pendingRequests.delete(id);
@@ -113,7 +114,8 @@ export function connectHost(pageTool: string | undefined, onResult: (result: Res
       const isFlagInArguments = dropsMeta;
       const firstResult = await sendToolCall(question, isFlagInArguments);
       if (isFlagInArguments || !('lines' in firstResult)) return firstResult;
-      // Only text came back, so the host may have dropped the mark in `_meta`. Retry with it among the arguments.
+      // Only text (`lines`) came back, so the host may have dropped the flag in `_meta`. Retry with it among the arguments,
+      // and if that brings data, do so from now on.
       const retryResult = await sendToolCall(question, true);
       dropsMeta ||= 'answer' in retryResult;
       return 'answer' in retryResult ? retryResult : firstResult;

@@ -13,9 +13,12 @@ const DATA_DROPPED: Failure = { error: "The chat didn't pass on the data.", kind
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
 export function runCard(tool: string | undefined): void {
+  // The result of the call that opened the card. It has data to draw (`answer`), only text (`lines`), or an `error`, or was
+  // cancelled.
   let openingResult: Result | undefined;
   let route = ANSWER_ROUTE;
   let cluster = '';
+  // The footer's text. It also tells whether a refresh is running, by being `REFRESHING`.
   let notice = '';
 
   const host = connectHost(tool, (outcome) => {
@@ -43,7 +46,10 @@ export function runCard(tool: string | undefined): void {
     return host.canCall() && (route !== ANSWER_ROUTE || host.opening() !== undefined);
   }
 
-  /** A failure never replaces an answer, whether that is data or text, and is returned instead. */
+  /**
+   * Repeats the call, and shows its result if that has data, or if the card has neither data nor text yet. Otherwise the
+   * card stays as it is, and this returns why: the call's error, or `DATA_DROPPED` if the call had brought data before.
+   */
   async function repeatOpeningCall(question: Question): Promise<Failure | undefined> {
     const latest = await host.call(question);
     const showsDataOrText = openingResult !== undefined && ('answer' in openingResult || 'lines' in openingResult);

@@ -35,6 +35,7 @@ export function runPage(configured: string): void {
     draw();
   }
 
+  /** A click on a link to the current view refreshes it. Other links are handled by `hashchange`. */
   onClick('a', (link) => {
     if (routeOf(link) === route()) void refresh();
   });
