@@ -44,6 +44,7 @@ export function thisInstallation(): Installation {
 
 /**
  * Works out how the user can run this program again with the same settings, for the commands that messages suggest.
+ *
  * @param argv the arguments of this run
  */
 export function invocationOf(installation: Installation, argv: readonly string[]): Invocation {

@@ -13,9 +13,10 @@ import { TOOL_INDEX } from './tool-index.ts';
 /**
  * Returns what an answer needs to know before it suggests a call:
  * - `names`: the tools that it must not suggest
- * - `everywhere`: set with the preset for small models
+ * - `everywhere`: whether it must not even mention them, because a small model tries any tool that it sees named
  * - `settings`: for each optional tool among them, the setting that would enable it
  * - `scopes`: for each tool that needs one, its `cluster=` argument
+ *
  * @param runtime as limited to the caller
  * @param cluster the one that is answering, if any
  */

@@ -5,6 +5,7 @@
  * - `coverage_why`: any other reason
  * - `unseen`: only in the health check, a table of the data that its checks lacked. A row has a `kind` if a read failed, a
  *   `privilege` if one is missing, and otherwise neither.
+ *
  * The reply named `Rights` is not counted: it only supplies the commands that grant privileges, so its gaps hide nothing.
  */
 

@@ -7,8 +7,13 @@ import type { Dialog } from './dialog.ts';
 import { setVariables } from './env-file-text.ts';
 import { offerToolsets } from './offer-toolsets.ts';
 import { restrictToOwner } from './protect-file.ts';
-import type { SettingsFile } from './settings-file.ts';
-import { preservedVariables, readSettingsFile, usesOnlySavedHosts, variableChangesFor } from './settings-file.ts';
+import {
+  preservedVariables,
+  readSettingsFile,
+  type SettingsFile,
+  usesOnlySavedHosts,
+  variableChangesFor,
+} from './settings-file.ts';
 import type { ConnectionTestResult } from './verify.ts';
 
 const NEW_FILE_HEADER = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';

@@ -33,6 +33,7 @@ export function isAwayLongerThanUsual(finding: CurrentFinding, { told: savedKeys
 /**
  * Returns the keys to save for the storages that are away as usual. A storage gets its key only in the run that sees it go,
  * and keeps it from then on.
+ *
  * @param earlierVersions maps today's findings to the same ones in the earlier report
  */
 export function listUsualStorageAbsences(

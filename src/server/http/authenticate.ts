@@ -26,7 +26,7 @@ const MAX_TOKEN_CHARS = 512;
 const PROXY_NAME = /^[\w.@+:\\/-]{1,128}$/;
 
 /** Everything that decides who gets in. */
-export interface Gate {
+export interface AuthPolicy {
   readonly mode: AuthMode;
   readonly file: AuthFile | undefined;
   readonly oauth: OAuth | undefined;
@@ -34,7 +34,7 @@ export interface Gate {
 }
 
 /** Identifies the caller of a request, or returns the reason for refusing it. */
-export async function authenticate(request: IncomingMessage, policy: Gate): Promise<Authentication> {
+export async function authenticate(request: IncomingMessage, policy: AuthPolicy): Promise<Authentication> {
   const { mode, file, limits } = policy;
   switch (mode.kind) {
     case 'none':
@@ -61,7 +61,7 @@ export async function authenticate(request: IncomingMessage, policy: Gate): Prom
 }
 
 /** Accepts a bearer token whose hash is in the callers file, or else a token from the identity provider. */
-async function authenticateByToken(request: IncomingMessage, policy: Gate): Promise<Authentication> {
+async function authenticateByToken(request: IncomingMessage, policy: AuthPolicy): Promise<Authentication> {
   const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1];
   if (token === undefined) return refuseUnidentified(policy, 'A bearer token is required.');
   const hasValidLength = token.length >= MIN_TOKEN_CHARS && token.length <= MAX_TOKEN_CHARS;
@@ -108,7 +108,7 @@ function expiredDetail({ caller }: RegisteredCaller): string {
   return `the entry "${caller.name}" of the callers file has expired`;
 }
 
-function admitUnlessExpired(registered: RegisteredCaller, policy: Gate): Authentication {
+function admitUnlessExpired(registered: RegisteredCaller, policy: AuthPolicy): Authentication {
   if (isExpired(registered)) return refuseToken(policy, 'expired', expiredDetail(registered));
   const { limits } = policy;
   return {
@@ -122,16 +122,16 @@ function admitUnlessExpired(registered: RegisteredCaller, policy: Gate): Authent
   };
 }
 
-function unauthorized({ oauth }: Gate, message: string, error: readonly string[] = []): Refusal {
+function unauthorized({ oauth }: AuthPolicy, message: string, error: readonly string[] = []): Refusal {
   const challenge = ['Bearer realm="mcp-proxmox"', ...error, ...(oauth === undefined ? [] : [oauth.challenge])];
   return { status: 401, reason: 'unauthenticated', message, headers: { 'www-authenticate': challenge.join(', ') } };
 }
 
-function refuseUnidentified(policy: Gate, message: string): Authentication {
+function refuseUnidentified(policy: AuthPolicy, message: string): Authentication {
   return { refusal: unauthorized(policy, message) };
 }
 
-function refuseToken(policy: Gate, fault: keyof typeof FAULT_MESSAGES, detail: string): Authentication {
+function refuseToken(policy: AuthPolicy, fault: keyof typeof FAULT_MESSAGES, detail: string): Authentication {
   const error = ['error="invalid_token"', `error_description="${FAULT_MESSAGES[fault]}"`];
   const reason = fault === 'expired' ? 'expired' : 'invalid-token';
   return { refusal: { ...unauthorized(policy, FAULT_MESSAGES[fault], error), reason, detail } };
