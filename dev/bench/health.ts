@@ -73,7 +73,7 @@ async function timeRaw(urls: readonly URL[]): Promise<number> {
     urls.map((url) => {
       if (url.origin === server?.url) return ofServer.run(undefined, () => raw(url));
       const node = /\/nodes\/([^/]+)\//.exec(url.pathname)?.[1];
-      ofCluster.warm(node);
+      ofCluster.allowFullConcurrency(node);
       return ofCluster.run(node, () => raw(url));
     }),
   );

@@ -99,7 +99,7 @@ export function createFailureTracker(product: Product, breaker: Breaker, limits:
     if (provesHealthy) {
       breaker.reset(route);
       // Raise the concurrency limit to its maximum.
-      limits.warm(queueKeyOf(route));
+      limits.allowFullConcurrency(queueKeyOf(route));
       return;
     }
     // If the breaker let this request through to test for a recovery, that test is over.

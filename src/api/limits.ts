@@ -27,7 +27,7 @@ export interface Limits {
    */
   runUnverified<T>(caller: string, work: () => Promise<T>): Promise<T>;
   /** Raises a node's concurrency limit to the maximum once the node has responded. */
-  warm(node: string | undefined): void;
+  allowFullConcurrency(node: string | undefined): void;
   /** Limits an unresponsive node to one request at a time until it responds, so that it blocks only one slot. */
   allowOneAtATime(node: string | undefined): void;
   /** Counts a request against its node's limit although it has left the queue and runs in the background. */
@@ -76,7 +76,7 @@ export function createLimits(): Limits {
       callerQueues.set(caller, callerQueue);
       return callerQueue(() => unverifiedQueue(work));
     },
-    warm: (node) => adjust(node, { allowed: MAX_PER_NODE }),
+    allowFullConcurrency: (node) => adjust(node, { allowed: MAX_PER_NODE }),
     allowOneAtATime(node) {
       if (node !== undefined) adjust(node, { allowed: 1 });
     },

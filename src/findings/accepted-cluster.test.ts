@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { createClusterMatcher, NO_MARKS } from './accepted-cluster.ts';
+import { createClusterMatcher, NO_CLUSTER_FEATURES } from './accepted-cluster.ts';
 
 const here = (host = 'new.example') => ({
   name: 'lab',
@@ -52,10 +52,10 @@ test.each([
 });
 
 test('localhost and 127.0.0.1 are one address', () => {
-  expect(createClusterMatcher([node('127.0.0.1')], here('localhost'), NO_MARKS)(node('127.0.0.1'))).toBe('own');
+  expect(createClusterMatcher([node('127.0.0.1')], here('localhost'), NO_CLUSTER_FEATURES)(node('127.0.0.1'))).toBe('own');
 });
 
 test("if the cluster's identity can't be read, only the address counts", () => {
   const entries = [node('lab', marks.identity), node('old', marks.identity)];
-  expect(entries.map(createClusterMatcher(entries, here(), NO_MARKS))).toEqual(['own', 'unsure']);
+  expect(entries.map(createClusterMatcher(entries, here(), NO_CLUSTER_FEATURES))).toEqual(['own', 'unsure']);
 });

@@ -8,14 +8,14 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { isOtherGuest } from './accepting.ts';
 
 /** The features by which a cluster can be recognised, as read from it. */
-export interface ClusterMarks {
+export interface ClusterFeatures {
   readonly identity: ClusterIdentity;
   /** The names and addresses of its nodes. */
   readonly addresses: ReadonlySet<string>;
   readonly guests: ReadonlyMap<number, GuestIdentity>;
 }
 
-export const NO_MARKS: ClusterMarks = { identity: {}, addresses: new Set(), guests: new Map() };
+export const NO_CLUSTER_FEATURES: ClusterFeatures = { identity: {}, addresses: new Set(), guests: new Map() };
 
 /**
  * Whether an entry is for this cluster (`own`), which alone makes it apply. It is `unsure` if nothing shows which cluster
@@ -29,13 +29,13 @@ export interface ConfiguredCluster extends Pick<HealthSettings, 'hosts'> {
 }
 
 /** True if the entry names a host or a name that no configured cluster has. */
-export function isStray({ cluster }: Pick<Acceptance, 'cluster'>, { name, hosts }: ConfiguredCluster): boolean {
+export function namesUnknownCluster({ cluster }: Pick<Acceptance, 'cluster'>, { name, hosts }: ConfiguredCluster): boolean {
   return cluster !== undefined && cluster !== name && hosts?.has(cluster) === false;
 }
 
 /** Whether the cluster's features must be read to decide about the entry. */
-export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): boolean {
-  return isStray(entry, configured) || (entry.cluster === configured.name && entry.clusterIdentity !== undefined);
+export function needsClusterFeatures(entry: Acceptance, configured: ConfiguredCluster): boolean {
+  return namesUnknownCluster(entry, configured) || (entry.cluster === configured.name && entry.clusterIdentity !== undefined);
 }
 
 /**
@@ -46,10 +46,10 @@ export function needsMarks(entry: Acceptance, configured: ConfiguredCluster): bo
 export function createClusterMatcher(
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
-  features: ClusterMarks,
+  features: ClusterFeatures,
 ): (entry: Acceptance) => ClusterMatch {
   const entriesByUnknownHost = groupBy(
-    entries.filter((entry) => isStray(entry, configured)),
+    entries.filter((entry) => namesUnknownCluster(entry, configured)),
     ({ cluster = '' }) => cluster,
   );
   const byHost = new Map(
@@ -59,7 +59,7 @@ export function createClusterMatcher(
     if (entry.cluster === undefined) return 'own';
     const identityMatch = matchByIdentity(entry.clusterIdentity, features.identity);
     if (entry.cluster === configured.name) return identityMatch === 'other' ? matchAfterIdentityChange(entry, features) : 'own';
-    if (!isStray(entry, configured)) return 'other';
+    if (!namesUnknownCluster(entry, configured)) return 'other';
     return identityMatch ?? byHost.get(entry.cluster) ?? 'unsure';
   };
 }
@@ -75,7 +75,7 @@ function matchByIdentity(recorded: ClusterIdentity | undefined, present: Cluster
  * Decides about an entry with the right address but another identity. Only a different cluster name rules it out, because a
  * node gets a new certificate authority when it is reinstalled or joins a cluster.
  */
-function matchAfterIdentityChange({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): ClusterMatch {
+function matchAfterIdentityChange({ clusterIdentity }: Acceptance, { identity }: ClusterFeatures): ClusterMatch {
   return matchByIdentity({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
 }
 
@@ -90,7 +90,7 @@ function matchByHost(
   host: string,
   entries: readonly Acceptance[],
   configured: ConfiguredCluster,
-  features: ClusterMarks,
+  features: ClusterFeatures,
 ): ClusterMatch {
   const identityMatches = entries.flatMap(({ clusterIdentity }) => matchByIdentity(clusterIdentity, features.identity) ?? []);
   if (identityMatches.includes('other')) return 'other';
@@ -128,6 +128,6 @@ function isAliasOfThisMachine(host: string, { name, hosts }: ConfiguredCluster):
   return THIS_MACHINE.includes(host) && hosts?.get(name)?.some((own) => THIS_MACHINE.includes(own)) === true;
 }
 
-function isAddressOfNode(host: string, { addresses }: ClusterMarks): boolean {
+function isAddressOfNode(host: string, { addresses }: ClusterFeatures): boolean {
   return !THIS_MACHINE.includes(host) && addresses.has(host.replace(/^\[|\]$/g, '').toLowerCase());
 }

@@ -234,8 +234,8 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('a backup is reported as definitely missing only if every storage that could hold it was read', () => {
     // A job excludes this guest by name, so its finding is info, and has a row only in the data.
-    const { whole } = answers.get(keyOf(role, 'get_guest', { vmid: 310 })) ?? {};
-    const { id, evidence } = z.object({ id: Cells, evidence: Cells }).parse(whole?.['findings']);
+    const { viewData } = answers.get(keyOf(role, 'get_guest', { vmid: 310 })) ?? {};
+    const { id, evidence } = z.object({ id: Cells, evidence: Cells }).parse(viewData?.['findings']);
     expect(evidence[id.indexOf('PVE-B01')]).toBe('excluded from job weekly-rest; has no backup');
     expect(answer(role, 'get_guest', { vmid: 340 })).toContain("there may be a backup on a storage that couldn't be read");
   });
@@ -315,7 +315,7 @@ it('a container depends on the storage whose directory it mounts', () => {
 
 it("if access to a guest's configuration is denied, its checks are skipped rather than partly run", () => {
   const health = answer('audit', 'check_health', { vmid: 402 });
-  const data = answers.get(keyOf('audit', 'check_health', { vmid: 402 }))?.whole;
+  const data = answers.get(keyOf('audit', 'check_health', { vmid: 402 }))?.viewData;
   const { checks, run, why } = Incomplete.parse(data?.['incomplete_checks']);
   const row = checks.findIndex((ids) => ids.includes('G11'));
   expect([run[row], why[row]]).toEqual(['no', expect.stringContaining('guest 402: needs VM.Config.Options')]);

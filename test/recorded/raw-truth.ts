@@ -12,7 +12,7 @@ export interface Asked {
   readonly args: Row;
   readonly text: string;
   /** The full answer as structured data, with tables stored by column. */
-  readonly whole?: Row | undefined;
+  readonly viewData?: Row | undefined;
 }
 
 /** The mismatches between an answer and the raw data, and the number of values compared. */
@@ -34,9 +34,9 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
         wrong.push(`${where}: ${column} is ${JSON.stringify(shown)}, the API says ${JSON.stringify(expected)}`);
     }
   };
-  for (const { tool, args, text, whole = {} } of answers) {
+  for (const { tool, args, text, viewData = {} } of answers) {
     const where = `${role} ${tool} ${JSON.stringify(args)}`;
-    for (const [section, row] of rowsIn(whole, args)) {
+    for (const [section, row] of rowsIn(viewData, args)) {
       const guest = guestIn(row, raw.guests);
       if (guest !== undefined) compare(`${where} ${section} ${String(guest['vmid'])}`, row, guestTruth(guest, raw, section, row));
       if (tool === 'check_backup_coverage')
@@ -47,7 +47,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
     }
     for (const { path, params, section, column, key, keep } of listsIn(tool, args)) {
       const expected = rowsOf(raw.set.find(path, params));
-      const shown = column in (tableIn(whole, section) ?? {}) ? tableIn(whole, section)?.[column] : undefined;
+      const shown = column in (tableIn(viewData, section) ?? {}) ? tableIn(viewData, section)?.[column] : undefined;
       if (expected === undefined || !Array.isArray(shown)) continue;
       const names = new Set(expected.filter((r) => keep?.(r) !== false).map((r) => String(r[key])));
       // The tool also finds backups that are missing from the API's content list, so compare only the volumes that the API lists.
@@ -107,18 +107,18 @@ function resourcesOf(set: RecordingSet): readonly Row[] {
   return rowsOf(set.find('/cluster/resources')) ?? [];
 }
 
-function tableIn(whole: Row, section: string): Row | undefined {
-  const value = whole[section];
+function tableIn(viewData: Row, section: string): Row | undefined {
+  const value = viewData[section];
   return typeof value === 'object' && value !== null ? (value as Row) : undefined;
 }
 
 /** Yields every table row and record, along with its section name. */
-function* rowsIn(whole: Row, args: Row): Generator<readonly [string, Row]> {
-  for (const section of Object.keys(whole)) {
-    const columns = Object.entries(tableIn(whole, section) ?? {});
+function* rowsIn(viewData: Row, args: Row): Generator<readonly [string, Row]> {
+  for (const section of Object.keys(viewData)) {
+    const columns = Object.entries(tableIn(viewData, section) ?? {});
     const length = Math.max(0, ...columns.map(([, cells]) => (Array.isArray(cells) ? cells.length : 0)));
     if (columns.some(([, cells]) => !Array.isArray(cells) || cells.length !== length))
-      yield [section, { ...args, ...tableIn(whole, section) }];
+      yield [section, { ...args, ...tableIn(viewData, section) }];
     else
       for (let i = 0; i < length; i += 1)
         yield [section, Object.fromEntries(columns.map(([name, cells]) => [name, Array.isArray(cells) ? cells[i] : undefined]))];

@@ -18,7 +18,7 @@ const SAFE: Readonly<Record<string, string>> = {
   memoryOf: "a backup server's pending requests; an answer names only the datastores that its token lists",
   sharedStateOf: 'pauses of datastores, and requests that are under way; holds nothing that was read',
   largeStoresOn: 'which datastores are large; it only picks the probe',
-  clean: 'texts in which no pattern found a secret; it changes no answer',
+  textsWithoutSecrets: 'texts in which no pattern found a secret; it changes no answer',
   cleanTexts: "the same, by each token's scrubber",
   parseCache: 'ranges of IP addresses, which follow from the key alone',
   queuesOfClusters: "whose turn it is to read a node's journal; holds nothing that was read",

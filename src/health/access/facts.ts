@@ -7,20 +7,20 @@ import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
 import { readKnownObjects } from '../../models/access/read-known-objects.ts';
 import { readAccess } from '../../pve/access/read-access.ts';
 import { clusterFact, derivedFact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
-import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 
 const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, {
   isFreeOfLogText: true,
-  ...LISTING,
+  ...LIST_FACT_OPTIONS,
 });
 
 export const accessFacts = {
   access,
   /** Only set if the token can list users. */
-  users: derivedFact(access, ({ facts }) => facts.users, LISTING),
+  users: derivedFact(access, ({ facts }) => facts.users, LIST_FACT_OPTIONS),
   pools: {
     isFreeOfLogText: true,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
     async read({ call, base }: ReadContext) {
       const gaps = await call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
       return { data: base.inventory.pools, factGaps: toFactGaps(gaps) };

@@ -30,7 +30,7 @@ import {
   toFactGaps,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { BACKUP_LIST_CACHE_S } from './fresh-lists.ts';
 import { guestsInScope, MAX_GUESTS_ASKED, readFoundBackups } from './read-found-backups.ts';
@@ -38,7 +38,7 @@ import { serverFactGaps } from './server-facts.ts';
 
 const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
   isFreeOfLogText: true,
-  ...LISTING,
+  ...LIST_FACT_OPTIONS,
 });
 
 const backups = clusterFact(
@@ -50,7 +50,7 @@ const backups = clusterFact(
     disturbs: 'storages',
     dependsOn: [jobs],
     cacheSeconds: BACKUP_LIST_CACHE_S,
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
   },
 );
 
@@ -61,21 +61,21 @@ export const backupHistory = onlineOnly(
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: { dependsOn: [backupHistory], ...LISTING, read: readFailedRuns },
+  failedRuns: { dependsOn: [backupHistory], ...LIST_FACT_OPTIONS, read: readFailedRuns },
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while all the jobs' storages are available. */
-  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { dependsOn: [jobs], ...EXTRA }),
+  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { dependsOn: [jobs], ...AUXILIARY_FACT_OPTIONS }),
   /** The paths that each node's vzdump.conf excludes. It costs nothing while no container has a mount point in its backups. */
   nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     dependsOn: [jobs, details],
     cacheSeconds: RECENT_S,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
   }),
   backups,
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
     dependsOn: [backups],
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data, factGaps } = await context.once(backups.read);
       if (data === undefined) return { data, factGaps };
@@ -95,7 +95,7 @@ export const backupFacts = {
   allBackups: {
     what: 'backups of deleted guests',
     dependsOn: [backups],
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       // A storage that can be asked only guest by guest doesn't show the backups of deleted guests.
@@ -109,7 +109,7 @@ export const backupFacts = {
   serverBackups: {
     what: 'backups on backup servers',
     dependsOn: [backups],
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
     async read(context: ReadContext): Promise<Fact<true>> {
       if (backupServersOf(context.call).length === 0) return ABSENT;
       const { data, factGaps } = await context.once(backups.read);

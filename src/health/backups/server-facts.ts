@@ -37,7 +37,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { EXTRA, LISTING } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const TIME_SHARE = { overview: 1 / 2, healthCheck: 3 / 4 };
@@ -188,8 +188,8 @@ function factWithoutGaps<T>(pick: (reading: ServerReading) => T | undefined, use
 }
 
 export const backupServerFacts = {
-  unreadServers: factWithoutGaps(({ unread }) => unread, LISTING),
-  nextGroupPage: factWithoutGaps(({ stoppedAt }) => stoppedAt, EXTRA),
+  unreadServers: factWithoutGaps(({ unread }) => unread, LIST_FACT_OPTIONS),
+  nextGroupPage: factWithoutGaps(({ stoppedAt }) => stoppedAt, AUXILIARY_FACT_OPTIONS),
   serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreValues, 'object'),
   serverJobs: partFact("backup servers' jobs", 'jobs', jobValues),
   serverSnapshots: partFact("backup servers' snapshots", 'backups', groupValues),

@@ -6,7 +6,7 @@
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { baseFact, type Facts, type ReadContext, sysAuditFact } from '../engine/define-fact.ts';
-import { forAllObjects, LISTING } from '../engine/pass-evidence.ts';
+import { forAllObjects, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { onlyIf } from '../engine/when.ts';
 
 export const membership = sysAuditFact(
@@ -39,7 +39,7 @@ export const clusterFacts = {
     requestsPerCluster: 6,
   },
   release: {
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
     read: async ({ call }: ReadContext) => ({ data: await call.release(), factGaps: [] }),
     isFreeOfLogText: true,
   },
@@ -52,7 +52,7 @@ export const clusterFacts = {
             data: undefined,
             factGaps: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
           },
-    LISTING,
+    LIST_FACT_OPTIONS,
   ),
   membership,
   quorum: sysAuditFact(

@@ -47,9 +47,9 @@ export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => STATE_MISSING);
 
 /** Options for defining a fact that holds settings or a list, and is always read. */
-export const LISTING = { when: 'at once', passEvidence: COMPLETE } as const;
+export const LIST_FACT_OPTIONS = { when: 'at once', passEvidence: COMPLETE } as const;
 /** Options for defining an auxiliary fact that is always read. */
-export const EXTRA = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
+export const AUXILIARY_FACT_OPTIONS = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
 /** For a fact with one set of values, on which all objects depend. */
 export function forAllObjects<T>(valuesOf: (data: T) => Values): PassEvidence<T> {

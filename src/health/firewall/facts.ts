@@ -22,7 +22,7 @@ import { clusterFact, type Facts, nodeFact, type ReadContext, sysAuditFact } fro
 import { readEveryFirewall } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
-import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS, NODE_SETTINGS, perGuest } from '../engine/pass-evidence.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */
@@ -68,7 +68,7 @@ export const firewallFacts = {
   firewallNames: sysAuditFact("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
     dependsOn: [clusterFirewall],
     isFreeOfLogText: true,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
   }),
   guestFirewalls,
   /**
@@ -78,7 +78,7 @@ export const firewallFacts = {
   everyFirewall: {
     dependsOn: [guestFirewalls],
     isFreeOfLogText: true,
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
     read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
   },
 } as const satisfies Facts;

@@ -25,7 +25,7 @@ import {
 import { readFullScan } from '../engine/full-scan.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { guestsWithKnownState } from '../engine/known-states.ts';
-import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
 import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';
@@ -36,7 +36,10 @@ const GUEST_STATE_EVIDENCE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   space: disk !== 0 && shareOf(disk, maxDisk),
 }));
 
-const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, factGaps: toFactGaps(gaps) }), LISTING);
+const guests = baseFact(
+  ({ inventory, guests: gaps }) => ({ data: inventory.guests, factGaps: toFactGaps(gaps) }),
+  LIST_FACT_OPTIONS,
+);
 
 /** Each guest's running configuration and pending changes. */
 export const details = guestFact(
@@ -91,18 +94,28 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { requestsPerNode: 1, dependsOn: [details], disturbs: 'storages', cacheSeconds: RECENT_S, isFreeOfLogText: true, ...EXTRA },
+    {
+      requestsPerNode: 1,
+      dependsOn: [details],
+      disturbs: 'storages',
+      cacheSeconds: RECENT_S,
+      isFreeOfLogText: true,
+      ...AUXILIARY_FACT_OPTIONS,
+    },
   ),
   /** For each stopped guest, the devices that it needs and another guest is using. */
   takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
     dependsOn: [details],
     isFreeOfLogText: true,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
   }),
   /** The stopped guests that start at boot and whose last order was to start. */
-  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { dependsOn: [details], ...LISTING }),
+  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, {
+    dependsOn: [details],
+    ...LIST_FACT_OPTIONS,
+  }),
   /** The guests that went down with their node and have stayed off. It costs nothing unless a node has booted lately. */
-  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { dependsOn: [details], ...EXTRA }),
+  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { dependsOn: [details], ...AUXILIARY_FACT_OPTIONS }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
     dependsOn: [details],

@@ -9,9 +9,9 @@ import {
   type ConfiguredCluster,
   createClusterMatcher,
   guestsNamedIn,
-  isStray,
-  NO_MARKS,
-  needsMarks,
+  NO_CLUSTER_FEATURES,
+  namesUnknownCluster,
+  needsClusterFeatures,
 } from '../../findings/accepted-cluster.ts';
 import { allEntries } from '../../findings/accepting.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -35,9 +35,12 @@ export async function readClusterMatch(
 ): Promise<(entry: Acceptance) => ClusterMatch> {
   const thisCluster = configuredAs(call);
   // A cluster's marks identify it whatever its address: its own name, its certificate authority and its guests.
-  if (!entries.some((entry) => needsMarks(entry, thisCluster))) return createClusterMatcher(entries, thisCluster, NO_MARKS);
+  if (!entries.some((entry) => needsClusterFeatures(entry, thisCluster)))
+    return createClusterMatcher(entries, thisCluster, NO_CLUSTER_FEATURES);
   // If an entry names an unknown cluster and records no identity for it, the guests that it names help to recognise it.
-  const withoutIdentity = entries.filter((entry) => isStray(entry, thisCluster) && entry.clusterIdentity === undefined);
+  const withoutIdentity = entries.filter(
+    (entry) => namesUnknownCluster(entry, thisCluster) && entry.clusterIdentity === undefined,
+  );
   const marks = await readClusterMarks(call, inventory, guestsNamedIn(withoutIdentity));
   return createClusterMatcher(entries, thisCluster, marks);
 }
@@ -50,7 +53,7 @@ export async function readAcceptedEntries(call: Call, inventory: Inventory): Pro
     entries: entries.filter((entry) => matchCluster(entry) === 'own'),
     unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
     skipped: unusableEntries.filter(
-      (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || isStray(entry, thisCluster),
+      (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || namesUnknownCluster(entry, thisCluster),
     ),
     fault: fileError,
   };

@@ -5,7 +5,7 @@
 
 import { attempt } from '../../api/reading.ts';
 import type { GuestIdentity } from '../../config/settings.ts';
-import type { ClusterMarks } from '../../findings/accepted-cluster.ts';
+import type { ClusterFeatures } from '../../findings/accepted-cluster.ts';
 import { isOtherGuest } from '../../findings/accepting.ts';
 import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
@@ -27,7 +27,7 @@ export async function readClusterMarks(
   call: Call,
   inventory: Inventory,
   expectedGuests: ReadonlyMap<number, GuestIdentity> = new Map(),
-): Promise<ClusterMarks> {
+): Promise<ClusterFeatures> {
   const cachingCall = withCache(call, HOUR * 1000);
   const [{ identity, addresses }, guests] = await Promise.all([
     readIdentityAndAddresses(cachingCall, inventory),
@@ -36,7 +36,7 @@ export async function readClusterMarks(
   return { identity, addresses, guests };
 }
 
-async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promise<Omit<ClusterMarks, 'guests'>> {
+async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promise<Omit<ClusterFeatures, 'guests'>> {
   const { data: status } = await attempt({}, async () => parseClusterStatus((await call.get('/cluster/status', {})).data));
   const members = status?.members ?? [];
   // The node that takes our requests is the one that is known to answer.
@@ -64,7 +64,7 @@ async function readGuestIdentities(
   call: Call,
   { guests, nodes }: Inventory,
   expectedGuests: ReadonlyMap<number, GuestIdentity>,
-): Promise<ClusterMarks['guests']> {
+): Promise<ClusterFeatures['guests']> {
   const guestsToDate = guests
     .filter(
       (guest) => expectedGuests.get(guest.vmid)?.created !== undefined && !isOtherGuest(expectedGuests.get(guest.vmid), guest),

@@ -23,7 +23,7 @@ export interface CheckSelection {
  */
 export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
-  const chosen = chosenChecks(args);
+  const chosen = checksMatchingArguments(args);
   if (node === undefined && vmid === undefined) return chosen;
   const applicable = chosen.filter((c) => c.about !== 'cluster');
   if (applicable.length > 0) return applicable;
@@ -33,7 +33,7 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
 }
 
 /** Returns the checks that the arguments select, including any that can't be limited to one node or guest. */
-export function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
+export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
   const named = check.map(checkOf);
   if (named.length > 0) {
     if (area.length > 0)

@@ -28,7 +28,7 @@ import {
   type ReadContext,
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
-import { EXTRA, LISTING, perStorage } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS, perStorage } from '../engine/pass-evidence.ts';
 import { ofStorage } from '../engine/when.ts';
 
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
@@ -39,7 +39,7 @@ const FORECAST_CACHE_S = 300;
 const { jobs } = backupFacts;
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
   isFreeOfLogText: true,
-  ...LISTING,
+  ...LIST_FACT_OPTIONS,
 });
 
 /**
@@ -93,7 +93,7 @@ export const storageFacts = {
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     dependsOn: [definitions, jobs],
     cacheSeconds: FORECAST_CACHE_S,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
   }),
   fillings,
   /** Likewise, `fillings` without its gaps. */
@@ -123,7 +123,7 @@ export const storageFacts = {
     clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
       requestsPerNode: 1,
       isFreeOfLogText: true,
-      ...EXTRA,
+      ...AUXILIARY_FACT_OPTIONS,
     }),
   ),
 } as const satisfies Facts;

@@ -9,7 +9,7 @@ import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
-import { EXTRA } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
 import { storageFacts } from './facts.ts';
@@ -24,7 +24,7 @@ export const storageMapFacts = {
   storageMap: {
     dependsOn: [definitions, zfsPools, volumeGroups, details, membership, networks],
     isFreeOfLogText: true,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
     read: readMap,
   },
   /**
@@ -35,7 +35,7 @@ export const storageMapFacts = {
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
     cacheSeconds: 300,
-    ...EXTRA,
+    ...AUXILIARY_FACT_OPTIONS,
   }),
 } as const satisfies Facts;
 

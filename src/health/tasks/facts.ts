@@ -30,7 +30,7 @@ import {
   SOURCE_ONLY,
   sysAuditFact,
 } from '../engine/define-fact.ts';
-import { COMPLETE, EXTRA, LISTING } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 
@@ -96,22 +96,22 @@ const notifications = clusterFact(
   ({ call }) => readNotifications(call, WITH_DESTINATIONS),
   {
     isFreeOfLogText: true,
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
   },
 );
 const onlySendmailTargets = derivedFact(notifications, reliesOnLocalMail, { when: 'never', passEvidence: COMPLETE });
 
 export const taskFacts = {
-  running: derivedFact(tasks, (day) => day.running, LISTING),
+  running: derivedFact(tasks, (day) => day.running, LIST_FACT_OPTIONS),
   /** Tasks from the last day that didn't finish cleanly. */
-  ended: derivedFact(tasks, (day) => day.problemTasks, LISTING),
-  latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
+  ended: derivedFact(tasks, (day) => day.problemTasks, LIST_FACT_OPTIONS),
+  latestTasks: derivedFact(tasks, (day) => day.latest, AUXILIARY_FACT_OPTIONS),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { dependsOn: [tasks], ...EXTRA }),
+  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { dependsOn: [tasks], ...AUXILIARY_FACT_OPTIONS }),
   /** Why each task failed, by UPID. */
-  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, AUXILIARY_FACT_OPTIONS),
   /** How each guest fared in a failed backup task, by UPID. */
-  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, AUXILIARY_FACT_OPTIONS),
   /** The last run of each backup job, with what its log says. */
   lastRuns: derivedFact(backupHistory, (history) => history, {
     when: 'at once',
@@ -142,6 +142,6 @@ export const taskFacts = {
   },
   metricServers: sysAuditFact('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
     isFreeOfLogText: true,
-    ...LISTING,
+    ...LIST_FACT_OPTIONS,
   }),
 } as const satisfies Facts;

@@ -20,21 +20,21 @@ export interface ServerScan {
   /** The backups that this page has read, and the guests that it asked about. */
   readonly server: ServerBackups;
   /** True if the rows must be sorted by VMID instead of worst first, because the scan spans several pages. */
-  readonly byNumber: boolean;
+  readonly isSortedByVmid: boolean;
   /** True if an earlier page began the scan. */
   readonly continued: boolean;
   /** Where the next page resumes, if the scan stopped early. */
   readonly unfinished: ReturnType<typeof resumePoint>;
   /** Whether the guest belongs on this page: no earlier page had it, and the scan got as far as it. */
-  looksAt(vmid: number): boolean;
+  coversGuest(vmid: number): boolean;
 }
 
 const NO_SCAN: ServerScan = {
   server: NO_SERVER_BACKUPS,
-  byNumber: false,
+  isSortedByVmid: false,
   continued: false,
   unfinished: undefined,
-  looksAt: () => true,
+  coversGuest: () => true,
 };
 
 /** The guests that the earlier pages of a scan haven't covered. */
@@ -82,9 +82,9 @@ export async function scanBackupServers(
   const why = `${servers.map(({ storage }) => storage).join(', ')} can only be read one guest at a time`;
   return {
     server,
-    byNumber: spansPages || hasStoppedEarly,
+    isSortedByVmid: spansPages || hasStoppedEarly,
     continued,
     unfinished: resumePoint(SCAN_KEY_PREFIX, highestVmid, why),
-    looksAt: isOnThisPage,
+    coversGuest: isOnThisPage,
   };
 }

@@ -189,17 +189,17 @@ const MIN_SCANNED_CHARS = 4;
  * placeholders. Returns the same string if nothing was found.
  */
 export function scrubFreeText(text: string): Scrubbed {
-  if (text.length < MIN_SCANNED_CHARS || cleanTexts.has(text)) return { text, redacted: 0 };
+  if (text.length < MIN_SCANNED_CHARS || textsWithoutSecrets.has(text)) return { text, redacted: 0 };
   const result = scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT_SCRUBBERS));
   if (result.text === text && result.redacted === 0 && text.length <= MAX_CLEAN_CHARS) {
-    if (cleanTexts.size >= MAX_CLEAN_TEXTS) cleanTexts.clear();
-    cleanTexts.add(text);
+    if (textsWithoutSecrets.size >= MAX_CLEAN_TEXTS) textsWithoutSecrets.clear();
+    textsWithoutSecrets.add(text);
   }
   return result;
 }
 
 /** Short texts in which the patterns found nothing. A cluster repeats the same values for guest after guest. */
-const cleanTexts = new Set<string>();
+const textsWithoutSecrets = new Set<string>();
 const MAX_CLEAN_CHARS = 100;
 const MAX_CLEAN_TEXTS = 5_000;
 

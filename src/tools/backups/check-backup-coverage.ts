@@ -259,7 +259,7 @@ function buildNotes(
   if (switchedOff.length > 0)
     notes.push(`${inSentence(switchedOff)} ${switchedOff.length === 1 ? 'is' : 'are'} off now, as usual.`);
 
-  if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
+  if (scan.isSortedByVmid) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   const scannedStorages = scannedServers.map(({ storage }) => storage).join(', ');
   if (scannedStorages !== '' && !scan.continued && verdicts.length > 1)
     notes.push(`On ${scannedStorages}, this token sees only the backups of visible guests, not those of deleted guests.`);

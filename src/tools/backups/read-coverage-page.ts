@@ -125,7 +125,7 @@ async function readBackupEvidence(call: Call, inventory: Inventory, { guests, ma
 
   // Some backup servers can only be asked guest by guest, and that scan decides which guests this page covers.
   const scan = await scanBackupServers(call, inventory, guests, backupLists.data, page.after, page.limit);
-  const pageGuests = guests.filter(({ vmid }) => scan.looksAt(vmid));
+  const pageGuests = guests.filter(({ vmid }) => scan.coversGuest(vmid));
 
   // The task logs add the backups on storages that can't be listed.
   const logs = await addLoggedBackups(call, inventory, backupLists.data, scan.server, {
@@ -155,7 +155,7 @@ function readSnapshots(call: Call, { pageGuests, scan, logs, facts }: Evidence, 
   const withoutServerListing = { ...logs.data, listing: undefined };
   const provisionalFacts = { ...facts, everywhere: withoutServerListing, creationTimes: NO_CREATION_TIMES };
   const provisionalKeys = () => buildSortKeys(pageGuests.map(createBackupJudge(provisionalFacts, options)), scan);
-  const { byNumber: isSortedByVmid } = scan;
+  const { isSortedByVmid } = scan;
   return readPageSnapshots(call, logs.data, pageGuests, page, isSortedByVmid ? undefined : provisionalKeys);
 }
 
@@ -203,10 +203,7 @@ function recentRunsSearch(guests: readonly Guest[]): Search {
 }
 
 /** Maps each VMID to its row's sort key. The worst guest comes first, or the lowest VMID if the scan spans several pages. */
-function buildSortKeys(
-  verdicts: readonly GuestCoverage[],
-  { byNumber: isSortedByVmid }: ServerScan,
-): ReadonlyMap<number, SortKey> {
+function buildSortKeys(verdicts: readonly GuestCoverage[], { isSortedByVmid }: ServerScan): ReadonlyMap<number, SortKey> {
   return new Map(
     verdicts.map((coverage) => [
       coverage.guest.vmid,

@@ -24,7 +24,7 @@ import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.
 import { readOngoingErrors } from '../../health/run/read-ongoing-errors.ts';
 import {
   type CheckSelection,
-  chosenChecks,
+  checksMatchingArguments,
   comparingIds,
   howToCompare,
   isPerGuestCheck,
@@ -210,7 +210,7 @@ async function planPage(call: Call, args: Args, { from, end }: GuestRange): Prom
 }
 
 function runChecks(call: Call, args: Args, { base, guest, request }: Plan): Promise<Examination> {
-  const wanted = filtersChecks(args) ? chosenChecks(args) : undefined;
+  const wanted = filtersChecks(args) ? checksMatchingArguments(args) : undefined;
   return guest === undefined ? examine(call, base, request) : examineGuest(call, base, { ...request, guest, wanted });
 }
 
