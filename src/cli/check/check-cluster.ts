@@ -4,7 +4,7 @@ import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import type { ClusterSettings } from '../../config/settings.ts';
-import { noticeRestarts, retryLost } from '../../health/nodes/hangs-facts.ts';
+import { noticeRestarts, retryLost } from '../../health/nodes/free-lost-requests.ts';
 import { readTokenAccess } from '../../models/access/read-token.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import { type Call, createCall } from '../../pve/api/call.ts';

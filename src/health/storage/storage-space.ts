@@ -18,8 +18,6 @@ import { disksOf } from '../guests/each-guest.ts';
 import { metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
 import { fullnessFinding, fullPoolCauses, type Grade, outlookOf, severityByForecast, storageTarget } from './storage-fullness.ts';
 
-export { outlookOf };
-
 /** Leftover disks on a nearly full storage are worth deleting if they take up this share of it. */
 const MIN_ORPHAN_SHARE = 0.05;
 

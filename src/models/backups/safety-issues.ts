@@ -1,5 +1,6 @@
 import { inSentence } from '../../answer/units.ts';
-import { type GuestMirror, type Safety, syncJobsSkippingGuest } from './safety.ts';
+import type { GuestMirror } from './guest-mirrors.ts';
+import { type Safety, syncJobsSkippingGuest } from './safety.ts';
 
 /** What is wrong with the jobs that should copy a guest's backups. */
 export function safetyIssues(safety: Safety | undefined): readonly string[] {

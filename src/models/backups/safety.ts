@@ -13,8 +13,6 @@ import type { BackupCopy, CreationTimes, GuestId } from './copy.ts';
 import { findMirrors, type GuestMirror } from './guest-mirrors.ts';
 import type { ServerListing } from './servers/listing.ts';
 
-export type { GuestMirror };
-
 export interface Safety {
   /** Whether the newest good backup passed verification, and not just a copy of it elsewhere. */
   readonly verified: Verification | undefined;

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeLastChange, endedUnexpectedly, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
+import { endedUnexpectedly, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
+import { describeLastChange } from './last-change-text.ts';
 import { findUnfulfilledStart } from './read-last-starts.ts';
 
 /** A task of guest 100 that began so many seconds ago and took five, or `part.end`. */

@@ -16,9 +16,6 @@ import { type Action, isHaRequest, isTaskType, stopsGuest } from '../../pve/task
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
 import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
 
-export { actorText, describeLastChange } from './last-change-text.ts';
-export type { LastChange };
-
 export interface PowerFacts {
   readonly guest: Guest;
   /** Its tasks on all nodes, newest first. */

@@ -5,7 +5,7 @@ import { formatBytes, isoTime } from '../../answer/units.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
 import { SOURCE_DESCRIPTION } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import type { LastChange } from '../../models/guests/last-change.ts';
+import type { LastChange } from '../../models/guests/power-change.ts';
 import { isSetting } from '../../models/placement/obstacles/known-settings.ts';
 import { defaultCpuType, defaultValues } from '../../pve/guests/config-defaults.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';

@@ -3,7 +3,7 @@
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hasSecureBootKeys } from '../../health/guests/secure-boot.ts';
 import { groupText } from '../../logs/digest-lines.ts';
-import { actorText } from '../../models/guests/last-change.ts';
+import { actorText } from '../../models/guests/last-change-text.ts';
 import { historyLine, historyText } from '../../models/metrics/observation-text.ts';
 import type { Migration } from '../../models/placement/migration.ts';
 import type { Call } from '../../pve/api/call.ts';

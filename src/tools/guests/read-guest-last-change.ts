@@ -1,5 +1,6 @@
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
-import { type LastChange, lastChangeOf, type PowerFacts } from '../../models/guests/last-change.ts';
+import { lastChangeOf, type PowerFacts } from '../../models/guests/last-change.ts';
+import type { LastChange } from '../../models/guests/power-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';

@@ -5,7 +5,7 @@ import { shareOf } from '../../answer/units.ts';
 import { byText, vmidOf } from '../../api/lenient.ts';
 import { optional, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
-import { outlookOf } from '../../health/storage/storage-space.ts';
+import { outlookOf } from '../../health/storage/storage-fullness.ts';
 import { writeStopsOf } from '../../health/subject/write-stops.ts';
 import { dependenciesOf } from '../../models/needs/dependencies.ts';
 import { stateAndRoom, type WriteStop } from '../../models/storage/write-stop.ts';
