@@ -5,7 +5,7 @@
  * A node has two slots for requests that can hang. pvestatd is the daemon that polls a node's storages, so it tends to hang
  * together with the request. A lost request has two similar fields:
  * - `state` says how our wait ended: we stopped listening (`left`), or a proxy gave up (`failed`)
- * - `status` is the diagnosis: it `hangs` because of an outage, has `timed out` without one, or was `interrupted` by us
+ * - `status` is the diagnosis, such as `hangs` (with an outage) or `timed out` (without one). lost-requests.ts lists them all
  */
 import { commaList, numberOf, textOf } from '../../api/lenient.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
