@@ -136,7 +136,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       // Give an abandoned request until it is overdue to end by itself. A failed one is overdue at once.
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
-      // Only the readers show that it is over. A test request can't, because the hang may be in a file that only a worker opens.
+      // Only the readers show that it is over. A probe can't: the hang may be in a group's notes, which only a worker opens.
       const hasEnded = verdicts.every((verdict) => verdict === 'explained');
       if (hasEnded) {
         records.remove(request);
