@@ -1,5 +1,5 @@
 /**
- * Decides the fate of each backup that a run (a backup task) has logged. It starts as `kept`, and can become `deleted`,
+ * Decides the fate of each backup that a run (a backup task) has logged. A `kept` backup can become `deleted`,
  * `pruned` or `unsure`. A run that made no backup has no fate.
  */
 
