@@ -2,7 +2,7 @@
  * The first two lines of check_backup_coverage. A guest's coverage answers three questions:
  * - `state`: how do its jobs and backups stand overall? See `STATE_WORDS`.
  * - `restorable`: is the best backup to restore from `fresh` or `old`, or is there `none`?
- * - `isRecent`: is a backup as recent as its jobs' schedules demand?
+ * - `isRecent`: is a backup recent enough? By default, its jobs' schedules set the limit.
  *
  * `copies` are all its backups, and `good` those without a known defect, both newest first. A *concern* is worded here for
  * the headline. An *issue* comes from the guest's row in the table, and serves as the other possible reason.
