@@ -155,7 +155,7 @@ function drawDetails(findings: readonly Row[], findingsToList: readonly Row[], d
   return h('div', h('div.ob', lines), andMore(findingsToList.length - MAX_OPENED_LINES), drawAdvice(findings));
 }
 
-/** Merges the findings of one object. Each has an `object_evidence` that covers them all, so the first will do. */
+/** Merges the findings of one object. If there are several, the first has an `object_evidence` that covers them all. */
 function mergeIntoOneRow([first]: readonly [Row, ...Row[]]): Row {
   return { ...first, evidence: text(first, 'object_evidence') ?? text(first, 'evidence') };
 }

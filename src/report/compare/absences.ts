@@ -10,7 +10,10 @@ import type { SavedRun } from '../runs.ts';
 
 const NODE_OFFLINE = 'PVE-Q02';
 
-/** Whether the finding is about a node that is harmlessly offline, and has been so before. */
+/**
+ * Whether the finding is about a node that is harmlessly offline, and has been so before. Storages don't need this, because
+ * their history shows what is usual.
+ */
 export function isKnownAbsence(finding: SavedFinding, { told: savedKeys = [] }: SavedRun): boolean {
   return isHarmlessAbsence(finding) && savedKeys.includes(objectKey(finding));
 }
