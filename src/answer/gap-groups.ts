@@ -37,7 +37,7 @@ const PLACE_FIELDS = ['node', 'storage', 'vmid'] as const;
 
 /**
  * Words a problem and its missing privilege with placeholders for some fields of its location. With `node`, for example,
- * `/nodes/pve2` becomes `/nodes/<node>`. Problems that differ only in those fields then have the same wording.
+ * `pve2` becomes `<node>`. Problems that differ only in those fields then have the same wording.
  */
 function wordWithPlaceholders({ message, needs, where }: ReadProblem, fields: readonly (typeof PLACE_FIELDS)[number][]) {
   const nameByField = new Map<Variable, string>();

@@ -25,7 +25,7 @@ const SAFE: Readonly<Record<string, string>> = {
   regexContext: 'an empty sandbox; each match replaces its pattern and names before it runs',
   callers: 'by HTTP request',
   accounts: 'rate limits, by caller; holds no answers',
-  callerSessions: 'by cluster, token and secret',
+  verifiedSessions: 'by cluster, token and secret',
   unverifiedSessions: 'by cluster, token and secret',
   invocation: 'how this process was started; set once before any call, and left at the plain name over HTTP',
 };
