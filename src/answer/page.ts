@@ -18,6 +18,8 @@ export interface Page<R> {
   readonly before: number;
   /** Total number of known rows. */
   readonly of: number;
+  /** What the rows are, if their total needs explaining. */
+  readonly rowsName?: string | undefined;
   /** Set if reading stopped early. `after` is the sort key at which it stopped. */
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
 }
@@ -73,6 +75,7 @@ export function pageOf<R>(
     available,
     before,
     of: before + available,
+    rowsName: paged.rowsName,
     unfinished: lastReadKey === undefined ? undefined : { after: lastReadKey, why: paged.unfinished?.why ?? '' },
   };
 }
@@ -101,6 +104,7 @@ function pageOfOrdered<R>(
     available: rows.length - before,
     before,
     of: rows.length,
+    rowsName: paged.rowsName,
   };
 }
 
@@ -124,6 +128,7 @@ function firstWhere<T>(items: readonly T[], holds: (item: T) => boolean): number
 export interface Progress {
   readonly shown: number;
   readonly of: number;
+  readonly rowsName?: string | undefined;
   /** Number of rows up to the end of this page. */
   readonly reached: number;
   /** Position of this page's first row, counting from 1. Absent on the first page. */
@@ -140,6 +145,7 @@ export function progressOf<R>(page: Page<R>, shown: number): Progress {
   return {
     shown,
     of: page.of,
+    rowsName: page.rowsName,
     reached: page.before + shown,
     from: page.before > 0 && shown > 0 ? page.before + 1 : undefined,
     soFar: page.unfinished !== undefined,
@@ -153,7 +159,8 @@ export function progressOf<R>(page: Page<R>, shown: number): Progress {
  */
 export function describeProgress(progress: Progress): string | undefined {
   const parts: string[] = [];
-  if (progress.shown < progress.of) parts.push(`${progress.shown} of ${progress.of} shown`);
+  const total = progress.rowsName === undefined ? progress.of : `the ${progress.of} ${progress.rowsName}`;
+  if (progress.shown < progress.of) parts.push(`${progress.shown} of ${total} shown`);
   if (progress.from !== undefined) parts.push(`starting at row ${progress.from}`);
   if (progress.soFar) parts.push('more to read');
   return parts.length === 0 ? undefined : parts.join(', ');

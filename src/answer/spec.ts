@@ -164,6 +164,8 @@ export interface Paged<R> {
    * same length.
    */
   readonly ordered?: boolean | undefined;
+  /** Names the rows in "N of M shown", if they are fewer than the answer's first lines count. */
+  readonly rowsName?: string | undefined;
   /** If `rows` is only a slice of the full list, the number of rows before and after that slice. */
   readonly beyond?: { readonly before: number; readonly behind: number } | undefined;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finds } from '../../../test/support/findings.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
-import { hiddenDataText, missingDataNames } from './data-names.ts';
+import { hiddenDataText, missingDataNames, namePartOf } from './data-names.ts';
 
 const check = finds('D01', 'disks', 'warning');
 const gap = (part: Partial<CheckGap>): CheckGap => ({
@@ -28,10 +28,18 @@ test.each<[Partial<CheckGap>[], string[]]>([
 test.each<Partial<CheckGap>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
   'no places are named if the data may be missing elsewhere too: %j',
   (anywhere) => {
-    expect(missingDataNames([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['disks (partly)']);
+    expect(missingDataNames([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['some disks']);
   },
 );
 
 test('hidden data is named once, however many checks need it', () => {
   expect(hiddenDataText([gap({}), gap({}), gap({ what: 'updates' })])).toBe('disks, updates');
+});
+
+test.each([
+  ['backups on storages', 'some backups'],
+  ["corosync's links", "corosync's links (in part)"],
+  ['Ceph', 'Ceph (in part)'],
+])('a part of %s is called "%s"', (what, name) => {
+  expect(namePartOf(what)).toBe(name);
 });

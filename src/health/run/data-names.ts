@@ -41,11 +41,11 @@ function datastoresText(gaps: readonly CheckGap[]): string {
     : `${counted(names.length, 'datastore')} (${shortList(names, MAX_NAMED)})`;
 }
 
-/** Adds where the data is missing, unless none of it was read: `certificates (pve2)` or `certificates (partly)`. */
+/** Adds where the data is missing, unless none of it was read: `certificates (pve2)` or `some certificates`. */
 function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   if (gaps.every(({ isUnread }) => isUnread)) return what;
   const places = gaps.map(placeNamesOf);
-  if (places.some(({ length }) => length === 0)) return `${what} (partly)`;
+  if (places.some(({ length }) => length === 0)) return namePartOf(what);
   return `${what} (${shortList(unique(places.flat()), MAX_NAMED)})`;
 }
 
@@ -62,4 +62,12 @@ function placeNamesOf({ places, nodes = [], needs }: CheckGap): readonly string[
 function placeName({ vmid, storage, server, node }: Where): readonly string[] {
   const name = vmid === undefined ? (storage ?? server ?? node) : `guest ${vmid}`;
   return name === undefined ? [] : [name];
+}
+
+/** Names data of which only a part is missing: `some certificates`, or `Ceph (in part)` where "some" doesn't fit. */
+export function namePartOf(what: string): string {
+  // The full name has to stay elsewhere, because saved reports hold it.
+  if (what === 'backups on storages') return 'some backups';
+  const isPlainPlural = what.endsWith('s') && !/^(?:the|whether|\w+'s) /.test(what);
+  return isPlainPlural ? `some ${what}` : `${what} (in part)`;
 }

@@ -195,11 +195,15 @@ function stepsForWorstCause(problems: readonly FindingGroup<Problem>[], options:
  */
 function* shorterForms(answer: HealthAnswer, problems: readonly FindingGroup<Problem>[], options: AnswerOptions) {
   const { context } = options;
-  const withRows = (rows: readonly FindingRow[]) => ({
-    sections: answer.sections,
-    inText: { ...answer.inText, findings: paged(rows, options) },
-    notes: [...(rows.length < problems.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
-  });
+  const withRows = (rows: readonly FindingRow[]) => {
+    const omitsInfo = rows.length < problems.length;
+    const rowsName = omitsInfo ? 'critical findings and warnings' : undefined;
+    return {
+      sections: answer.sections,
+      inText: { ...answer.inText, findings: { ...paged(rows, options), rowsName } },
+      notes: [...(omitsInfo ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
+    };
+  };
   const [longestCellChars, secondLongestCellChars] = CELL_LIMITS;
   yield withRows(textRows(problems, context, longestCellChars));
   yield withRows(textRows(problems, context, MAX_CELL_CHARS));

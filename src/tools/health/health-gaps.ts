@@ -11,7 +11,7 @@ import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
 import { isReportedElsewhere, summariseCheckGaps, UNKNOWN_RULES } from '../../health/run/check-gaps.ts';
-import { hiddenDataText, INVENTORY, missingDataNames } from '../../health/run/data-names.ts';
+import { hiddenDataText, INVENTORY, missingDataNames, namePartOf } from '../../health/run/data-names.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -98,7 +98,7 @@ function describeMissingData(gap: CheckGap): string {
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const isOnCertainNodes = nodes !== undefined;
   const isNormallyUnreadable = skipped === 'unable' && what !== UNKNOWN_RULES;
-  if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : `${what} (partly)`;
+  if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : namePartOf(what);
   return `${what} (${why})`;
 }
 
