@@ -21,7 +21,7 @@ const failed = (problem: Omit<ReadProblem, 'message'>): Gaps => ({
 });
 
 const journal = hidden('the journal', 'Sys.Syslog');
-const older = truncationGaps(true, 'only 5 tasks were read', 'older tasks');
+const older = truncationGaps(true, 'older tasks', 'only 5 tasks were read');
 const usual = mergeGaps(journal, hidden('settings', 'VM.Config.Options', '/vms/200'), older);
 const LAST = 'Not checked: older tasks. Hidden from this token: settings (200); the journal.';
 const nas = failed({ where: { node: 'pve1', storage: 'nas' }, kind: 'unreachable' });

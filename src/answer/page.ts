@@ -1,6 +1,6 @@
 /** Selects the rows for one page: sorts them, skips to the cursor and takes at most `limit`. */
 import { byText } from '../api/lenient.ts';
-import { compareFolded, foldKey, MAX_PARTS } from './sort-key.ts';
+import { compareFolded, foldKey, MAX_KEY_ELEMENTS } from './sort-key.ts';
 import type { Paged, SortKey } from './spec.ts';
 
 interface PageRow<R> {
@@ -35,14 +35,18 @@ export function inOrder<R>(rows: readonly R[], key: (row: R) => SortKey): readon
   return sortByKey(rows, key).map(({ row }) => row);
 }
 
-/** Makes keys unique by numbering duplicates, so that a page can end between rows with the same key. */
+/**
+ * Makes keys unique by numbering duplicates, so that a page can end between rows with the same key: three times `[a]` becomes
+ * `[a]`, `[a, 1]`, `[a, 2]`. A key that already has the maximum number of elements stays as it is.
+ */
 function numberDuplicates<R>(rows: readonly PageRow<R>[]): PageRow<R>[] {
   let last: SortKey | undefined;
   let duplicates = 0;
   return rows.map(({ row, key }) => {
     duplicates = last !== undefined && compareFolded(last, key) === 0 ? duplicates + 1 : 0;
     last = key;
-    return { row, key: duplicates > 0 && key.length < MAX_PARTS ? [...key, duplicates] : key };
+    const hasRoomForNumber = key.length < MAX_KEY_ELEMENTS;
+    return { row, key: duplicates > 0 && hasRoomForNumber ? [...key, duplicates] : key };
   });
 }
 
@@ -57,7 +61,7 @@ export function pageOf<R>(
   paged: Paged<R>,
   options: { readonly after?: SortKey | undefined; readonly before?: number | undefined; readonly limit?: number | undefined },
 ): Page<R> {
-  const { after } = options;
+  const { after, before: shownOnEarlierPages = 0 } = options;
   if (paged.ordered === true && paged.unfinished === undefined) return pageOfOrdered(paged, options);
   const lastReadKey = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
   // If reading stopped early, save any rows beyond that point for the next page. Otherwise the cursor would skip the unread rows.
@@ -66,15 +70,15 @@ export function pageOf<R>(
   );
   const afterCursor = after === undefined ? sortedRows : sortedRows.filter(({ key }) => compareFolded(key, after) > 0);
   // The tool may have passed only a slice of its list, with the numbers of rows on either side.
-  const outsideSlice = paged.beyond ?? { before: 0, behind: 0 };
-  const skippedCount = sortedRows.length - afterCursor.length;
-  const before = Math.max(outsideSlice.before + skippedCount, options.before ?? 0);
-  const available = afterCursor.length + outsideSlice.behind;
+  const { before: rowsBeforeSlice, behind: rowsAfterSlice } = paged.beyond ?? { before: 0, behind: 0 };
+  const skippedInSlice = sortedRows.length - afterCursor.length;
+  const rowsBeforeCursor = Math.max(rowsBeforeSlice + skippedInSlice, shownOnEarlierPages);
+  const available = afterCursor.length + rowsAfterSlice;
   return {
     rows: afterCursor.slice(0, Math.max(1, options.limit ?? afterCursor.length)),
     available,
-    before,
-    of: before + available,
+    before: rowsBeforeCursor,
+    of: rowsBeforeCursor + available,
     rowsName: paged.rowsName,
     unfinished: lastReadKey === undefined ? undefined : { after: lastReadKey, why: paged.unfinished?.why ?? '' },
   };
@@ -88,24 +92,30 @@ function pageOfOrdered<R>(
   const { rows } = paged;
   const pageSize = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
-  const firstAfterCursor = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
-  // The previous page may have ended among rows with equal keys. Go back to the first of them, so that `numberDuplicates`
+  // The previous page may have ended among rows with equal keys. Start at the first of them, so that `numberDuplicates`
   // gives them the same numbers as on that page, and then drop those that were shown.
-  const cursorRow = rows[firstAfterCursor - 1];
-  const firstDuplicate =
-    cursorRow === undefined ? firstAfterCursor : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(cursorRow)) >= 0);
-  const candidates = numberDuplicates(
-    rows.slice(firstDuplicate, firstAfterCursor + pageSize).map((row) => ({ row, key: keyOf(row) })),
-  );
+  const { start, end } = after === undefined ? { start: 0, end: 0 } : findRowsAtCursor(rows, keyOf, after);
+  const candidates = numberDuplicates(rows.slice(start, end + pageSize).map((row) => ({ row, key: keyOf(row) })));
   const afterCursor = after === undefined ? candidates : candidates.filter(({ key }) => compareFolded(key, after) > 0);
-  const before = firstDuplicate + candidates.length - afterCursor.length;
+  const rowsBeforeCursor = start + candidates.length - afterCursor.length;
   return {
     rows: afterCursor.slice(0, pageSize),
-    available: rows.length - before,
-    before,
+    available: rows.length - rowsBeforeCursor,
+    before: rowsBeforeCursor,
     of: rows.length,
     rowsName: paged.rowsName,
   };
+}
+
+/**
+ * Returns the range of rows that share the last key at or before the cursor; `end` is exclusive. For the keys `a b b b c` and
+ * the cursor `[b, 1]`, that is all three `b`s.
+ */
+function findRowsAtCursor<R>(rows: readonly R[], keyOf: (row: R) => SortKey, cursor: SortKey): { start: number; end: number } {
+  const end = firstWhere(rows, (row) => compareFolded(keyOf(row), cursor) > 0);
+  const lastRow = rows[end - 1];
+  if (lastRow === undefined) return { start: end, end };
+  return { start: firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(lastRow)) >= 0), end };
 }
 
 /**

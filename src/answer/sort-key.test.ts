@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compareNatural, compareSortKeys, foldKey, MAX_PARTS } from './sort-key.ts';
+import { compareNatural, compareSortKeys, foldKey, MAX_KEY_ELEMENTS } from './sort-key.ts';
 
 describe('compareSortKeys', () => {
   it.each([
@@ -48,7 +48,7 @@ describe('foldKey', () => {
   it.each(keys.map((key) => [key]))('is stable and small: %#', (key) => {
     const folded = foldKey(key);
     expect(foldKey(folded)).toEqual(folded);
-    expect(folded.length).toBeLessThanOrEqual(MAX_PARTS);
+    expect(folded.length).toBeLessThanOrEqual(MAX_KEY_ELEMENTS);
     expect(JSON.parse(JSON.stringify(folded))).toEqual(folded);
     for (const part of folded) expect(Buffer.byteLength(JSON.stringify(part))).toBeLessThanOrEqual(90);
   });

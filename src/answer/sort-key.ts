@@ -14,7 +14,7 @@ const PART_BYTES = 88;
 /** Length of the prefix kept from a longer string, in bytes of JSON. The rest of `PART_BYTES` holds the hash. */
 const KEPT_BYTES = 71;
 /** Maximum number of elements in a sort key once `foldKey` has shortened it. */
-export const MAX_PARTS = 7;
+export const MAX_KEY_ELEMENTS = 7;
 
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('base64url').slice(0, 16);
@@ -50,9 +50,9 @@ function foldPart(part: string | number): string | number {
 
 /** Returns the compact form of a key. Idempotent. */
 export function foldKey(key: SortKey): SortKey {
-  if (key.length <= MAX_PARTS) return key.map(foldPart);
-  const rest = hash(JSON.stringify(key.slice(MAX_PARTS - 1).map(foldPart)));
-  return [...key.slice(0, MAX_PARTS - 1).map(foldPart), rest];
+  if (key.length <= MAX_KEY_ELEMENTS) return key.map(foldPart);
+  const rest = hash(JSON.stringify(key.slice(MAX_KEY_ELEMENTS - 1).map(foldPart)));
+  return [...key.slice(0, MAX_KEY_ELEMENTS - 1).map(foldPart), rest];
 }
 
 /** Compares two keys from `foldKey`, element by element. Numbers sort before strings, and a prefix sorts before the longer key. */

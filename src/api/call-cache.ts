@@ -7,7 +7,8 @@ import { LRUCache } from 'lru-cache';
 import { derivedBy } from '../util/collections/derive.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { type Endpoints, endpointIn, type Params, type Query } from './allow-list.ts';
-import type { Call } from './call.ts';
+import type { Backlog } from './backlog.ts';
+import { type Call, isPartOfReport } from './call.ts';
 import { lacksResponse, toApiError } from './errors.ts';
 import type { ApiResponse } from './response.ts';
 import type { Session } from './session.ts';
@@ -43,23 +44,26 @@ interface SharedCache {
   readonly serverErrors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
-/** Returns the same cache whenever it is given the same owner object and session. */
-const sharedCacheFor = derivedBy<object, Session, SharedCache>(() => ({
-  small: new LRUCache({ maxSize: MAX_CACHE_CHARS.small }),
-  large: new LRUCache({ maxSize: MAX_CACHE_CHARS.large }),
-  serverErrors: new Map(),
-}));
+function createSharedCache(): SharedCache {
+  return {
+    small: new LRUCache({ maxSize: MAX_CACHE_CHARS.small }),
+    large: new LRUCache({ maxSize: MAX_CACHE_CHARS.large }),
+    serverErrors: new Map(),
+  };
+}
+
+/** Returns one cache for each attempt at a report and each session. An attempt is known by the backlog that its calls share. */
+const reportCacheFor = derivedBy<Backlog, Session, SharedCache>(createSharedCache);
 
 type CacheUser = Pick<Call<Endpoints>, 'memoised' | 'backlog' | 'session'>;
 
-const cachesFor = oncePerCall(({ backlog, session }: CacheUser) => {
-  // Only a report's calls have a `backlog` (its list of unread data), and those of one attempt have the same object. Making that
-  // the owner gives them one cache. Any other call gets a new owner, and so a cache of its own.
-  const owner = backlog ?? {};
-  /** What each failed request threw, including timeouts. Unlike `serverErrors`, this is never shared with other calls. */
-  const thrownInThisCall = new Map<string, unknown>();
-  return { ...sharedCacheFor(owner, session), thrownInThisCall };
-});
+/** Returns the report's cache if the call is part of one, and otherwise the call's own. */
+const cacheFor = oncePerCall((call: CacheUser) =>
+  isPartOfReport(call) ? reportCacheFor(call.backlog, call.session) : createSharedCache(),
+);
+
+/** Returns what each failed request threw, including timeouts. Unlike `serverErrors`, this is never shared with other calls. */
+const failuresFor = oncePerCall((_call: CacheUser) => new Map<string, unknown>());
 
 /**
  * Returns a `get` that reuses the call's responses. It never repeats a request that has failed, because one that hung would
@@ -72,7 +76,8 @@ export function sharingResponses<E extends Endpoints>(
   isLive: (path: string, query: Query) => boolean,
 ): Call<E>['get'] {
   return async (path, params, query = {}, options = {}) => {
-    const { small, large, serverErrors, thrownInThisCall } = cachesFor(call);
+    const { small, large, serverErrors } = cacheFor(call);
+    const thrownInThisCall = failuresFor(call);
     const key = requestKey(path, params, query);
     if (thrownInThisCall.has(key)) throw thrownInThisCall.get(key);
     const askedAt = call.now();
@@ -86,9 +91,10 @@ export function sharingResponses<E extends Endpoints>(
       return isOutdated ? undefined : response;
     }
 
-    function keep(response: ApiResponse): void {
-      if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isNeverReused) return;
-      /** `find` looks in `small` first, where an older response would hide a new, large one. */
+    function save(response: ApiResponse): void {
+      const isSingleUse = options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isNeverReused;
+      if (isSingleUse) return;
+      // `find` looks in `small` first, where an older response would hide a new, large one.
       small.delete(key);
       const cache = response.chars < LARGE_RESPONSE_CHARS ? small : large;
       cache.set(key, response, { size: response.chars });
@@ -104,21 +110,21 @@ export function sharingResponses<E extends Endpoints>(
 
     const cached = find();
     if (cached !== undefined) return cached;
-    // The session may hold the request back while another reader fetches the same data. With `store`, it looks here again just
-    // before sending, and saves a new response the moment that it arrives.
-    const store = { find, keep };
+    // The session gets both functions too, because it may hold the request back while another reader fetches the same data.
+    // It calls `find` again just before sending, and `save` the moment that a new response arrives.
+    const store = { find, save };
     const response = await call.get(path, params, query, { store, ...options }).catch(recordAndRethrow);
-    // The session doesn't call `keep` if it answers from its own cache or joins another request, so do that here. The exception
-    // is an old response that only this reader's `cachePolicy` allowed.
+    // A response from the session's own cache, or from a request that it joined, is still unsaved. Saving twice is harmless.
+    // Leave out an old response that only this reader's `cachePolicy` allowed.
     const suitsAllReaders = options.cachePolicy === undefined || response.at >= askedAt;
-    if (suitsAllReaders) keep(response);
+    if (suitsAllReaders) save(response);
     return response;
   };
 }
 
 /** Empties the call's caches, so that it can start again after the cluster has changed. */
 export function forgetReads(call: CacheUser): void {
-  const { small, large, serverErrors } = cachesFor(call);
+  const { small, large, serverErrors } = cacheFor(call);
   for (const cache of [small, large, serverErrors, call.memoised]) cache.clear();
 }
 

@@ -97,14 +97,14 @@ export function createConnection(
     const route = product.routeOf(request.path, request.params, request.query);
     const { blocking } = route;
     if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
-    const { pathAndQuery: key, signal, leavesQueue } = request;
+    const { pathAndQuery: key, signal, shouldLeaveQueue } = request;
     const clearance = request.clearance ?? { node: route.node ?? '', despite: [] };
     const { overdueMs, waitMs } = blockingTimeouts(settings, request, route);
     // If a lost request holds the first slot, abandoning this one would use up the node's last. So it is added to the call's
     // `inSecondSlot` set, which the call awaits before it returns.
     const hasLostRequest = clearance.despite.length > 0;
     const inSecondSlot = hasLostRequest ? request.inSecondSlot : undefined;
-    const claim = { blocking, clearance, key, signal, overdueMs, leavesQueue, inSecondSlot };
+    const claim = { blocking, clearance, key, signal, overdueMs, shouldLeaveQueue, inSecondSlot };
     const response = blockingRequests.withSlot(claim, waitMs, (ask) => sendQueued(request, route, ask));
     inSecondSlot?.add(response);
     return response;

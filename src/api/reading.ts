@@ -281,20 +281,20 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  * Returns an expected gap if a limit of this program has truncated a list. The answer's last line only names the missing part:
  * "Not checked: older tasks".
  *
- * @param why the reason, such as `only 500 were read`
  * @param what the missing part, such as `older tasks`
+ * @param why the reason, such as `only 500 were read`
  */
-export function truncationGaps(isTruncated: boolean, why: string, what: string): Gaps {
+export function truncationGaps(isTruncated: boolean, what: string, why: string): Gaps {
   return isTruncated ? { ...NO_GAPS, coverage: 'partial', why: [why], expectedGaps: [{ what, why }] } : NO_GAPS;
 }
 
 /**
  * Like {@link truncationGaps}, but for a reason with figures or advice, which the line shows too: "Not checked: older tasks (only
- * 500 were read)". Here `what` comes before `why`, as in that line.
+ * 500 were read)".
  */
 export function capGaps(isTruncated: boolean, what: string, why: string): Gaps {
   const whatWithReason = `${what} (${why})`;
-  return truncationGaps(isTruncated, why, whatWithReason);
+  return truncationGaps(isTruncated, whatWithReason, why);
 }
 
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */

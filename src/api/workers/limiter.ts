@@ -31,7 +31,7 @@ export interface SlotOptions {
   /** Whether the answer can do without the request, which then gets less time. */
   readonly failsFast?: boolean | undefined;
   /** Polled while the request is queued. If it returns true, the request is refused, so that the caller can ask another node. */
-  readonly leavesQueue?: (() => boolean) | undefined;
+  readonly shouldLeaveQueue?: (() => boolean) | undefined;
   /** Collects the caller's requests that use a node's second slot. */
   readonly inSecondSlot?: Set<Promise<unknown>> | undefined;
 }
@@ -162,7 +162,7 @@ function decideAdmission(
   const lastSlotHolder = held.length >= SLOTS ? pending.at(-1) : undefined;
   const ahead = otherUnbounded ?? lastSlotHolder;
   if (ahead === undefined) return 'go';
-  const givesUp = ageOf(ahead) >= claim.overdueMs || claim.leavesQueue?.() === true;
+  const givesUp = ageOf(ahead) >= claim.overdueMs || claim.shouldLeaveQueue?.() === true;
   return givesUp ? stillWaitingError(clearance.node, ahead) : 'wait';
 }
 

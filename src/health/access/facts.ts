@@ -9,7 +9,7 @@ import { readAccess } from '../../pve/access/read-access.ts';
 import { clusterFact, derivedFact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 
-const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, {
+const access = clusterFact('users, tokens, permissions and second factors', { requestsPerCluster: 5 }, readAccessReview, {
   isFreeOfLogText: true,
   ...LIST_FACT_OPTIONS,
 });

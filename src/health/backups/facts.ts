@@ -1,6 +1,6 @@
 /**
- * Facts about backup jobs and backups. The number after a fact's description is how many requests it is budgeted for the
- * whole cluster. A `Fact<true>` holds no data: a check names it to run only under that condition, and to get its gaps.
+ * Facts about backup jobs and backups. A `Fact<true>` holds no data: a check names it to run only under that condition, and
+ * to get its gaps.
  */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -36,14 +36,14 @@ import { BACKUP_LIST_CACHE_S } from './fresh-lists.ts';
 import { guestsInScope, MAX_GUESTS_ASKED, readFoundBackups } from './read-found-backups.ts';
 import { serverFactGaps } from './server-facts.ts';
 
-const jobs = sysAuditFact('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
+const jobs = sysAuditFact('backup jobs', { requestsPerCluster: 1 }, ({ call, base }) => readBackupJobs(call, base.inventory), {
   isFreeOfLogText: true,
   ...LIST_FACT_OPTIONS,
 });
 
 const backups = clusterFact(
   'backups on storages',
-  4 + MAX_GUESTS_ASKED + MAX_LOOKUPS,
+  { requestsPerCluster: 4 + MAX_GUESTS_ASKED + MAX_LOOKUPS },
   (context) => readFoundBackups(context, jobs.read),
   {
     requestsPerNode: 4,
@@ -55,7 +55,11 @@ const backups = clusterFact(
 );
 
 export const backupHistory = onlineOnly(
-  sysAuditFact('logs of the latest backups', 0, readHistory, { requestsPerNode: 6, dependsOn: [jobs], ...SOURCE_ONLY }),
+  sysAuditFact('logs of the latest backups', { requestsPerCluster: 0 }, readHistory, {
+    requestsPerNode: 6,
+    dependsOn: [jobs],
+    ...SOURCE_ONLY,
+  }),
 );
 
 export const backupFacts = {
@@ -63,9 +67,12 @@ export const backupFacts = {
   /** Backup jobs whose last run failed. */
   failedRuns: { dependsOn: [backupHistory], ...LIST_FACT_OPTIONS, read: readFailedRuns },
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while all the jobs' storages are available. */
-  workingJobs: sysAuditFact('last runs of backup jobs', 0, readWorkingJobs, { dependsOn: [jobs], ...AUXILIARY_FACT_OPTIONS }),
+  workingJobs: sysAuditFact('last runs of backup jobs', { requestsPerCluster: 0 }, readWorkingJobs, {
+    dependsOn: [jobs],
+    ...AUXILIARY_FACT_OPTIONS,
+  }),
   /** The paths that each node's vzdump.conf excludes. It costs nothing while no container has a mount point in its backups. */
-  nodePatterns: sysAuditFact('paths that vzdump.conf excludes', 0, readExcludedPaths, {
+  nodePatterns: sysAuditFact('paths that vzdump.conf excludes', { requestsPerCluster: 0 }, readExcludedPaths, {
     dependsOn: [jobs, details],
     cacheSeconds: RECENT_S,
     ...AUXILIARY_FACT_OPTIONS,

@@ -37,7 +37,7 @@ export interface CephFacts {
   readonly versions: readonly CephVersion[] | undefined;
 }
 
-const ceph = sysAuditFact('Ceph', 3, readCeph, {
+const ceph = sysAuditFact('Ceph', { requestsPerCluster: 3 }, readCeph, {
   isFreeOfLogText: true,
   when: ifOnCeph,
   passEvidence: forAllObjects((ceph) => {
@@ -55,7 +55,7 @@ export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
   readonly unreadGuests?: number;
 }
 
-const cephPools = sysAuditFact('Ceph pools', 1, readPools, {
+const cephPools = sysAuditFact('Ceph pools', { requestsPerCluster: 1 }, readPools, {
   dependsOn: [ceph],
   isFreeOfLogText: true,
   when: ifOnCeph,
@@ -69,14 +69,14 @@ export const cephFacts = {
   /** Empty without Ceph. */
   cephPools,
   /** The OSDs, rules and guests are read only while Ceph has a problem, to tell what that affects. */
-  cephParts: sysAuditFact('Ceph OSDs', 2, readParts, {
+  cephParts: sysAuditFact('Ceph OSDs', { requestsPerCluster: 2 }, readParts, {
     dependsOn: [ceph, cephPools, storageFacts.definitions],
     isFreeOfLogText: true,
     when: ifOnCeph,
     passEvidence: NO_PASS_EVIDENCE,
   }),
   /** All monitors if Ceph doesn't answer, or else none. */
-  silentMonitors: sysAuditFact('Ceph', 1, readSilentMonitors, {
+  silentMonitors: sysAuditFact('Ceph', { requestsPerCluster: 1 }, readSilentMonitors, {
     dependsOn: [ceph],
     isFreeOfLogText: true,
     when: ifOnCeph,

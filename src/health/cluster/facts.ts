@@ -1,6 +1,6 @@
 /**
- * Facts about nodes, membership and votes. The number after a fact's description is how many requests it is budgeted. In
- * `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ * Facts about nodes, membership and votes. In `passEvidence`, a value that is undefined or false keeps a finding from
+ * counting as resolved.
  */
 
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
@@ -11,7 +11,7 @@ import { onlyIf } from '../engine/when.ts';
 
 export const membership = sysAuditFact(
   'cluster membership',
-  2,
+  { requestsPerCluster: 2 },
   async ({ call }) => {
     const status = await readClusterStatus(call);
     return withGaps(status, status.unconfirmed ?? NO_GAPS);
@@ -50,14 +50,14 @@ export const clusterFacts = {
         ? { data: true, factGaps: [] }
         : {
             data: undefined,
-            factGaps: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
+            factGaps: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'not-applicable' }],
           },
     LIST_FACT_OPTIONS,
   ),
   membership,
   quorum: sysAuditFact(
     'votes and links',
-    2,
+    { requestsPerCluster: 2 },
     async (context) => {
       const { data, factGaps } = await context.once(membership.read);
       if (data === undefined)

@@ -44,6 +44,6 @@ describe('toFactGaps', () => {
       coverage: 'partial',
       hidden: [],
     });
-    expect(lack).toMatchObject({ skipped: 'asked' });
+    expect(lack).toMatchObject({ skipped: 'not-applicable' });
   });
 });

@@ -9,7 +9,7 @@ import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
-import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isStale, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
 import type { FactGap } from './missing-data.ts';
 import { NO_PASS_EVIDENCE, type PassEvidence } from './pass-evidence.ts';
@@ -145,13 +145,13 @@ type FactOptions<T> = FactUse<T> &
 /** Defines a `Fact` that is read once for the whole cluster, with at most this many requests. */
 export function clusterFact<T>(
   what: string,
-  requests: number,
+  { requestsPerCluster }: { readonly requestsPerCluster: number },
   read: (context: ReadContext) => Promise<Reading<T | undefined>>,
   options: NoInfer<FactOptions<T>>,
 ): FactDefinition<T> {
   return {
     what,
-    requestsPerCluster: requests,
+    requestsPerCluster,
     ...options,
     read: async (context) => {
       const { data, ...gaps } = await attemptReading(() => read(context));
@@ -284,8 +284,7 @@ export function offlineNodeGaps({ base, node }: HealthScope, among?: ReadonlySet
 
 /** Returns a gap for each node that has stopped reporting, so that its part of the inventory is too old to judge. */
 export function staleNodeGaps(nodes: readonly Node[]): readonly FactGap[] {
-  const hasStoppedReporting = ({ reportedAgo }: Node): boolean => reportedAgo !== undefined;
-  return nodes.filter(hasStoppedReporting).map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
+  return nodes.filter(isStale).map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
 }
 
 /** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
@@ -316,9 +315,8 @@ function toFactGap(problem: ReadProblem): FactGap {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return denied(problem.needs, nodes);
-  // A feature that the release lacks or the cluster doesn't use isn't missing data. `skipped: 'asked'` means "doesn't
-  // apply".
-  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
+  // A feature that the release lacks or the cluster doesn't use isn't missing data.
+  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'not-applicable' };
   const words = asClause(problem.message);
   const factGap = {
     why: words,

@@ -25,7 +25,7 @@ async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: stri
  */
 export async function readFullScan(context: ReadContext, configurations: GuestFact): Promise<Fact<true>> {
   if (context.vmid !== undefined)
-    return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'asked' });
+    return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'not-applicable' });
   const shortfall = await whyNotAllRead(context, configurations, context.advice.fullScan);
   return shortfall === undefined ? { data: true, factGaps: [] } : missingFact(shortfall);
 }
@@ -42,7 +42,7 @@ export async function readEveryFirewall(
 ): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
   const { node, vmid, base, advice } = context;
   if (node !== undefined || vmid !== undefined)
-    return missingFact({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'asked' });
+    return missingFact({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'not-applicable' });
   const shortfall = await whyNotAllRead(context, rules, advice.everyFirewall);
   if (shortfall !== undefined) return missingFact(shortfall);
   const { problems } = (await context.once(scanGuests)).resultOf(rules);

@@ -24,22 +24,24 @@ import type { FactGap } from './missing-data.ts';
 import { entersGuests, guestsWithSkippedAgent, isInScope, scanGuests } from './read-guests.ts';
 
 type GuestFactOptions = FactUse<Details> &
-  Partial<Pick<GuestFact, 'dependsOn' | 'after' | 'isOf' | 'right' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>>;
+  Partial<
+    Pick<GuestFact, 'dependsOn' | 'after' | 'appliesTo' | 'checkPrivilege' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>
+  >;
 
 /** Defines a fact that is read for each guest, with at most this many requests per guest. */
 export function guestFact(
   what: string,
-  requests: number,
+  { requestsPerGuest }: { readonly requestsPerGuest: number },
   readPart: GuestFact['readPart'],
-  { dependsOn = [], right, ...options }: GuestFactOptions,
+  { dependsOn = [], checkPrivilege, ...options }: GuestFactOptions,
 ): GuestFact {
   const fact: GuestFact = {
     what,
-    requestsPerGuest: requests,
+    requestsPerGuest,
     cacheSeconds: RECENT_S,
     ...options,
     dependsOn,
-    right,
+    checkPrivilege,
     readPart,
     read: (context) => takeFromScan(fact, context),
   };

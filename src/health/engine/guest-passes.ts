@@ -1,11 +1,11 @@
 /**
- * Reads the guests of a health check in passes. A scheduled report, which is a call with a `backlog`, also divides its time
+ * Reads the guests of a health check in passes. A scheduled report also divides its time
  * among the passes, and saves the guests that it didn't reach for the next report.
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { addToBacklog, type BacklogKind, backlogFirst } from '../../api/backlog.ts';
-import { isOutOfTime, withTimeout } from '../../api/call.ts';
+import { isOutOfTime, isPartOfReport, withTimeout } from '../../api/call.ts';
 import { outOfTimeError } from '../../api/errors.ts';
 import { type FanOut, fanOut } from '../../api/fan-out.ts';
 import type { ReadProblem } from '../../api/reading.ts';
@@ -34,8 +34,8 @@ export interface Pass {
  */
 export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
-  const guestsCall = isReport(call) ? withTimeout(call, call.remaining() * GUESTS_TIME_SHARE) : call;
-  const firstPassCall = isReport(call) ? withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE) : call;
+  const guestsCall = isPartOfReport(call) ? withTimeout(call, call.remaining() * GUESTS_TIME_SHARE) : call;
+  const firstPassCall = isPartOfReport(call) ? withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE) : call;
   const firstPass = await readPass(firstPassCall, 'guests', nodeData);
   const agentPass = await readPass(guestsCall, 'agents', agentData);
   const lastPass = await readPass(guestsCall, 'guests', { ...nodeData, guests: firstPass.left });
@@ -53,11 +53,7 @@ function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promis
     return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
   }
   const ordered = backlogFirst(call.backlog, kind, guests, backlogName);
-  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), isReport(call) ? readQueued : read);
-}
-
-function isReport({ backlog }: Call): boolean {
-  return backlog !== undefined;
+  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), isPartOfReport(call) ? readQueued : read);
 }
 
 function backlogName({ vmid }: Guest): string {

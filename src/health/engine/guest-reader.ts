@@ -19,9 +19,9 @@ export interface GuestFact extends FactDefinition<Details> {
   /** Facts to read before this one, but only if the health check needs them anyway. */
   readonly after?: readonly FactDefinition<unknown>[];
   /** The guests that have such data, if not all do. Coverage counts only these. */
-  readonly isOf?: (guest: Guest) => boolean;
+  readonly appliesTo?: (guest: Guest) => boolean;
   /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
-  readonly right: typeof agentPrivilege | undefined;
+  readonly checkPrivilege: typeof agentPrivilege | undefined;
   /** Reads this data for one guest. `known` holds the guest, and the data already read for the facts in `dependsOn`. */
   readPart(call: Call, known: GuestDetail, context: ReadContext): Promise<Partial<GuestDetail>>;
 }

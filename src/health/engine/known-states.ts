@@ -1,7 +1,7 @@
 /** Keeps checks from judging guests by outdated figures, when their node's status daemon (pvestatd) has stopped reporting. */
 
 import { readableGuests } from '../../pve/guests/config-scan.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isStale } from '../../pve/inventory/read-inventory.ts';
 import { type Fact, type HealthScope, staleNodeGaps, toFactGaps } from './define-fact.ts';
 import { offlineGuestFactGaps } from './guest-fact.ts';
 import { isInScope } from './read-guests.ts';
@@ -9,8 +9,7 @@ import { isInScope } from './read-guests.ts';
 /** Returns the readable guests in scope. If a node has stopped reporting, its guests lose their outdated status and usage. */
 export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
   const { inventory, guests: guestListGaps } = scope.base;
-  // `reportedAgo` is set only on a node whose report is overdue.
-  const staleNodes = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
+  const staleNodes = new Set(inventory.nodes.filter(isStale).map(({ node }) => node));
   const isKnown = (guest: Guest): boolean => hasLiveStatus(guest) || guest.template || !staleNodes.has(guest.node);
   const inScope = readableGuests(inventory).filter((g) => isInScope(g, scope));
   const nodesWithUnknownGuests = inventory.nodes.filter(({ node }) => inScope.some((g) => g.node === node && !isKnown(g)));

@@ -1,7 +1,17 @@
 /**
  * Keeps one hanging storage or guest agent from holding up a whole health check. Requests per guest or storage wait in small
- * queues, so that they don't crowd out the others, and aren't sent once the check has given up on them. Protecting the node
- * is the job of the limiter in src/api/workers/.
+ * queues, so that they don't crowd out the others. Protecting the node is the job of the limiter in src/api/workers/.
+ *
+ * Reads are abandoned only once the health check has *stalled*: 7.5 s have passed, nothing has responded for a second, and a
+ * hang-prone read (of a storage, a guest agent or a VM's status) is still open. For example:
+ *
+ * | time | hung read of a storage | healthy, slow read | deadline for a stall |
+ * | --- | --- | --- | --- |
+ * | 0 s | sent | sent | 7.5 s |
+ * | 7 s | open | answered | moves to 8 s |
+ * | 8 s | abandoned | | reached |
+ *
+ * The stall is permanent: later hang-prone reads fail without being sent. See `shouldAbandon` for the other reads.
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
@@ -18,6 +28,8 @@ import { overdueRequestsOn } from '../../pve/api/lost-requests.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 const CONCURRENT_GUEST_READS = 3;
+/** The time from the start in which no read is abandoned. */
+const GRACE_PERIOD_MS = LIMIT_MS.optionalPart;
 
 interface Read {
   /** Empty for a cluster-wide read. */
@@ -30,6 +42,15 @@ interface Read {
   readonly queue?: { readonly name: string; readonly concurrency: number };
 }
 
+/** What all reads of one health check share, to detect a stall. */
+interface Progress {
+  readonly openReads: Set<Read>;
+  readonly respondingNodes: Set<string>;
+  /** When to decide whether the reads have stalled, in epoch milliseconds. */
+  deadline: number;
+  isStalled: boolean;
+}
+
 /**
  * Returns a copy of the call that queues its requests, and gives up on them if the health check stalls.
  *
@@ -37,11 +58,16 @@ interface Read {
  */
 export function paced(call: Call, isPatient: boolean): Call {
   const queues = new Map<string, LimitFunction>();
-  const sendUnlessStalled = createStallGuard(call);
+  const progress: Progress = {
+    openReads: new Set(),
+    respondingNodes: new Set(),
+    deadline: call.now() + GRACE_PERIOD_MS,
+    isStalled: false,
+  };
   const get: Call['get'] = (path, params, query, options) => {
     const read = classifyRead(call, path, params);
     const send = (): Promise<ApiResponse> => call.get(path, params, query, options);
-    const run = isPatient ? send : () => sendUnlessStalled(path, read, send);
+    const run = isPatient ? send : () => sendUnlessStalled(call, progress, { path, read, send });
     if (read.queue === undefined) return run();
     const key = `${read.node} ${read.queue.name}`;
     const enqueue = queues.get(key) ?? pLimit(read.queue.concurrency);
@@ -59,11 +85,9 @@ function classifyRead(call: Call, path: string, { node: nodeParam = '', storage,
     const hangProneTarget = path.includes('/agent/') ? 'The guest agent' : "The VM's status";
     return { node, hangProneTarget, queue: { name: hangProneTarget, concurrency: SLOTS } };
   }
-  const isResourceOverdue = (): boolean =>
-    overdueRequestsOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
-  // The limiter sends requests that can hang for ever (unbounded ones) one at a time. Unless a request for the same resource is
-  // overdue, this one may only be waiting behind a disk that spins up.
-  const mayBeWaitingForLimiter = (): boolean => isUnbounded(path) && !isResourceOverdue();
+  // The limiter sends requests that can hang for ever (unbounded ones) one at a time. While this one's own resource is on
+  // time, it may only be waiting behind something else, such as a disk that spins up.
+  const mayBeWaitingForLimiter = (): boolean => isUnbounded(path) && isResourceOnTime(call, node, resource);
   const read = { node, mayBeWaitingForLimiter };
   if (resource === 'storage')
     return { ...read, hangProneTarget: 'The storage', queue: { name: `storage ${storage}`, concurrency: 1 } };
@@ -71,69 +95,63 @@ function classifyRead(call: Call, path: string, { node: nodeParam = '', storage,
   return { ...read, queue: { name: resource ?? 'guests', concurrency: CONCURRENT_GUEST_READS } };
 }
 
-/** Returns a function that sends a read once, and waits until it is answered or the stall detector gives up on it. */
-function createStallGuard(call: Call) {
-  const detector = createStallDetector(call.now);
-  return async function sendUnlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
-    const givenUpError = () => lateError(read.hangProneTarget ?? 'Some data', dataAt(call.session.product, path));
-    detector.allowTimeFor(read);
-    if (detector.hasGivenUpOn(read)) throw givenUpError();
-    const request = detector.trackWhileOpen(read, send);
-    // Other reads can put the stall check off while this one waits, so it may have to wait several times.
-    while (!detector.hasGivenUpOn(read)) {
-      const response = await withTimeout(call, detector.msUntilCheck()).wait(request);
-      if (response !== undefined) {
-        detector.noteResponse(read);
-        return response;
-      }
-      detector.checkIfDue();
+/** Whether the node's overdue requests, if anyone still waits for any, are all for other resources. */
+function isResourceOnTime({ session }: Call, node: string, resource: string | undefined): boolean {
+  const stillAwaited = overdueRequestsOn(session, node).filter(({ state }) => state === 'awaited');
+  return stillAwaited.every(({ resources }) => resources[0] !== resource);
+}
+
+/** Sends a read once and returns its response. Throws if the read is abandoned, whether before or after it is sent. */
+async function sendUnlessStalled(
+  call: Call,
+  progress: Progress,
+  { path, read, send }: { path: string; read: Read; send: () => Promise<ApiResponse> },
+): Promise<ApiResponse> {
+  const { openReads, respondingNodes } = progress;
+  const abandonedError = () => lateError(read.hangProneTarget ?? 'Some data', dataAt(call.session.product, path));
+  // Such a read makes a stall possible, so give it time to respond first.
+  const isOnlyHangProneRead = isHangProne(read) && ![...openReads].some(isHangProne);
+  if (isOnlyHangProneRead) extendDeadline(progress, call.now());
+  if (shouldAbandon(read, progress)) throw abandonedError();
+
+  openReads.add(read);
+  const request = send().finally(() => openReads.delete(read));
+  // Other reads can extend the deadline while this one waits, so it may have to wait several times.
+  while (!shouldAbandon(read, progress)) {
+    const response = await withTimeout(call, progress.deadline - call.now()).wait(request);
+    if (response !== undefined) {
+      respondingNodes.add(read.node);
+      extendDeadline(progress, call.now());
+      return response;
     }
-    throw givenUpError();
-  };
+    if (call.now() >= progress.deadline) {
+      progress.isStalled ||= suggestsHang([...openReads]);
+      extendDeadline(progress, call.now());
+    }
+  }
+  throw abandonedError();
+}
+
+/** Leaves at least a second for the next response. */
+function extendDeadline(progress: Progress, now: number): void {
+  progress.deadline = Math.max(progress.deadline, now + LIMIT_MS.nextResponse);
 }
 
 /**
- * Watches all reads of a health check for a stall: responses have stopped coming while a hang-prone read is open. The first
- * check is due after 7.5 s, but never within a second of a response. A stall is permanent: later responses don't end it.
+ * Whether the reads that are open at the deadline point to a hang. A stall applies to all nodes at once, so a single read that
+ * may only be waiting for the limiter, on any node, puts it off for them all.
  */
-function createStallDetector(now: () => number) {
-  const openReads = new Set<Read>();
-  const respondingNodes = new Set<string>();
-  let checkDueAt = now() + LIMIT_MS.optionalPart;
-  let isStalled = false;
-  const hasHangProneRead = (): boolean => [...openReads].some(isHangProne);
-  const isDelayExplained = (): boolean => [...openReads].some((read) => read.mayBeWaitingForLimiter?.());
+function suggestsHang(openReads: readonly Read[]): boolean {
+  return openReads.some(isHangProne) && !openReads.some((read) => read.mayBeWaitingForLimiter?.());
+}
 
-  function postponeCheck(): void {
-    checkDueAt = Math.max(checkDueAt, now() + LIMIT_MS.nextResponse);
-  }
-
-  return {
-    msUntilCheck: (): number => checkDueAt - now(),
-    /** Keeps a new hang-prone read from causing a stall the moment that it is sent. */
-    allowTimeFor(read: Read): void {
-      if (isHangProne(read) && !hasHangProneRead()) postponeCheck();
-    },
-    trackWhileOpen(read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
-      openReads.add(read);
-      return send().finally(() => openReads.delete(read));
-    },
-    noteResponse({ node }: Read): void {
-      respondingNodes.add(node);
-      postponeCheck();
-    },
-    checkIfDue(): void {
-      if (now() < checkDueAt) return;
-      if (!isStalled && hasHangProneRead() && !isDelayExplained()) isStalled = true;
-      postponeCheck();
-    },
-    hasGivenUpOn(read: Read): boolean {
-      if (!isStalled) return false;
-      if (isHangProne(read)) return true;
-      // If its node has responded, the read is stuck behind the hang. Otherwise wait: its timeout shows that the node is silent.
-      return read.node !== '' && respondingNodes.has(read.node);
-    },
-  };
+function shouldAbandon(read: Read, { isStalled, respondingNodes }: Progress): boolean {
+  if (!isStalled) return false;
+  if (isHangProne(read)) return true;
+  const isClusterWide = read.node === '';
+  if (isClusterWide) return false;
+  // If its node has responded, the read is stuck behind the hang. Otherwise wait: its timeout shows that the node is silent.
+  return respondingNodes.has(read.node);
 }
 
 function isHangProne({ hangProneTarget }: Read): boolean {

@@ -43,6 +43,8 @@ const STATE_MISSING: Values = { state: MISSING };
 export const COMPLETE: PassEvidence<unknown> = { objects: () => [] };
 /** Like `COMPLETE`, but the object's node must have answered. */
 export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => NOTHING_MISSING);
+/** Like `COMPLETE`, but the guest must have been read. */
+export const GUEST_SETTINGS: PassEvidence<ReadonlyMap<number, unknown>> = perGuest(() => NOTHING_MISSING);
 /** Lets nothing pass. Only for auxiliary facts, which no check lists in `needs`. */
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => STATE_MISSING);
 

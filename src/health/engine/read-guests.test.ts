@@ -58,13 +58,13 @@ describe('comparing guests', () => {
   test('guests of one node are compared, but not checked for unused security groups', async () => {
     const facts = await look({ node: home }, ...COMPARED);
     expect(facts.fullScan.data).toBe(true);
-    expect(facts.everyFirewall).toMatchObject({ data: undefined, factGaps: [{ skipped: 'asked' }] });
+    expect(facts.everyFirewall).toMatchObject({ data: undefined, factGaps: [{ skipped: 'not-applicable' }] });
   });
 
   test('a single guest is not compared', async () => {
     const facts = await look({ vmid: 100 }, ...COMPARED);
     for (const fact of [facts.fullScan, facts.everyFirewall])
-      expect(fact).toMatchObject({ data: undefined, factGaps: [{ skipped: 'asked' }] });
+      expect(fact).toMatchObject({ data: undefined, factGaps: [{ skipped: 'not-applicable' }] });
   });
 
   test('reads only the requested facts', async () => {

@@ -14,20 +14,23 @@ import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type FactDefinition, type HealthScope, type ReadContext, withSources } from './define-fact.ts';
-import type { GuestDetail } from './guest-detail.ts';
 import { type Pass, readInPasses } from './guest-passes.ts';
 import { createGuestReader, type Details, type GuestFact, type GuestReader } from './guest-reader.ts';
 import type { FactGap } from './missing-data.ts';
 
-export interface GuestScan {
+/** The outcome of the scan at the moment that it ended. A retry doesn't change it. */
+interface ScanSnapshot {
   /** The number of guests for which any data was read. */
   readonly read: number;
-  /** A copy of the data as it was when the scan ended. A retry doesn't change it. */
   readonly details: Details;
   /** The last vmid that was read, if a deep check ran out of time. */
   readonly stoppedAfter: number | undefined;
   /** The facts that the token lacks the privilege to read. */
   readonly denied: ReadonlyMap<GuestFact, FactGap>;
+}
+
+/** Adds the methods that work on the scan's current data. */
+export interface GuestScan extends ScanSnapshot {
   /** Queries the agents that were skipped because of a backup, snapshot or clone. Returns false if there were none. */
   retrySkippedAgents(): Promise<boolean>;
   /** Returns one fact's current result, including what a retry has added. */
@@ -47,7 +50,7 @@ interface ScannedPage {
   readonly guests: readonly Guest[];
   readonly lastVmid: number;
   /** The problems of the guests that couldn't be read at all. */
-  readonly guestFailures: readonly ReadProblem[];
+  readonly guestFailures: ReadProblem[];
 }
 
 /** Number of guests that a deep check reads before checking the remaining time again. */
@@ -91,36 +94,51 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     budget === undefined ? await readInOrder(call, requested, reader) : await readWithinBudget(call, budget, reader);
   const lastVmid = stoppedAfter ?? upTo;
   const onPage = requested.filter(({ vmid }) => vmid <= lastVmid);
-  return {
+  const page: ScannedPage = { guests: onPage, lastVmid, guestFailures };
+  const snapshot: ScanSnapshot = {
     read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
     details: new Map(reader.details),
     stoppedAfter,
     denied,
-    async retrySkippedAgents() {
-      const guests = guestsWithSkippedAgent(reader.details);
-      const agentFacts = allowedFacts.filter(entersGuests);
-      const { gaps } = await fanOut(call, guests, placeOf, (guest) => reader.readAgain(guest, agentFacts));
-      guestFailures.push(...gaps.problems);
-      return guests.length > 0;
-    },
-    resultOf: (fact) => collectResult(fact, reader, { guests: onPage, lastVmid, guestFailures }, budget?.limits.get(fact) ?? 0),
   };
+  return {
+    ...snapshot,
+    retrySkippedAgents: () => retryAgents(call, allowedFacts.filter(entersGuests), reader, page),
+    resultOf: (fact) => collectResult(fact, reader, page, budget?.limits.get(fact) ?? 0),
+  };
+}
+
+/** Queries the skipped agents, adding their data to `reader` and their failures to `page`. Returns false if there were none. */
+async function retryAgents(
+  call: Call,
+  agentFacts: readonly GuestFact[],
+  reader: GuestReader,
+  page: ScannedPage,
+): Promise<boolean> {
+  const guests = guestsWithSkippedAgent(reader.details);
+  const { gaps } = await fanOut(call, guests, placeOf, (guest) => reader.readAgain(guest, agentFacts));
+  page.guestFailures.push(...gaps.problems);
+  return guests.length > 0;
 }
 
 /** @param budgetedGuests for how many guests the budget allowed the fact to be read */
 function collectResult(fact: GuestFact, reader: GuestReader, page: ScannedPage, budgetedGuests: number): ScanResult {
-  const guests = page.guests.map((guest) => reader.details.get(guest.vmid) ?? { guest });
-  const tried = guests.filter(({ guest }) => reader.wasTried(fact, guest));
+  const pageDetails = page.guests.map((guest) => reader.details.get(guest.vmid) ?? { guest });
+  const visitedDetails = pageDetails.filter(({ guest }) => reader.wasTried(fact, guest));
   // A guest can turn out to be a template once its configuration is read.
-  const details = new Map(tried.filter(({ guest }) => !guest.template).map((detail) => [detail.guest.vmid, detail]));
+  const details = new Map(visitedDetails.filter(({ guest }) => !guest.template).map((detail) => [detail.guest.vmid, detail]));
   const problems = listProblems(fact, reader, page);
-  const { succeeded, failed, untried } = countOutcomes(fact, reader, guests, problems);
+  // The gap counts only the guests that the fact applies to, such as running VMs.
+  const applicableGuests = pageDetails
+    .map(({ guest }) => guest)
+    .filter((guest) => fact.appliesTo === undefined || fact.appliesTo(guest));
+  const { succeeded, untried } = countOutcomes(fact, reader, applicableGuests, problems);
   if (untried === 0) return { details, problems, unread: [] };
+  const why = `${fact.what} were read for ${succeeded} of ${applicableGuests.length} guests`;
 
-  // Only the budget or the time can leave a guest untried. If the scan stopped short of the budget, it was the time.
-  const reachedGuests = tried.length + page.guestFailures.length;
-  const isLate = reachedGuests < budgetedGuests ? true : undefined;
-  const why = `${fact.what} were read for ${succeeded} of ${succeeded + failed + untried} guests`;
+  // The budget counts every guest, applicable or not. If the scan used less than its budget, time must have run out.
+  const usedBudget = visitedDetails.length + page.guestFailures.length;
+  const isLate = usedBudget < budgetedGuests ? true : undefined;
   return { details, problems, unread: [{ why, skipped: 'budget', guests: untried, isLate }] };
 }
 
@@ -130,18 +148,12 @@ function listProblems(fact: GuestFact, reader: GuestReader, page: ScannedPage): 
   return [...factFailures, ...page.guestFailures].filter(({ where }) => (where.vmid ?? 0) <= page.lastVmid);
 }
 
-/** Counts each guest that the fact applies to under exactly one outcome. */
-function countOutcomes(fact: GuestFact, reader: GuestReader, guests: readonly GuestDetail[], problems: readonly ReadProblem[]) {
+/** Counts the guests for which the fact was read, and those for which it wasn't tried. A failed guest is neither. */
+function countOutcomes(fact: GuestFact, reader: GuestReader, guests: readonly Guest[], problems: readonly ReadProblem[]) {
   const failedVmids = new Set(problems.map(({ where }) => where.vmid));
-  const counts = { succeeded: 0, failed: 0, untried: 0 };
-  for (const { guest } of guests) {
-    const applies = fact.isOf === undefined || fact.isOf(guest);
-    if (!applies) continue;
-    if (failedVmids.has(guest.vmid)) counts.failed += 1;
-    else if (reader.wasTried(fact, guest)) counts.succeeded += 1;
-    else counts.untried += 1;
-  }
-  return counts;
+  const withoutFailure = guests.filter(({ vmid }) => !failedVmids.has(vmid));
+  const succeeded = withoutFailure.filter((guest) => reader.wasTried(fact, guest)).length;
+  return { succeeded, untried: withoutFailure.length - succeeded };
 }
 
 /** Sorts the wanted facts into those that the token can read and those that it can't. */
@@ -152,8 +164,8 @@ async function splitByPrivilege({ call, wanted }: ReadContext) {
     // A fact and those that it depends on are allowed only together.
     const chain = withSources(wantedFact).filter(isGuestFact);
     for (const fact of chain) {
-      const right = await fact.right?.(call);
-      const needs = right?.held === false ? { privilege: right.privilege, path: '/vms' } : undefined;
+      const access = await fact.checkPrivilege?.(call);
+      const needs = access?.held === false ? { privilege: access.privilege, path: '/vms' } : undefined;
       if (needs !== undefined) denied.set(fact, { why: `checking ${fact.what} needs ${requirementText(needs)}`, needs });
     }
     if (!chain.some((fact) => denied.has(fact))) for (const fact of chain) allowed.add(fact);

@@ -1,17 +1,18 @@
 /**
- * Facts about firewalls. The number after a fact's description is how many requests it is budgeted, for the cluster or for
- * each guest.
+ * Facts about firewalls. `when` says whether an answer about one guest or node asks for a fact, and so runs its checks.
+ * Whatever a fact `dependsOn` is read along with it, regardless of `when`.
  */
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, complete, mergeGaps, type Reading } from '../../api/reading.ts';
+import { capGaps, complete, mergeGaps, type Reading, type Where } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { type LoadedNames, MAX_DATACENTER_SETS, readDatacenterNames, UNREAD_NAMES } from '../../models/firewall/names.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type LevelRules,
   levelEnabled,
+  MAX_CONTENT_READS,
   readFirewallOptions,
   readFirewallRules,
   readLevelRules,
@@ -22,7 +23,7 @@ import { clusterFact, type Facts, nodeFact, type ReadContext, sysAuditFact } fro
 import { readEveryFirewall } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS, NODE_SETTINGS, perGuest } from '../engine/pass-evidence.ts';
+import { AUXILIARY_FACT_OPTIONS, COMPLETE, GUEST_SETTINGS, LIST_FACT_OPTIONS, NODE_SETTINGS } from '../engine/pass-evidence.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */
@@ -30,20 +31,20 @@ const MAX_VNETS = 24;
 
 const clusterFirewall = sysAuditFact(
   "the datacenter's firewall",
-  2,
+  { requestsPerCluster: 2 },
   async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
   {
     isFreeOfLogText: true,
-    // For a guest, this fact only grades what the guest's own rules show, so it isn't read at first.
+    // An answer about a guest doesn't ask for this at first, since it only grades what the guest's own rules show.
     when: ({ isNode }) => onlyIf(isNode, IF_UNEXPLAINED),
     passEvidence: COMPLETE,
   },
 );
-const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
+const guestFirewalls = guestFact('guest firewalls', { requestsPerGuest: 2 }, readGuestFirewall, {
   dependsOn: [clusterFirewall],
   isFreeOfLogText: true,
   when: ({ guest }) => onlyIf(guest !== undefined),
-  passEvidence: perGuest(() => ({})),
+  passEvidence: GUEST_SETTINGS,
 });
 
 export const firewallFacts = {
@@ -54,18 +55,23 @@ export const firewallFacts = {
     when: ofSafeguards,
     passEvidence: NODE_SETTINGS,
   }),
-  vnetFirewalls: clusterFact('VNet firewalls', 1 + MAX_VNETS, readVnetFirewalls, {
+  vnetFirewalls: clusterFact('VNet firewalls', { requestsPerCluster: 1 + MAX_VNETS }, readVnetFirewalls, {
     isFreeOfLogText: true,
     when: 'never',
     passEvidence: COMPLETE,
   }),
-  securityGroups: sysAuditFact('security groups', 31, ({ call }) => readSecurityGroups(call), {
-    isFreeOfLogText: true,
-    when: ({ isNode }) => (isNode ? IF_UNEXPLAINED : 'at once'),
-    passEvidence: COMPLETE,
-  }),
+  securityGroups: sysAuditFact(
+    'security groups',
+    { requestsPerCluster: 1 + MAX_CONTENT_READS },
+    ({ call }) => readSecurityGroups(call),
+    {
+      isFreeOfLogText: true,
+      when: ({ isNode }) => (isNode ? IF_UNEXPLAINED : 'at once'),
+      passEvidence: COMPLETE,
+    },
+  ),
   /** The datacenter's aliases and IP sets. */
-  firewallNames: sysAuditFact("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
+  firewallNames: sysAuditFact("the datacenter's IP sets", { requestsPerCluster: 2 + MAX_DATACENTER_SETS }, readNames, {
     dependsOn: [clusterFirewall],
     isFreeOfLogText: true,
     ...AUXILIARY_FACT_OPTIONS,
@@ -96,18 +102,21 @@ async function readGuestFirewall(call: Call, { guest }: GuestDetail, { once }: R
   return rules.length === 0 ? {} : { firewall: { options: await readFirewallOptions(call, level), rules } };
 }
 
+/** Says where a failed read of a VNet belongs: to no particular node or guest. */
+function clusterWide(): Where {
+  return {};
+}
+
 /** Reads VNet firewalls (8.3 and later). Skips VNets that are pending creation or deletion. */
 async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<ReadonlyMap<string, LevelRules> | undefined>> {
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
   if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };
   const vnets = data.vnets.filter((vnet) => vnet.pending !== 'deleted' && vnet.pending !== 'new').map((vnet) => vnet.id);
-  const firewalls = await fanOut(
-    call,
-    vnets.slice(0, capFor(call, MAX_VNETS)),
-    () => ({}),
-    async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
-  );
+  const firewalls = await fanOut(call, vnets.slice(0, capFor(call, MAX_VNETS)), clusterWide, async (vnet) => ({
+    options: {},
+    rules: await readFirewallRules(call, { scope: 'vnet', vnet }),
+  }));
   const why = `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`;
   const limitGaps = capGaps(vnets.length > capFor(call, MAX_VNETS), 'the other VNets', why);
   return { data: firewalls.byItem, ...mergeGaps(gaps, firewalls.gaps, limitGaps) };

@@ -1,7 +1,4 @@
-/**
- * Facts about guests. The number after a fact's description is how many requests it is budgeted, for each guest or for the
- * cluster. In `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
- */
+/** Facts about guests. In `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved. */
 
 import { shareOf } from '../../answer/units.ts';
 import { mergeGaps } from '../../api/reading.ts';
@@ -44,7 +41,7 @@ const guests = baseFact(
 /** Each guest's running configuration and pending changes. */
 export const details = guestFact(
   'guest configurations',
-  1,
+  { requestsPerGuest: 1 },
   async (call, { guest }) => {
     const { running, changes } = await readPending(call, guest);
     return { config: parseGuestConfig(running, guest.type), changes };
@@ -55,7 +52,7 @@ export const details = guestFact(
 /** Whether each running VM's guest agent answers. An agent is `spared` if it is deliberately not asked, as during a backup. */
 export const agents = guestFact(
   'guest agents',
-  1,
+  { requestsPerGuest: 1 },
   async (call, { guest, config }) =>
     config !== undefined && canQueryAgent(guest, agentEnabled(config.values.get('agent')))
       ? { agent: await readAgentState(call, guest) }
@@ -63,8 +60,8 @@ export const agents = guestFact(
   {
     dependsOn: [details],
     after: [liveStatus],
-    isOf: isRunningVm,
-    right: agentPrivilege,
+    appliesTo: isRunningVm,
+    checkPrivilege: agentPrivilege,
     disturbs: 'guests',
     cacheSeconds: 300,
     isFreeOfLogText: true,
@@ -84,15 +81,20 @@ export const guestFacts = {
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
   allGuests: completeOnly(guests),
   details,
-  snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
-    isFreeOfLogText: true,
-    when: 'at once',
-    passEvidence: perGuest(({ snapshots }) => ({ state: snapshots })),
-  }),
+  snapshots: guestFact(
+    'snapshots',
+    { requestsPerGuest: 1 },
+    async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }),
+    {
+      isFreeOfLogText: true,
+      when: 'at once',
+      passEvidence: perGuest(({ snapshots }) => ({ state: snapshots })),
+    },
+  ),
   agents,
   missingImages: clusterFact(
     'ISO images',
-    2,
+    { requestsPerCluster: 2 },
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
     {
       requestsPerNode: 1,
@@ -104,18 +106,21 @@ export const guestFacts = {
     },
   ),
   /** For each stopped guest, the devices that it needs and another guest is using. */
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
+  takenDevices: clusterFact('passed-through devices', { requestsPerCluster: 3 }, readTakenDevices, {
     dependsOn: [details],
     isFreeOfLogText: true,
     ...AUXILIARY_FACT_OPTIONS,
   }),
   /** The stopped guests that start at boot and whose last order was to start. */
-  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, {
+  lastStarts: clusterFact('tasks of stopped guests', { requestsPerCluster: 2 * MAX_STOPPED }, readStartsOfStopped, {
     dependsOn: [details],
     ...LIST_FACT_OPTIONS,
   }),
   /** The guests that went down with their node and have stayed off. It costs nothing unless a node has booted lately. */
-  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { dependsOn: [details], ...AUXILIARY_FACT_OPTIONS }),
+  leftOff: clusterFact('tasks of stopped guests', { requestsPerCluster: 0 }, readLeftOffByBoot, {
+    dependsOn: [details],
+    ...AUXILIARY_FACT_OPTIONS,
+  }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
     dependsOn: [details],

@@ -16,10 +16,10 @@ import { agents, configsOf, details } from './facts.ts';
 const REQUESTS_PER_VM = 1;
 
 export const fileSystemFacts = {
-  fileSystems: guestFact('file systems of running VMs', REQUESTS_PER_VM, readVmFileSystems, {
+  fileSystems: guestFact('file systems of running VMs', { requestsPerGuest: REQUESTS_PER_VM }, readVmFileSystems, {
     dependsOn: [details, agents],
-    isOf: isRunningVm,
-    right: agentPrivilege,
+    appliesTo: isRunningVm,
+    checkPrivilege: agentPrivilege,
     isFreeOfLogText: true,
     when: 'at once',
     passEvidence: perGuest(({ fileSystems }) => ({

@@ -6,7 +6,7 @@
 import { shortList } from '../../answer/units.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isStale } from '../../pve/inventory/read-inventory.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { AUXILIARY_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
@@ -19,10 +19,10 @@ const WITHOUT_FACT_CACHE = { cacheSeconds: undefined };
 
 export const liveStatus = guestFact(
   'live states of guests',
-  REQUESTS_PER_GUEST,
+  { requestsPerGuest: REQUESTS_PER_GUEST },
   async (call, { guest }, context) => ((await isWorthAsking(guest, context)) ? { live: await readGuestStatus(call, guest) } : {}),
   {
-    isOf: needsLiveStatus,
+    appliesTo: needsLiveStatus,
     ...WITHOUT_FACT_CACHE,
     isFreeOfLogText: true,
     when: 'at once',
@@ -59,7 +59,7 @@ async function isWorthAsking(guest: Guest, context: ReadContext): Promise<boolea
   const isInFocus = guest.vmid === context.vmid;
   if (isInFocus || needsLiveStatus(guest)) return true;
   const { nodes } = await context.once(readAgedInventory);
-  const isCacheStale = nodes.some(({ node, reportedAgo }) => node === guest.node && reportedAgo !== undefined);
+  const isCacheStale = nodes.some((node) => node.node === guest.node && isStale(node));
   return isCacheStale;
 }
 

@@ -30,11 +30,16 @@ export function classifyUptime({ node, uptime = 0 }: Guest, nodes: readonly Node
 }
 
 /** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */
-export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
-  cacheSeconds: RECENT_S,
-  when: IF_UNEXPLAINED,
-  passEvidence: NO_PASS_EVIDENCE,
-});
+export const neighbours = clusterFact(
+  'configurations of other running guests',
+  { requestsPerCluster: MAX_NEIGHBOURS },
+  readNeighbours,
+  {
+    cacheSeconds: RECENT_S,
+    when: IF_UNEXPLAINED,
+    passEvidence: NO_PASS_EVIDENCE,
+  },
+);
 
 async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {
   const subjectGuest = base.inventory.guests.find((guest) => guest.vmid === vmid);

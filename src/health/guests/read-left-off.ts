@@ -50,7 +50,7 @@ async function readLeftOffOnNode(
   boot: number,
 ): Promise<Reading<readonly LeftOff[]>> {
   const now = inventory.readAt;
-  const taskList = await readTasks(call, inventory, { node: guests[0].node, perNode: MAX_TASKS });
+  const taskList = await readTasks(call, inventory, { node: guests[0].node, maxPerNode: MAX_TASKS });
   const nodeTasks = taskList.data.tasks;
   const byGuest = groupBy(nodeTasks, taskVmid);
   const stops = guests.map((guest) => ({

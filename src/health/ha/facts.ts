@@ -1,6 +1,6 @@
 /**
- * Facts about high availability. The number after a fact's description is how many requests it is budgeted. In
- * `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ * Facts about high availability. In `passEvidence`, a value that is undefined or false keeps a finding from counting as
+ * resolved.
  */
 
 import { shortList } from '../../answer/units.ts';
@@ -17,7 +17,7 @@ export const haFacts = {
   /** This takes three requests, but one of them is already counted under `membership`. */
   ha: sysAuditFact(
     'HA status and rules',
-    2,
+    { requestsPerCluster: 2 },
     async ({ call }) => {
       const { data, ...gaps } = await readHa(call);
       return { data: data.status === undefined ? undefined : { ...data, status: data.status }, ...gaps };
@@ -41,7 +41,7 @@ export const haFacts = {
    */
   placement: sysAuditFact(
     'HA failover paths',
-    4,
+    { requestsPerCluster: 4 },
     async ({ call, base: { inventory }, node, vmid, judgeReplicas }) => {
       const guests = inventory.guests.filter(
         (guest) => (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid),

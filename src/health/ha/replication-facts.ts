@@ -10,7 +10,7 @@ const REQUESTS_FOR_JOB_LIST = 1;
 
 const replication = clusterFact(
   'replication jobs',
-  REQUESTS_FOR_JOB_LIST,
+  { requestsPerCluster: REQUESTS_FOR_JOB_LIST },
   async ({ call, base, node }) => {
     const { data, ...gaps } = await readReplication(call, base.inventory, node);
     return withGaps(data, gaps, base.guests);
@@ -31,7 +31,7 @@ export const replicationFacts = {
   /** The jobs' settings without their state, so that a node that is down leaves no gap. */
   replicationJobs: clusterFact(
     'replication jobs',
-    REQUESTS_FOR_JOB_LIST,
+    { requestsPerCluster: REQUESTS_FOR_JOB_LIST },
     async ({ call, base: { inventory } }) => {
       const canReplicate = inventory.nodes.length > 1 && inventory.storages.some(({ plugin }) => plugin === 'zfspool');
       return withGaps(canReplicate ? await readReplicationJobs(call, inventory) : []);
@@ -41,7 +41,7 @@ export const replicationFacts = {
   /** The logs of the jobs whose own error doesn't say why they fail. */
   replicationLogs: clusterFact(
     'replication logs',
-    MAX_REPLICATION_LOGS,
+    { requestsPerCluster: MAX_REPLICATION_LOGS },
     async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
     { dependsOn: [replication], ...AUXILIARY_FACT_OPTIONS },
   ),

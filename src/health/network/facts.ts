@@ -43,7 +43,7 @@ export const networkFacts = {
   /** The configuration of the SDN zones and VNets. */
   sdn: clusterFact(
     'SDN zones and VNets',
-    2,
+    { requestsPerCluster: 2 },
     async ({ call }) => {
       const { data, ...gaps } = await readSdn(call, new Set(['zones', 'vnets']));
       if (!data.installed) return complete({ zones: [], vnets: [] });

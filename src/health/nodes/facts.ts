@@ -1,10 +1,14 @@
 /**
- * Facts about the state of each node. In `passEvidence`, a value that is undefined or false keeps a finding from counting as
- * resolved. `ofNode` reads a fact at once for an answer about the node, and otherwise only on the given suspicion.
+ * Facts about the state of each node. `ofNode` reads a fact at once for an answer about the node, and otherwise only on the
+ * given suspicion.
+ *
+ * `passEvidence` names the values that must be present before a finding counts as resolved; every check needs `state`. Only
+ * presence matters, so each can be a value (missing if undefined), a condition (missing if false), or a list of values that
+ * must all be present.
  */
 
 import { shareOf, sum } from '../../answer/units.ts';
-import { type Inventory, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isStale, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
@@ -106,12 +110,17 @@ export const nodeFacts = {
   /** Averaged over the last hour. */
   cpuUse: hourlyMean('cpu', { when: ifWithNode, passEvidence: NO_PASS_EVIDENCE }),
   /** The size of each node's ZFS cache (ARC). It comes from the same response as `history`, so it costs no request. */
-  zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
-    dependsOn: [history],
-    isFreeOfLogText: true,
-    when: ifWithNode,
-    passEvidence: NO_PASS_EVIDENCE,
-  }),
+  zfsCaches: clusterFact(
+    'ZFS caches',
+    { requestsPerCluster: 0 },
+    (context) => readZfsCaches(context.call, nodesInScope(context)),
+    {
+      dependsOn: [history],
+      isFreeOfLogText: true,
+      when: ifWithNode,
+      passEvidence: NO_PASS_EVIDENCE,
+    },
+  ),
   dns: nodeFact('name servers', readDns, {
     isFreeOfLogText: true,
     when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
@@ -124,17 +133,14 @@ async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>>
   const inScope = inventory.nodes.filter((node) => nodesInScope(context).includes(node.node));
   const withoutMetrics = inScope.filter((node) => !node.hasMetrics).map(missingMetricsGap);
   const measured = inScope.filter((node) => node.hasMetrics);
-  const statuses = measured.some(isStale) ? (await context.once(nodeStatus.read)).data : undefined;
-  const data = measured.flatMap((node) => {
-    if (!isStale(node)) return node;
-    return withLiveFigures(node, statuses?.get(node.node)) ?? [];
-  });
-  const staleGaps = staleNodeGaps(measured.filter(({ node }) => !statuses?.has(node)));
+  const staleNodes = measured.filter(isStale);
+  // A node with stale figures is judged by its live status. Without that, it is left out and becomes a gap.
+  const liveStatuses = staleNodes.length > 0 ? (await context.once(nodeStatus.read)).data : undefined;
+  const data = measured
+    .map((node) => (isStale(node) ? withLiveFigures(node, liveStatuses?.get(node.node)) : node))
+    .filter((node) => node !== undefined);
+  const staleGaps = staleNodeGaps(staleNodes.filter(({ node }) => !liveStatuses?.has(node)));
   return unknownIfEmpty({ data, factGaps: [...offlineNodeGaps(context), ...withoutMetrics, ...staleGaps] });
-}
-
-function isStale({ reportedAgo }: Node): boolean {
-  return reportedAgo !== undefined;
 }
 
 /** If a node reports to the cluster but shows no metrics, the token isn't allowed to see them. */

@@ -5,12 +5,12 @@
  * A check's `needs` are the facts that it requires, but a gap's `needs` is a missing privilege. A gap's `kind` is the error
  * of a failed read, and `skipped` says why data wasn't requested:
  * - `absent`: its product isn't configured
- * - `asked`: it doesn't apply to this call or cluster
+ * - `not-applicable`: it doesn't apply to this call or cluster
  * - `unable`: it is out of reach on any ordinary day
  */
 
 import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
-import { privilegesText, requirementText } from '../../api/requirement.ts';
+import { privilegesText, type Requirement, requirementText } from '../../api/requirement.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { WithheldData } from '../../findings/health-run.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
@@ -33,21 +33,19 @@ export function collectCheckGaps(checks: readonly Check[], facts: HealthFacts): 
     const preventsCheck = missingFacts.length > 0;
     // A check that wasn't run at all must not also be listed as partly run.
     const factNames = preventsCheck ? missingFacts : [...check.needs, ...check.also];
-    return factNames.flatMap((name) => {
-      const { data, factGaps } = facts[name];
-      const lacksReason = data === undefined && factGaps.length === 0;
-      return (lacksReason ? [{ why: 'not reported' }] : factGaps)
-        .map((factGap) => blameDownNode(factGap, downStates))
-        .filter(({ skipped }) => skipped !== 'absent')
-        .map(({ what = dataNameOf(name), ...factGap }) => ({
-          ...factGap,
-          check,
-          preventsCheck,
-          what,
-          isUnread: !readDataNames.has(what),
-        }));
-    });
+    const factGaps = factNames.flatMap((name) => listFactGaps(name, facts, downStates));
+    return factGaps.map(({ what, ...gap }) => ({ ...gap, check, preventsCheck, what, isUnread: !readDataNames.has(what) }));
   });
+}
+
+/** Returns a fact's gaps, each with the name of its data. A product that isn't configured leaves no gap. */
+function listFactGaps(name: FactName, facts: HealthFacts, downStates: ReadonlyMap<string, string>): readonly FactGap[] {
+  const { data, factGaps } = facts[name];
+  const lacksReason = data === undefined && factGaps.length === 0;
+  return (lacksReason ? [{ why: 'not reported' }] : factGaps)
+    .map((factGap) => blameDownNode(factGap, downStates))
+    .filter(({ skipped }) => skipped !== 'absent')
+    .map((factGap) => ({ ...factGap, what: factGap.what ?? dataNameOf(name) }));
 }
 
 /** Replaces a gap on a node that is down with one such as `pve3 is offline`, because all its errors have that cause. */
@@ -119,9 +117,9 @@ function dataNameOf(name: FactName): string | undefined {
   return withSources(factDefinitionOf(name)).findLast(({ what }) => what !== undefined)?.what;
 }
 
-/** Whether a problem could hide behind this gap. Data that doesn't apply (`asked`) hides nothing, if the check still ran. */
+/** Whether a problem could hide behind this gap. Data that doesn't apply hides nothing, if the check still ran. */
 export function hidesProblem({ skipped, preventsCheck }: CheckGap): boolean {
-  return skipped !== 'asked' || preventsCheck;
+  return skipped !== 'not-applicable' || preventsCheck;
 }
 
 /** Names the data that the same missing privileges hide. */
@@ -139,7 +137,7 @@ export function summariseCheckGaps(
 ): Gaps {
   const problems = checkGaps.flatMap(toReadProblems);
   const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
-  const isPartial = checkGaps.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
+  const isPartial = checkGaps.some(({ skipped }) => skipped !== 'unable' && skipped !== 'not-applicable');
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
 }
 
@@ -165,17 +163,27 @@ function groupByPrivileges(
   const reportedPrivileges = new Set(alreadyReported.map(requirementText));
   const denied = checkGaps.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
   const unreported = denied.filter(({ needs }) => !reportedPrivileges.has(requirementText(needs)));
-  const gapsByData = [...groupBy(unreported, ({ what }) => what).values()];
-  const byPrivileges = groupBy(gapsByData, (sameData) =>
-    unique(sameData.map(({ needs }) => privilegesText(needs)))
-      .toSorted()
-      .join(),
-  );
-  return [...byPrivileges.values()].flatMap((samePrivileges) => {
-    const gaps = samePrivileges.flat();
+  const gapsPerData = [...groupBy(unreported, ({ what }) => what).values()];
+  // If certificates and services both need only Sys.Audit, their gaps form one group with one label.
+  const groups = [...groupBy(gapsPerData, privilegesKey).values()].map((group) => group.flat());
+  return groups.flatMap((gaps) => {
     const what = label(gaps);
-    return [...groupBy(gaps, ({ needs }) => requirementText(needs)).values()].map(([{ needs }]) => ({ ...needs, what }));
+    return distinctRequirements(gaps).map((requirement) => ({ ...requirement, what }));
   });
+}
+
+type DeniedGap = CheckGap & { readonly needs: Requirement };
+
+/** Returns a key that is equal for lists of gaps that lack the same privileges, on whichever paths. */
+function privilegesKey(gaps: readonly DeniedGap[]): string {
+  const privileges = unique(gaps.map(({ needs }) => privilegesText(needs)));
+  return privileges.toSorted().join();
+}
+
+/** Returns each missing combination of privilege and path once. */
+function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[] {
+  const byRequirement = groupBy(gaps, ({ needs }) => requirementText(needs));
+  return [...byRequirement.values()].map(([first]) => first.needs);
 }
 
 /**

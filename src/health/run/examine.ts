@@ -1,5 +1,6 @@
 /** Examines a cluster. check_health, the overview, the report and the page all show the result of this one function. */
 
+import { isPartOfReport } from '../../api/call.ts';
 import { type Outage, outagesBehind } from '../../api/outage.ts';
 import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
 import { allEntries } from '../../findings/accepting.ts';
@@ -127,8 +128,7 @@ async function chooseBudget(
 ): Promise<Budget | undefined> {
   // Read no guests without quorum: the cluster then has one problem that matters, and its nodes are better left alone.
   if (!scope.deep && (await lacksQuorum(call, scope.base))) return NO_BUDGET;
-  const isReport = call.backlog !== undefined;
-  if (isReport) return wholeBudget(guestsToScan(scope));
+  if (isPartOfReport(call)) return wholeBudget(guestsToScan(scope));
   return scope.deep ? undefined : budgetFor(checks, guestsToScan(scope), nodesInScope(scope).length);
 }
 

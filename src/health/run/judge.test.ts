@@ -250,10 +250,10 @@ describe('checks that were not run', () => {
     const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, factGaps: [] } };
     const { run, total, checkGaps } = judge(['PVE-V01', 'PVE-V03'], {
       ...facts,
-      everyNode: { data: undefined, factGaps: [{ why, skipped: 'asked' }] },
+      everyNode: { data: undefined, factGaps: [{ why, skipped: 'not-applicable' }] },
     });
     expect([run.length, total]).toEqual([1, 2]);
-    expect(checkGaps).toMatchObject([{ preventsCheck: true, why, skipped: 'asked', check: { id: 'PVE-V01' } }]);
+    expect(checkGaps).toMatchObject([{ preventsCheck: true, why, skipped: 'not-applicable', check: { id: 'PVE-V01' } }]);
   });
 
   test('missing data that only adds detail is not reported', () => {

@@ -61,12 +61,16 @@ function fullyListedStorages(places: Places, unlistedPlaces: Places): readonly s
 }
 
 /** Returns the ids of the checks that use the logs to find faults, that use them only to grade, and that need real lists. */
-function classifyChecks(checks: readonly Check[]): Pick<LoggedBackups, 'finds' | 'grades' | 'needLists'> {
+function classifyChecks(
+  checks: readonly Check[],
+): Pick<LoggedBackups, 'checksOfBackups' | 'checksGradedByBackups' | 'needLists'> {
   // Sizes, verification and a backup server's copies never come from logs.
   const checksUsingLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
   return {
-    finds: checksUsingLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
-    grades: checksUsingLogs.filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-')).map(({ id }) => id),
+    checksOfBackups: checksUsingLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
+    checksGradedByBackups: checksUsingLogs
+      .filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-'))
+      .map(({ id }) => id),
     needLists: checks.filter(({ needs }) => needs.includes('backupDetails')).map(({ id }) => id),
   };
 }

@@ -1,9 +1,10 @@
 /**
- * Facts about storages and what is on them. The number after a fact's description is how many requests it is budgeted for
- * the cluster. In `passEvidence`, a value that is undefined or false keeps a finding from counting as resolved.
+ * Facts about storages and what is on them. In `passEvidence`, a value that is undefined or false keeps a finding from
+ * counting as resolved.
  */
 
 import { shareOf } from '../../answer/units.ts';
+import { isPartOfReport } from '../../api/call.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { StorageForecast } from '../../models/metrics/forecast.ts';
@@ -37,7 +38,7 @@ const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== '
 const FORECAST_CACHE_S = 300;
 
 const { jobs } = backupFacts;
-const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
+const definitions = clusterFact('storage configuration', { requestsPerCluster: 1 }, ({ call }) => readStorageDefinitions(call), {
   isFreeOfLogText: true,
   ...LIST_FACT_OPTIONS,
 });
@@ -46,7 +47,7 @@ const definitions = clusterFact('storage configuration', 1, ({ call }) => readSt
  * A forecast of when each storage will be full. It reads one history per storage, and the free space from the nodes on which
  * one is filling.
  */
-const fillings = clusterFact('storage forecasts', 4, readForecasts, {
+const fillings = clusterFact('storage forecasts', { requestsPerCluster: 4 }, readForecasts, {
   requestsPerNode: 4,
   dependsOn: [definitions],
   cacheSeconds: FORECAST_CACHE_S,
@@ -81,7 +82,7 @@ export const storageFacts = {
   /** Only set if the token is known to see every storage. */
   allStorages: completeOnly(definitions),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
-  silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
+  silentStorages: clusterFact('the live state of shared storages', { requestsPerCluster: 1 }, readSilentStorages, {
     // Never read for one subject, because the read hangs on a dead mount.
     when: 'never',
     passEvidence: STORAGE_STATE,
@@ -90,7 +91,7 @@ export const storageFacts = {
    * For each backup storage or removable disk that is unavailable now, whether it often is. It costs nothing while there is
    * none.
    */
-  absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
+  absences: clusterFact('history of absent storages', { requestsPerCluster: 2 * MAX_ABSENCES }, readStorageAbsences, {
     dependsOn: [definitions, jobs],
     cacheSeconds: FORECAST_CACHE_S,
     ...AUXILIARY_FACT_OPTIONS,
@@ -99,7 +100,7 @@ export const storageFacts = {
   /** Likewise, `fillings` without its gaps. */
   storageOutlooks: detailOnly(fillings),
   containerOutlooks: detailOnly(
-    clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
+    clusterFact('history of full containers', { requestsPerCluster: MAX_CONTAINER_HISTORIES }, readFullContainers, {
       cacheSeconds: FORECAST_CACHE_S,
       isFreeOfLogText: true,
       ...SOURCE_ONLY,
@@ -109,22 +110,32 @@ export const storageFacts = {
    * The guests' disks on the storages. Only set if the token can see those of every guest. Cached no longer than the
    * configurations that it is compared with, or a new disk would look missing.
    */
-  volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
-    requestsPerNode: 4,
-    disturbs: 'storages',
-    cacheSeconds: RECENT_S,
-    isFreeOfLogText: true,
-    // Never read for one subject, because the read hangs on a dead mount.
-    when: 'never',
-    passEvidence: STORAGE_STATE,
-  }),
+  volumes: clusterFact(
+    'disks on storages',
+    { requestsPerCluster: 4 },
+    ({ call, base }) => readGuestVolumes(call, base.inventory),
+    {
+      requestsPerNode: 4,
+      disturbs: 'storages',
+      cacheSeconds: RECENT_S,
+      isFreeOfLogText: true,
+      // Never read for one subject, because the read hangs on a dead mount.
+      when: 'never',
+      passEvidence: STORAGE_STATE,
+    },
+  ),
   /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
   replicas: completeOnly(
-    clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
-      requestsPerNode: 1,
-      isFreeOfLogText: true,
-      ...AUXILIARY_FACT_OPTIONS,
-    }),
+    clusterFact(
+      'replication jobs',
+      { requestsPerCluster: 1 },
+      ({ call, base }) => readReplication(call, base.inventory, undefined),
+      {
+        requestsPerNode: 1,
+        isFreeOfLogText: true,
+        ...AUXILIARY_FACT_OPTIONS,
+      },
+    ),
   ),
 } as const satisfies Facts;
 
@@ -157,8 +168,7 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
   const inNoJob = storages.filter(({ storage, state }) => !jobTargets.has(storage) && state === 'inactive');
   // The checks need the history of only these. A report needs it for any storage, to tell whether its absence is unexpected.
   const gradedByHistory = inNoJob.filter((storage) => isDetachable(storage) || storage.content.includes('backup'));
-  const isForReport = call.backlog !== undefined;
-  const others = isForReport ? inNoJob : gradedByHistory;
+  const others = isPartOfReport(call) ? inNoJob : gradedByHistory;
   return readAbsences(call, [...absentTargets, ...others], base.inventory);
 }
 

@@ -31,7 +31,7 @@ export const storageMapFacts = {
    * The live addresses of the guests that backups leave out, wholly or in part. They show whether such a guest is itself a
    * backup server, which excuses leaving it out. Only as many are read as that takes.
    */
-  guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
+  guestAddresses: clusterFact('addresses of guests', { requestsPerCluster: MAX_ASKED_GUESTS }, readAddresses, {
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
     cacheSeconds: 300,

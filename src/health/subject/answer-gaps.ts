@@ -20,7 +20,7 @@ export function toAnswerGaps(checkGaps: readonly CheckGap[], reported: Gaps): Ga
     unreadGaps(unknownRules.length > 0, inSentence(unknownRules, 'and', MAX_RULES_NAMED)),
     summariseCheckGaps(unreported, hiddenDataText, reported.hidden),
     unreadGaps(unexpected.length > 0, `${missingText(unexpected)} couldn't be checked`),
-    truncationGaps(expected.length > 0, `not checked: ${missingText(expected)}`, missingText(expected)),
+    truncationGaps(expected.length > 0, missingText(expected), `not checked: ${missingText(expected)}`),
   );
 }
 

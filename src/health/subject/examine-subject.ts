@@ -54,7 +54,10 @@ export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'fi
 const FREE_FACTS: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
 /** The facts that tie a fault in Ceph to its storages. Without them, it would concern every subject. */
 const CEPH_LAYOUT_FACTS: readonly FactName[] = ['cephPools', 'cephParts'];
-export const NOT_READ: Fact<never> = { data: undefined, factGaps: [{ why: 'not needed for this answer', skipped: 'asked' }] };
+export const NOT_READ: Fact<never> = {
+  data: undefined,
+  factGaps: [{ why: 'not needed for this answer', skipped: 'not-applicable' }],
+};
 
 /** What both passes over a subject share. */
 interface Setup {

@@ -1,4 +1,4 @@
-/** Facts about recent tasks and notifications. The number after a fact's description is how many requests it is budgeted. */
+/** Facts about recent tasks and notifications. */
 
 import { capFor } from '../../api/call.ts';
 import { eachOnItsNode } from '../../api/fan-out.ts';
@@ -44,15 +44,20 @@ const DEAD_TASK_MAX_AGE_S = 30 * DAY;
 const MAX_DEAD_TASKS_PER_NODE = 50;
 
 const tasks = onlineOnly(
-  sysAuditFact('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), {
-    requestsPerNode: 1,
-    ...SOURCE_ONLY,
-  }),
+  sysAuditFact(
+    'recent tasks',
+    { requestsPerCluster: 1 },
+    ({ call, base, node }) => readLastDayTasks(call, base.inventory, node),
+    {
+      requestsPerNode: 1,
+      ...SOURCE_ONLY,
+    },
+  ),
 );
 
 const failureLogs = sysAuditFact(
   'logs of failed tasks',
-  MAX_LOGS_READ,
+  { requestsPerCluster: MAX_LOGS_READ },
   async ({ call, base, once }) => {
     const latestFailures = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
     return readEvidence(call, base.inventory.guests, { explain: latestFailures, max: capFor(call, MAX_LOGS_READ) });
@@ -70,7 +75,7 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   const query = {
     states: ['unknown'],
     since: call.now() / 1000 - DEAD_TASK_MAX_AGE_S,
-    perNode: MAX_DEAD_TASKS_PER_NODE,
+    maxPerNode: MAX_DEAD_TASKS_PER_NODE,
   } as const;
   const readings = await Promise.all(
     nodes.slice(0, capFor(call, MAX_LOCKED_NODES)).map((name) => readTasks(call, inventory, { ...query, node: name })),
@@ -92,7 +97,7 @@ function attributeToUnfinishedGuest(task: Task, log: BackupLog | undefined): rea
 const WITH_DESTINATIONS = false;
 const notifications = clusterFact(
   'notification targets and matchers',
-  2,
+  { requestsPerCluster: 2 },
   ({ call }) => readNotifications(call, WITH_DESTINATIONS),
   {
     isFreeOfLogText: true,
@@ -107,7 +112,10 @@ export const taskFacts = {
   ended: derivedFact(tasks, (day) => day.problemTasks, LIST_FACT_OPTIONS),
   latestTasks: derivedFact(tasks, (day) => day.latest, AUXILIARY_FACT_OPTIONS),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: sysAuditFact('tasks that died', 0, readDeadTasks, { dependsOn: [tasks], ...AUXILIARY_FACT_OPTIONS }),
+  deadTasks: sysAuditFact('tasks that died', { requestsPerCluster: 0 }, readDeadTasks, {
+    dependsOn: [tasks],
+    ...AUXILIARY_FACT_OPTIONS,
+  }),
   /** Why each task failed, by UPID. */
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes, AUXILIARY_FACT_OPTIONS),
   /** How each guest fared in a failed backup task, by UPID. */
@@ -122,12 +130,17 @@ export const taskFacts = {
   }),
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
-    sysAuditFact('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
-      requestsPerNode: 1,
-      isFreeOfLogText: true,
-      when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
-      passEvidence: COMPLETE,
-    }),
+    sysAuditFact(
+      'recent boots',
+      { requestsPerCluster: 0 },
+      (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)),
+      {
+        requestsPerNode: 1,
+        isFreeOfLogText: true,
+        when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
+        passEvidence: COMPLETE,
+      },
+    ),
   ),
   notifications,
   /** Whether all notifications depend on the node's own mail server. */
@@ -140,8 +153,13 @@ export const taskFacts = {
       return onlySendmailTargets.read(context);
     },
   },
-  metricServers: sysAuditFact('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
-    isFreeOfLogText: true,
-    ...LIST_FACT_OPTIONS,
-  }),
+  metricServers: sysAuditFact(
+    'metric servers',
+    { requestsPerCluster: 1 },
+    async ({ call }) => complete(await readMetricServers(call)),
+    {
+      isFreeOfLogText: true,
+      ...LIST_FACT_OPTIONS,
+    },
+  ),
 } as const satisfies Facts;

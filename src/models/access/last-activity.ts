@@ -21,7 +21,7 @@ export interface Activity {
 const TOKEN_SUFFIX = /![^!]*$/;
 
 export async function readActivity(call: Call, inventory: Inventory): Promise<Reading<Activity>> {
-  const { data, ...gaps } = await readTasks(call, inventory, { perNode: TASKS_PER_NODE });
+  const { data, ...gaps } = await readTasks(call, inventory, { maxPerNode: TASKS_PER_NODE });
   const newest = new Map<string, Task>();
   for (const task of data.tasks) {
     if (task.user === undefined) continue;

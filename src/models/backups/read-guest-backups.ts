@@ -212,7 +212,7 @@ function listSkippedStorages(
 }
 
 function searchGaps(notAsked: readonly string[], isInconclusive: boolean): Gaps {
-  const skipped = (what: string): Gaps => truncationGaps(true, `${what} were not checked`, what);
+  const skipped = (what: string): Gaps => truncationGaps(true, what, `${what} were not checked`);
   if (notAsked.length > 0) return skipped(`backups on ${inSentence(notAsked)}`);
   return isInconclusive ? { ...skipped("backups on other nodes' local storages"), coverage: 'unknown' } : NO_GAPS;
 }

@@ -130,7 +130,7 @@ export function loadedAt(observation: Observation): number {
   return timesToCompare(observation).moments.at(-1)?.from ?? observation.from;
 }
 
-export function gainOf({ level, usual }: BusyGuest): number {
+function gainOf({ level, usual }: BusyGuest): number {
   return level - usual;
 }
 

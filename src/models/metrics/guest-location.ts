@@ -12,7 +12,9 @@ const MAX_MIGRATIONS = 500;
 export async function readMigrations(call: Call, inventory: Inventory, since: number): Promise<Reading<readonly Task[]>> {
   if (inventory.nodes.length === 1) return withGaps([]);
   const lists = await Promise.all(
-    typesOf('migrate').map((type) => attemptReading(() => readTasks(call, inventory, { type, since, perNode: MAX_MIGRATIONS }))),
+    typesOf('migrate').map((type) =>
+      attemptReading(() => readTasks(call, inventory, { type, since, maxPerNode: MAX_MIGRATIONS })),
+    ),
   );
   return withGaps(
     lists.flatMap(({ data }) => data?.tasks ?? []),

@@ -152,7 +152,7 @@ async function withoutTimesElsewhere(
   if (linesToRecheck.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
   const since = Math.min(...linesToRecheck.map(({ observation }) => observation.from)) - DAY;
   const taskList = await attemptReading(() =>
-    readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: MAX_GUEST_TASKS_PER_NODE }),
+    readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, maxPerNode: MAX_GUEST_TASKS_PER_NODE }),
   );
   const tasks = taskList.data?.tasks ?? [];
   const stoppedByTask = gapsWithKnownTasks.filter(({ observation, target }) =>

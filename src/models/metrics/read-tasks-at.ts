@@ -29,7 +29,7 @@ export async function readTasksAt(
   const firstMoment = Math.min(...moments.map(({ from }) => from));
   const since = firstMoment - lookbackSeconds;
   const until = Math.max(...moments.map(({ to }) => to)) + HOUR;
-  const query = { node, since, until, completeSince: firstMoment, perNode: MAX_TASKS };
+  const query = { node, since, until, completeSince: firstMoment, maxPerNode: MAX_TASKS };
   const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
   const didNodeAnswer = data !== undefined && data.answered > 0;
   if (!didNodeAnswer) return withGaps(undefined, gaps);

@@ -2,7 +2,7 @@
 
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
 import { during, lengthOf, type Period, periodOf, widened } from '../../util/time/period.ts';
-import { type BusyGuest, type GuestHistory, gainOf } from './busy-guests.ts';
+import type { BusyGuest, GuestHistory } from './busy-guests.ts';
 import type { Observation } from './observe.ts';
 import { meanOf, median } from './shape/samples.ts';
 
@@ -19,7 +19,8 @@ const MIN_SHARE = 0.1;
  */
 export function growthOf(observation: Observation, points: readonly Point[]): Growth | undefined {
   if (!['step', 'climb', 'peak'].includes(observation.kind)) return undefined;
-  const rise = observation.kind === 'climb' ? observation.highest : observation;
+  // A climb can consist of several rises, and `highest` is the period of the highest. A step or a peak is a period itself.
+  const rise: Period = observation.kind === 'climb' ? observation.highest : observation;
   const intervals = during(intervalsOf(points), widened(rise, observation.interval));
   const usedBytes = intervals.flatMap(({ point }) => point.values.get('used') ?? []);
   const bytes = Math.max(...usedBytes) - (usedBytes[0] ?? 0);
@@ -40,6 +41,7 @@ export function writersOf(growth: Growth, histories: readonly GuestHistory[]): r
 function measureExtraWrites({ guest, points }: GuestHistory, growth: Growth): { writer: BusyGuest; bytes: number } {
   const samples = intervalsOf(points).map(({ from, to, point }) => {
     const average = point.values.get('diskwrite') ?? 0;
+    // A sample must state its peak rate too. Only averages matter here, so the average stands in for it.
     return { from, to, average, highest: average };
   });
   const growthSamples = during(samples, growth);
@@ -49,6 +51,6 @@ function measureExtraWrites({ guest, points }: GuestHistory, growth: Growth): { 
   // If the growth spans nearly the whole history, the usual rate means little, so it isn't subtracted.
   const spansHistory = otherRates.length < growthSamples.length / 4;
   const writer: BusyGuest = { guest, series: 'diskwrite', level: rateDuringGrowth, usual: usualRate };
-  const extraRate = spansHistory ? rateDuringGrowth : gainOf(writer);
+  const extraRate = spansHistory ? rateDuringGrowth : rateDuringGrowth - usualRate;
   return { writer, bytes: extraRate * lengthOf(periodOf(growthSamples)) };
 }

@@ -143,7 +143,7 @@ function unreadableStoreGaps(datastores: readonly ListedDatastore[]): Gaps {
     ...datastores.map(({ datastore, state }): Gaps => {
       if (state === 'unplugged') {
         const why = `datastore ${datastore} is unplugged, so its backups can't be listed`;
-        return { ...truncationGaps(true, why, `datastore ${datastore} (unplugged)`), whyAt: [{ datastore }] };
+        return { ...truncationGaps(true, `datastore ${datastore} (unplugged)`, why), whyAt: [{ datastore }] };
       }
       if (state !== 'offline') return NO_GAPS;
       const problem: ReadProblem = {

@@ -39,7 +39,7 @@ export type FirewallLevel =
   | { readonly scope: 'vnet'; readonly vnet: string };
 
 /** Maximum number of IP sets to read in one call. The same limit applies to security groups. */
-const MAX_CONTENT_READS = 30;
+export const MAX_CONTENT_READS = 30;
 
 export async function readFirewallOptions(call: Call, level: FirewallLevel): Promise<FirewallOptions> {
   return parseFirewallOptions((await getAtLevel(call, level, 'options')).data);

@@ -58,8 +58,8 @@ export async function readGuestFileSystems(
       unmeasuredGaps('paused or suspended', haltedVms),
       truncationGaps(
         containers.length > 0,
-        'for containers, only the root file system is measured, not their mount points',
         "containers' mount points",
+        'for containers, only the root file system is measured, not their mount points',
       ),
     ),
   };

@@ -108,7 +108,7 @@ function noLiveAddressGaps(guest: Guest): Gaps {
     ? 'without a guest agent, only configured addresses are known'
     : 'only configured addresses are known for guests that are not running';
   return {
-    ...truncationGaps(true, why, `addresses set inside a guest that ${running ? 'has no agent' : "isn't running"}`),
+    ...truncationGaps(true, `addresses set inside a guest that ${running ? 'has no agent' : "isn't running"}`, why),
     coverage: 'unknown',
   };
 }

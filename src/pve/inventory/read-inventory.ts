@@ -448,14 +448,19 @@ function notReporting(node: string, age?: string): Outage {
   };
 }
 
+/** Whether the node's report to the cluster is overdue, so that its metrics and guest states are out of date. */
+export function isStale(node: Node): node is Node & { readonly reportedAgo: number } {
+  return node.reportedAgo !== undefined;
+}
+
 /** Reports missing or stale inventory data, and the nodes responsible. */
 export function staleInventoryGaps(inventory: Inventory, onlyNodes?: ReadonlySet<string>): Gaps {
-  const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
+  const problems = inventory.nodes.flatMap((member): ReadProblem[] => {
+    const { node, status, reports } = member;
     const isInScope = onlyNodes === undefined || onlyNodes.has(node);
     if (status !== 'online' || !isInScope) return [];
-    const isStale = reportedAgo !== undefined;
-    if (isStale) {
-      const age = formatDuration(reportedAgo);
+    if (isStale(member)) {
+      const age = formatDuration(member.reportedAgo);
       const message = `Its usage data and guest status are ${age} old.`;
       return [{ where: { node }, kind: 'timeout', message, broken: notReporting(node, age) }];
     }

@@ -122,7 +122,7 @@ async function readPermittedJournals<T>(
 ): Promise<Reading<readonly T[]>> {
   if (nodes.length === 0) return withGaps([]);
   if (call.journal !== 'allowed')
-    return withGaps([], truncationGaps(true, DISABLED_REASON[call.journal], DISABLED_LABEL[call.journal]));
+    return withGaps([], truncationGaps(true, DISABLED_LABEL[call.journal], DISABLED_REASON[call.journal]));
   // If the privileges can't be read, the requests themselves will show whether access is denied.
   const rights = await Promise.all(nodes.map((node) => attempt({}, () => call.rights.atVisible(`/nodes/${node}`))));
   const allowed = nodes.filter((_, index) => {
@@ -185,8 +185,8 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
     lacksStartOfPeriod ? reach.gaps : NO_GAPS,
     truncationGaps(
       lacksStartOfPeriod,
-      describeMissingStart(node, reach),
       `${node}'s journal${isBlank(reach) ? '' : ` before ${isoTime(reach.reached)}`}`,
+      describeMissingStart(node, reach),
     ),
     ...skippedFloods.map((part) => capGaps(true, 'part of the journal', skippedText(node, part, period))),
   );

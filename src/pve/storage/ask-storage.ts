@@ -48,9 +48,9 @@ export async function askStorage<T>(
   if (otherNodes.length === 0) return ask({ storage, node });
 
   try {
-    // While the request queues for the node, `leavesQueue` is polled. If it returns true, the request fails unsent, and is
+    // While the request queues for the node, `shouldLeaveQueue` is polled. If it returns true, the request fails unsent, and is
     // retried below.
-    return await ask(where, { leavesQueue: () => shouldSwitchNode(choice) });
+    return await ask(where, { shouldLeaveQueue: () => shouldSwitchNode(choice) });
   } catch (thrown) {
     if (!isFaultOfNode(thrown, choice) || findNodeStuckOnStorage(choice) !== undefined) throw thrown;
     const fallbackNode = findFreeNode(choice) ?? otherNodes[0];

@@ -61,7 +61,7 @@ export async function readCrashes(
       /** Read further back than is reported, because a boot is judged by the tasks before it. */
       since: now - 2 * CRASH_SPAN,
       completeSince: now - CRASH_SPAN,
-      perNode: MAX_TASKS,
+      maxPerNode: MAX_TASKS,
     });
     const { tasks, more: hasOlderTasks } = reading.data;
     const lacksTasksBeforeBoot = hasOlderTasks && tasks.every(({ start = 0 }) => start >= boot);

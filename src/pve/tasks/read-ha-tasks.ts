@@ -99,7 +99,7 @@ export async function readRequestOutcome(
     vmid: taskVmid(request),
     since: requestedAt,
     until: requestedAt + MAX_REQUEST_WAIT_S,
-    perNode: MAX_GUEST_TASKS,
+    maxPerNode: MAX_GUEST_TASKS,
   };
   const taskList = await attemptReading(() => readTasks(call, inventory, query));
   const tasks = taskList.data?.tasks ?? [];

@@ -71,8 +71,8 @@ export function droppedTaskGaps(keptSince: ReadonlyMap<string, number | undefine
   const gaps = [...keptSince].map(([node, oldest = 0]) =>
     truncationGaps(
       oldest > time,
-      `the task list of ${node} only reaches back to ${formatTime(oldest, nowMs)}`,
       `tasks of ${node} before ${formatTime(oldest, nowMs)}`,
+      `the task list of ${node} only reaches back to ${formatTime(oldest, nowMs)}`,
     ),
   );
   return mergeGaps(...gaps);

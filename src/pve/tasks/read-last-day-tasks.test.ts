@@ -49,7 +49,7 @@ describe('failed tasks in the last 24 hours', () => {
     expect(data?.cut).toEqual([]);
     expect(coverage).toBe('complete');
     expect(asked).toEqual(['a']);
-    const list = await readTasks(call, inventory, { since: now - 24 * HOUR, states: ['failed'], perNode: 500 });
+    const list = await readTasks(call, inventory, { since: now - 24 * HOUR, states: ['failed'], maxPerNode: 500 });
     expect(failed(list.data.tasks)).toBe(35);
   });
 
@@ -74,7 +74,7 @@ describe('failed tasks in the last 24 hours', () => {
   test('are listed with a task that ran for days, and without the short ones since then', async () => {
     const long = task('a', now - 100 * HOUR, 'job errors', { end: now - HOUR });
     const { call } = clusterOf([long, ...many(3, 'a', 50 * HOUR, 'x')]);
-    const { data } = await readTasks(call, inventory, { since: now - 2 * HOUR, perNode: 4 });
+    const { data } = await readTasks(call, inventory, { since: now - 2 * HOUR, maxPerNode: 4 });
     expect([data.tasks.map(({ upid }) => upid), data.more]).toEqual([[long.upid], false]);
   });
 

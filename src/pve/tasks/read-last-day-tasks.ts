@@ -77,7 +77,7 @@ async function readProblemTasks(
 ): Promise<Reading<Pick<LastDayTasks, 'problemTasks' | 'cut'>>> {
   const nodeLists = await Promise.all(
     findBusyNodes(clusterTasks, since).map(async (node) => {
-      const reading = await readTasks(call, inventory, { node, since, states: PROBLEM_STATES, perNode: MAX_TASKS_PER_NODE });
+      const reading = await readTasks(call, inventory, { node, since, states: PROBLEM_STATES, maxPerNode: MAX_TASKS_PER_NODE });
       return { node, reading, isComplete: reading.data.answered > 0 && !reading.data.more };
     }),
   );

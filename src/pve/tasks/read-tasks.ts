@@ -138,10 +138,13 @@ export interface TaskQuery {
   /** Time range, in seconds since the epoch. Includes tasks that started before the range and ended within it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
-  /** A node keeps only its newest tasks. It counts as a gap if it has dropped any since this time. Defaults to `since`. */
+  /**
+   * From when the caller needs an unbroken history. Unlike `since`, its default, this filters nothing: a node keeps only its
+   * newest tasks, and it counts as a gap if it has dropped any after this time.
+   */
   readonly completeSince?: number | undefined;
   /** Maximum number of rows per node, newest first. */
-  readonly perNode: number;
+  readonly maxPerNode: number;
 }
 
 export interface TaskList {
@@ -165,23 +168,26 @@ const STATUS_FILTER: Readonly<Record<string, string>> = { ok: 'ok', warning: 'wa
 export async function readTasks(call: Call, inventory: Inventory, query: TaskQuery): Promise<Reading<TaskList>> {
   const nodes = onlineNodes(inventory).filter((node) => query.node === undefined || node === query.node);
   const nodesInScope = new Set(query.node === undefined ? inventory.nodes.map((n) => n.node) : [query.node]);
-  const [perNode, coverage] = await Promise.all([
+  const [nodeReads, coverage] = await Promise.all([
     eachNode(call, nodes, (_, node) => readNodeTasks(call, node, query)),
     call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: "other users' tasks" }),
   ]);
-  const lists = perNode.results.map(({ data }) => data.data.tasks);
+  const readings = nodeReads.results.map(({ item: node, data: reading }) => ({ node, reading }));
+  const lists = readings.map(({ reading }) => reading.data.tasks);
   const allTasks = await withLiveStates(call, lists.flat());
-  const keptSince = new Map(perNode.results.map(({ item, data }) => [item, data.data.keptSince]));
-  const droppedGaps = droppedTaskGaps(keptSince, query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY, call.now());
-  const { tasks, more } = selectTasks(allTasks, query, findCutoff(lists, query.perNode));
+  const keptSince = new Map(readings.map(({ node, reading }) => [node, reading.data.keptSince]));
+  // A query without a start needs no history, so no dropped task is a gap.
+  const historyNeededFrom = query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY;
+  const droppedGaps = droppedTaskGaps(keptSince, historyNeededFrom, call.now());
+  const { tasks, more } = selectTasks(allTasks, query, findCutoff(lists, query.maxPerNode));
   return {
-    data: { tasks, answered: perNode.results.length, more, keptSince },
+    data: { tasks, answered: readings.length, more, keptSince },
     ...mergeGaps(
-      perNode.gaps,
+      nodeReads.gaps,
       offlineGaps(inventory, nodesInScope),
       coverage,
       droppedGaps,
-      ...perNode.results.map(({ data }) => data),
+      ...readings.map(({ reading }) => reading),
     ),
   };
 }
@@ -215,7 +221,9 @@ async function readNodeTasks(
   node: string,
   query: TaskQuery,
 ): Promise<Reading<{ readonly tasks: readonly Task[]; readonly keptSince: number | undefined }>> {
-  const { states = [], since, until, completeSince = since } = query;
+  const { states = [], since, until } = query;
+  const historyNeededFrom = query.completeSince ?? since;
+  const earliestTaskStart = since === undefined ? undefined : Math.floor(since - LONG_TASK_S);
   const onlyRunning = states.length > 0 && states.every((state) => state === 'running');
   // The API's status filter drops running tasks, so if those are wanted too, the caller filters.
   const statuses = states.includes('running') ? [] : states.map((state) => STATUS_FILTER[state] ?? state);
@@ -230,20 +238,20 @@ async function readNodeTasks(
     { node },
     {
       source: onlyRunning ? 'active' : 'all',
-      limit: query.perNode,
-      since: since === undefined ? undefined : Math.floor(since - LONG_TASK_S),
+      limit: query.maxPerNode,
+      since: earliestTaskStart,
       ...filters,
     },
   );
   const tasks = parseTasks(data);
-  const hitsRowLimit = tasks.length >= query.perNode;
-  const mayLackDroppedTasks = !onlyRunning && !hitsRowLimit && !reachesBack(data, completeSince ?? 0);
+  const hitsRowLimit = tasks.length >= query.maxPerNode;
+  const mayLackDroppedTasks = !onlyRunning && !hitsRowLimit && !reachesBack(data, historyNeededFrom ?? 0);
   if (!mayLackDroppedTasks) return complete({ tasks, keptSince: undefined });
   // An unfiltered list shows by itself where the node's tasks begin. A filtered one needs further requests.
   const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
   if (!isFiltered) return complete({ tasks, keptSince: keptSinceOf(data) });
-  const needsPastTasks = completeSince !== undefined && completeSince < call.now() / 1000;
-  const kept = needsPastTasks ? await readKeptSince(call, node, completeSince) : NOT_ASKED;
+  const needsPastTasks = historyNeededFrom !== undefined && historyNeededFrom < call.now() / 1000;
+  const kept = needsPastTasks ? await readKeptSince(call, node, historyNeededFrom) : NOT_ASKED;
   return withGaps({ tasks, keptSince: kept.data }, kept);
 }
 

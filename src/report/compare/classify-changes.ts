@@ -85,7 +85,7 @@ function classifyAppeared(finding: CurrentFinding, context: Context): ChangeKind
 function mayHaveBeenMissed(finding: CurrentFinding, context: Context): boolean {
   const { before, now, isSameRelease, isBackupListBack, visibleBefore, nodeOf } = context;
   if (!isSameRelease && mayPredate(finding, before.asOf)) return true;
-  const backupChecks = now.logged?.finds ?? [];
+  const backupChecks = now.logged?.checksOfBackups ?? [];
   if (isBackupListBack && backupChecks.includes(finding.check)) return true;
   return visibleBefore.missed(finding.check, nodeOf(finding));
 }

@@ -123,7 +123,7 @@ function createRenameLookup(
  * had one finding for all of an object's faults.
  */
 function wasFaultNotShown(
-  { shown: earlierEvidence }: SavedFinding,
+  { earlierEvidence }: SavedFinding,
   { fault = '', namesFault: wouldEvidenceNameFault }: CurrentFinding,
 ): boolean {
   return earlierEvidence !== undefined && wouldEvidenceNameFault === true && !mentions(earlierEvidence, fault);

@@ -187,7 +187,7 @@ async function buildAnswer(
       excerpt,
       singleGuest ? NO_GAPS : coverageData.guestGaps,
       offlineGaps(inventory, new Set(matching.map((guest) => guest.node))),
-      truncationGaps(snapshotBatch !== undefined, partialReason, 'verification of the guests on later pages'),
+      truncationGaps(snapshotBatch !== undefined, 'verification of the guests on later pages', partialReason),
     ),
     notes: buildNotes(coverageData, orphans),
     next: await stepsToFailure(call, listedVerdicts),

@@ -81,7 +81,7 @@ export async function readRecentFencings(
     return wentOfflineLately || hasCrashed;
   });
   if (lostNodes.length === 0) return withGaps([], crashes);
-  const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS_PER_NODE }));
+  const tasks = await attemptReading(() => readTasks(call, inventory, { maxPerNode: MAX_TASKS_PER_NODE }));
   const fencings = await readFencings(
     call,
     inventory,

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
+import { isPartOfReport } from '../../api/call.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
 import { gather, mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
 import { AREAS, type Area } from '../../findings/check.ts';
@@ -143,8 +144,7 @@ async function runHealthCheck(args: Args, call: Call, range: GuestRange, picksCo
 
   const remainder = findRemainder(plan, examination, from);
   // A scheduled report has no later pages.
-  const isScheduledReport = call.backlog !== undefined;
-  const nextPage = isScheduledReport ? undefined : remainder;
+  const nextPage = isPartOfReport(call) ? undefined : remainder;
   const hitRequestBudget = verdict.checkGaps.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
   const noJournalReason = whyNoJournal(examination);
   const namesJournalCheck = namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));

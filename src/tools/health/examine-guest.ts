@@ -116,7 +116,7 @@ function poolCheckGaps({ dependencyGaps }: SubjectExamination): readonly CheckGa
 
 /** Whether the data was skipped because it doesn't apply to this call, release or cluster. */
 function isInapplicable({ skipped }: CheckGap): boolean {
-  return skipped === 'asked';
+  return skipped === 'not-applicable';
 }
 
 /** Relabels data that was left to check_health (`spared`) as out of reach (`unable`), since this is check_health's answer. */

@@ -22,7 +22,7 @@ const MAX_NAMES_PER_REASON = 3;
 const MAX_NAMES_PER_AGE = 2;
 
 const lacksPrivilege = ({ needs }: CheckGap): boolean => needs !== undefined;
-const isInapplicable = ({ skipped }: CheckGap): boolean => skipped === 'asked';
+const isInapplicable = ({ skipped }: CheckGap): boolean => skipped === 'not-applicable';
 const isLeftToCheckHealth = ({ skipped }: CheckGap): boolean => skipped === 'spared';
 
 /**

@@ -8,7 +8,7 @@ import { predictNodeLoss } from '../../models/placement/node-loss.ts';
 import { labelled, labelOf } from '../../pve/inventory/guest-names.ts';
 import { guestCounts, isActive } from '../../pve/inventory/guest-state.ts';
 import type { ClusterStatus, QDevice, Quorum } from '../../pve/inventory/read-cluster-status.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isStale, type Node } from '../../pve/inventory/read-inventory.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { taskVmid } from '../../pve/tasks/read-tasks.ts';
@@ -154,8 +154,7 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
  */
 function hasStaleReports(node: Node): boolean {
   const isSilent = !node.reports;
-  const isLate = node.reportedAgo !== undefined;
-  return isSilent || isLate;
+  return isSilent || isStale(node);
 }
 
 function truncateList(items: readonly string[]): readonly string[] | undefined {

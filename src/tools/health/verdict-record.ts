@@ -19,8 +19,8 @@ export const verdictColumns = {
 
 export function verdictRecord({ verdict, cluster }: Outcome, summary: Summary, minimum: Severity): RowOf<typeof verdictColumns> {
   const relevantGaps = verdict.checkGaps.filter(hidesProblem);
-  // `not_looked_at` leaves out the nodes that are down, and data that doesn't apply to this call or cluster (`asked`).
-  const namedGaps = relevantGaps.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked');
+  // `not_looked_at` leaves out the nodes that are down, and data that doesn't apply to this call or cluster.
+  const namedGaps = relevantGaps.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'not-applicable');
   return {
     says: summary.says,
     all_clear: summary.isAllClear,

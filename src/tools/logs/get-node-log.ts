@@ -155,7 +155,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
   const olderLinesStep = nextOlderLine === undefined ? undefined : stepToOlderLines(search, shown, nextOlderLine);
   const gaps = mergeGaps(
     reach.gaps,
-    truncationGaps(isSearchCutShort, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
+    truncationGaps(isSearchCutShort, 'older lines', `lines before ${isoTime(reach.reached)} were not searched`),
   );
   const continueSearchStep = isSearchCutShort
     ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search')

@@ -77,7 +77,9 @@ export async function readNodeDiagnosis(
   const tasks =
     loads.length === 0
       ? NOT_ASKED
-      : await attemptReading(() => readTasks(call, inventory, { node: name, states: ['running'], perNode: MAX_RUNNING_TASKS }));
+      : await attemptReading(() =>
+          readTasks(call, inventory, { node: name, states: ['running'], maxPerNode: MAX_RUNNING_TASKS }),
+        );
   const diagnosis = {
     examination: examination.data,
     past,

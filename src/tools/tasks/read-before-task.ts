@@ -21,7 +21,7 @@ interface BeforeTask {
 /** Source: GET /nodes/{node}/tasks. */
 export async function readBeforeTask(call: Call, inventory: Inventory, task: FailedTask): Promise<Reading<BeforeTask>> {
   const { node, start } = task;
-  const query = { node, since: start - 7 * DAY, until: start + 1, perNode: MAX_EARLIER_TASKS };
+  const query = { node, since: start - 7 * DAY, until: start + 1, maxPerNode: MAX_EARLIER_TASKS };
   const taskList = await attemptReading(() => readTasks(call, inventory, query), { node });
   const tasks = taskList.data?.tasks;
   const lockHolder = tasks === undefined ? NOT_ASKED : await readLockHolder(call, task, tasks);

@@ -67,7 +67,7 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
   // about all that the nodes have kept.
   const completeSince = state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0);
   // A lower limit wouldn't be faster, because a node scans its whole list anyway.
-  const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, perNode: ALL_TASKS_LIMIT });
+  const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, maxPerNode: ALL_TASKS_LIMIT });
   if (reading.data.answered === 0) throw noResponseError(reading, inventory);
 
   const wantsBackups = ['vzdump', 'imgdel', 'prunebackups'].some((type) => matchesType(type, args.type));

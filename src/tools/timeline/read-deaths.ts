@@ -81,7 +81,7 @@ async function readLoggedDeaths(
 ): Promise<Reading<readonly GuestStop[]>> {
   const stops = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
   if (stops.length === 0) return withGaps([]);
-  const taskList = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
+  const taskList = await readTasks(call, inventory, { node, since: from, until: to, maxPerNode: TASKS_PER_NODE });
   const { tasks: nodeTasks, answered: nodesAnswered, more: hasOlderTasks, keptSince } = taskList.data;
   // "No task" can be said only of a time whose tasks were all read. If the node didn't answer, there is no such time.
   const oldestRead = hasOlderTasks ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;

@@ -172,7 +172,7 @@ export async function readTimelineSources(
 function readPeriodTasks(call: Call, inventory: Inventory, { node, guest, from, to }: TimelineQuery) {
   // The guest may have been on another node at the time, so don't restrict the search to its current node.
   return attemptReading(() =>
-    readTasks(call, inventory, { node, vmid: guest?.vmid, since: from, until: to, perNode: TASKS_PER_NODE }),
+    readTasks(call, inventory, { node, vmid: guest?.vmid, since: from, until: to, maxPerNode: TASKS_PER_NODE }),
   );
 }
 

@@ -60,7 +60,7 @@ export async function readWhereabouts(
   // Sometimes only a guest's tasks before and after the period show where it was.
   const needsAllTasks = inventory.nodes.length > 1 && (guest !== undefined || mayHaveFenced);
   const taskList = needsAllTasks
-    ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, perNode: MAX_TASKS }))
+    ? await attemptReading(() => readTasks(call, inventory, { vmid: guest?.vmid, maxPerNode: MAX_TASKS }))
     : NOT_ASKED;
   const allTasks = taskList.data?.tasks ?? [];
   // A takeover is a guest's start on another node without a migration, as when HA recovers it from a fenced node.

@@ -56,7 +56,7 @@ describe.each<[string, Partial<TaskQuery>]>([
     ['is new or quiet', consoles(60, 100), false],
     ['has a full list that reaches back', consoles(800, HOUR), false],
   ])('on a node that %s', async (_node, rows, says) => {
-    const reading = await readTasks(nodeWith(rows), inventory, { since: now - 7 * DAY, perNode: 5_000, ...filter });
+    const reading = await readTasks(nodeWith(rows), inventory, { since: now - 7 * DAY, maxPerNode: 5_000, ...filter });
     expect(saysReach(reading)).toBe(says);
   });
 });
@@ -89,7 +89,7 @@ test.each([
 ])('a task that is listed as running and %s', async (_, live, state) => {
   const call = nodeWith([row('vzdump', 101, 90)], live);
   const day = (await readLastDayTasks(call, inventory)).data;
-  const listed = await readTasks(call, inventory, { perNode: 50 });
+  const listed = await readTasks(call, inventory, { maxPerNode: 50 });
   const [own] = await Promise.all(inventory.guests.map((guest) => readGuestTasks(call, guest, inventory)));
   const seen = [state === 'running' ? day?.running : day?.problemTasks, listed.data.tasks, own?.data];
   expect(seen).toMatchObject(Array(3).fill([{ state }]));

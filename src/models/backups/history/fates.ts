@@ -1,6 +1,8 @@
 /**
  * Decides the fate of each backup that a run (a backup task) has logged. A `kept` backup can become `deleted`,
  * `pruned` or `unsure`. A run that made no backup has no fate.
+ *
+ * A run's `part` is the guest's section of the task log, if that was read. It names the new archive and what was pruned.
  */
 
 import { vmidOf } from '../../../api/lenient.ts';
@@ -68,8 +70,10 @@ function decideFate(
   const fateByPruning = judgePruning(run, laterBackups, removals);
   if (fateByPruning !== undefined) return { fate: fateByPruning };
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
-  const volumesOfNoKnownRun = deletedVolumes.filter((volume) => !laterBackups.some((laterRun) => isVolumeOf(laterRun, volume)));
-  return { fate: volumesOfNoKnownRun.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
+  // The deletion of a known later backup says nothing about this one.
+  const isLaterBackup = (volume: string | undefined): boolean => laterBackups.some((laterRun) => isVolumeOf(laterRun, volume));
+  const unidentifiedVolumes = deletedVolumes.filter((volume) => !isLaterBackup(volume));
+  return { fate: unidentifiedVolumes.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
 }
 
 /** Returns undefined if nothing suggests that the backup was pruned. */
@@ -78,28 +82,31 @@ function judgePruning(
   laterBackups: readonly GuestRun[],
   removals: readonly Task[],
 ): 'pruned' | 'unsure' | undefined {
-  // Each later run has pruned a list of volumes, `all` the older ones, or some that its log leaves `unnamed`.
-  const prunedPerRun = laterBackups.map(({ part }) => part?.pruned ?? []);
-  if (prunedPerRun.includes('all') || prunedPerRun.flat().some((volume) => isVolumeOf(run, volume))) return 'pruned';
+  // A log lists the volumes that its run pruned. If it doesn't name them, a marker replaces the list: `all` if the retention
+  // keeps only one backup, and otherwise `unnamed`.
+  const prunedPerRun = laterBackups.map(({ part: log }) => log?.pruned ?? []);
+  const namedVolumes = prunedPerRun.filter((pruned) => pruned !== 'all' && pruned !== 'unnamed').flat();
+  if (prunedPerRun.includes('all') || namedVolumes.some((volume) => isVolumeOf(run, volume))) return 'pruned';
   // A prune keeps the newest backup, so it can only have removed this one after a later one was made.
   const prunes = removals.filter((task) => isTaskType(task, 'prune'));
   const mayBePrunedByHand = laterBackups.some(({ time }) => prunes.some((task) => wasActiveAfter(task, time)));
   return prunedPerRun.includes('unnamed') || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
-function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {
-  return volume?.endsWith(`/${part?.archive}`) === true;
+function isVolumeOf({ part: log }: GuestRun, volume: string | undefined): boolean {
+  return volume?.endsWith(`/${log?.archive}`) === true;
 }
 
 /**
  * Whether the deletion of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
  * the volume is a later backup, the unread run that made it may have pruned this one.
  */
-function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
+function castsDoubt(volume: string | undefined, { part: log }: GuestRun): boolean {
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
-  const [deletedTime, backupTime] = [volume, part?.archive].map((name) => parseArchiveName(name, 0)?.time);
-  return part?.archive === undefined || (deletedTime ?? 0) > (backupTime ?? 0);
+  if (log?.archive === undefined) return true;
+  const timeInName = (name: string): number => parseArchiveName(name, 0)?.time ?? 0;
+  return timeInName(volume) > timeInName(log.archive);
 }
 
 /**

@@ -67,7 +67,7 @@ const listTasks = oncePerCall(
   async (call: Call, node: string, inventory: Inventory, ms: number) => {
     const read = readTasks(call, inventory, {
       node,
-      perNode: ALL_TASKS_LIMIT,
+      maxPerNode: ALL_TASKS_LIMIT,
       completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
     });
     const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
@@ -112,7 +112,7 @@ async function readSources(
     { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
     ...lists.filter(({ node }) => requiredNodes.includes(node)),
     clusterTasks,
-    truncationGaps(unreadOptionalNodes.length > 0, `${unreadText} were not read`, unreadText),
+    truncationGaps(unreadOptionalNodes.length > 0, unreadText, `${unreadText} were not read`),
   );
 }
 
@@ -238,7 +238,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     records.set(upid, record);
     budget.lines -= record.length;
     const why = `a backup's log on ${node} is long, and only part of it was read`;
-    gaps.push(truncationGaps(!record.isWhole, why, `the end of a long backup log on ${node}`));
+    gaps.push(truncationGaps(!record.isWhole, `the end of a long backup log on ${node}`, why));
   }
 
   return {
@@ -247,7 +247,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     canRead: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
     gaps() {
       const unread = `further backup logs on ${shortList([...exhaustedNodes].sort())}`;
-      return mergeGaps(...gaps, truncationGaps(exhaustedNodes.size > 0, `${unread} were not read`, unread));
+      return mergeGaps(...gaps, truncationGaps(exhaustedNodes.size > 0, unread, `${unread} were not read`));
     },
   };
 }

@@ -5,7 +5,7 @@
 
 import { inSentence } from '../../../answer/units.ts';
 import { withTimeout } from '../../../api/call.ts';
-import { attemptReading, mergeGaps, NO_GAPS, type Reading, truncationGaps, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { attemptReading, capGaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, labelledWithServer } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
@@ -148,13 +148,12 @@ function matchStorage(
   }
   const [match] = candidates;
   if (match === undefined && matchingServers.length > 0)
-    return leaveUnjoined(
-      `backup server ${matchingServers[0]?.server} shows no datastore ${datastore} for storage ${storage}`,
-      unreadGaps,
-    );
+    return leaveUnjoined(`backup server ${matchingServers[0]?.server} shows no datastore ${datastore} for storage ${storage}`, {
+      isExpected: false,
+    });
   // A server that didn't respond couldn't report its certificate.
   if (match === undefined && servers.some(({ datastores }) => datastores === undefined))
-    return leaveUnjoined(`storage ${storage} matches no backup server that responded`, unreadGaps);
+    return leaveUnjoined(`storage ${storage} matches no backup server that responded`, { isExpected: false });
   if (match === undefined)
     return leaveUnjoined(`no configured backup server has the address (${reference.host}) or certificate of storage ${storage}`);
   const matchesByAddressAlone = serversMatching({ ...reference, fingerprint: undefined }, [match]).length > 0;
@@ -171,9 +170,9 @@ function findPossibleServers(reference: ServerReference, servers: readonly SyncS
   );
 }
 
-function leaveUnjoined(why: string, gapsOf = truncationGaps): Reading<undefined> {
+function leaveUnjoined(why: string, { isExpected } = { isExpected: true }): Reading<undefined> {
   const clause = `${why}, so only the cluster lists its backups`;
-  return withGaps(undefined, gapsOf(true, clause, `a backup server's own list (${clause})`));
+  return withGaps(undefined, isExpected ? capGaps(true, "a backup server's own list", clause) : unreadGaps(true, clause));
 }
 
 /** Pairs a storage with its listed namespace. An uncertain match needs a group there that the storage's user has written. */
