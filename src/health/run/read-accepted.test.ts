@@ -6,6 +6,7 @@ import { dispatch } from '../../server/dispatch.ts';
 import { checkHealth } from '../../tools/health/check-health.ts';
 import { readHealthBase } from '../engine/read-facts.ts';
 import { examine } from './examine.ts';
+import { hideForeignEntries } from './read-accepted.ts';
 import { readClusterMarks } from './read-cluster-marks.ts';
 import { checkOf } from './select-checks.ts';
 
@@ -83,4 +84,12 @@ test('a caller that lacks a cluster is told only of entries that name its own', 
     skipped: [{ position: 3 }],
     inForce: [{ entry: { on: 'ours' } }],
   });
+});
+
+test('a caller with its own token gets no list of entries, even for its own cluster', async () => {
+  await openWith({ entries: [{ ...FULL, cluster: 'demo' }] });
+  const verdict = await verdictOf();
+  expect(verdict.entries.inForce).toHaveLength(1);
+  const call = createCall({ ...harness.session, isSupplied: true });
+  expect(hideForeignEntries(call, { verdict }).verdict.entries.inForce).toEqual([]);
 });
