@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { inOrder, pageOf } from './page.ts';
+import { describeProgress, inOrder, pageOf, progressOf } from './page.ts';
 import type { SortKey } from './spec.ts';
 
 interface Row {
@@ -57,4 +57,9 @@ describe('paging pre-sorted rows', () => {
     expect(page).toMatchObject({ before: 2_501, available: 2_499, of: 5_000 });
     expect(looks).toBeLessThan(80);
   });
+});
+
+it.each([false, true])('names the rows in the total: ordered %s', (ordered) => {
+  const page = pageOf({ rows: [1, 2, 3], key: (row) => [row], ordered, rowsName: 'alarms' }, { limit: 1 });
+  expect(describeProgress(progressOf(page, 1))).toBe('1 of the 3 alarms shown');
 });

@@ -40,6 +40,7 @@ test.each([
   ['backups on storages', 'some backups'],
   ["corosync's links", "corosync's links (in part)"],
   ['Ceph', 'Ceph (in part)'],
+  ['the other guests', 'the other guests (in part)'],
 ])('a part of %s is called "%s"', (what, name) => {
   expect(namePartOf(what)).toBe(name);
 });
