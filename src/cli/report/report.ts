@@ -263,7 +263,7 @@ function makeReportWithRetries(settings: Settings, options: ReportOptions, plan:
   });
   const budgetMs = deep ? LIMIT_MS.everyGuest : LIMIT_MS.report;
   async function attempt(signal?: AbortSignal): Promise<Report | Failure> {
-    const data = await readForReport(runtime, deep, { budgetMs, signal }, options.previous?.unreached);
+    const data = await readForReport(runtime, deep, { budgetMs, signal }, options.previous?.backlog);
     return 'error' in data ? data : makeReport(data, options);
   }
   function mayBeTemporary(result: Report | Failure): boolean {

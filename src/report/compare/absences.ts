@@ -1,6 +1,6 @@
 /**
  * Some nodes and storages are switched off regularly, and without harm. So that each gets one message at most, a report saves a key
- * for it in `SavedRun.told`, the list of what needn't be announced again. The keys look like this:
+ * for it in `SavedRun.announcedKeys`, the list of what needn't be announced again. The keys look like this:
  * - for a node: `PVE-Q02 pve3`
  * - for a storage: `PVE-S01 nas asleep`
  */
@@ -14,13 +14,16 @@ const NODE_OFFLINE = 'PVE-Q02';
  * Whether the finding is about a node that is harmlessly offline, and has been so before. Storages don't need this, because
  * their history shows what is usual.
  */
-export function isKnownAbsence(finding: SavedFinding, { told: savedKeys = [] }: SavedRun): boolean {
-  return isHarmlessAbsence(finding) && savedKeys.includes(objectKey(finding));
+export function isKnownAbsence(finding: SavedFinding, { announcedKeys = [] }: SavedRun): boolean {
+  return isHarmlessAbsence(finding) && announcedKeys.includes(objectKey(finding));
 }
 
 /** Returns the keys to save for nodes: those that the run had saved already, and those of its harmlessly offline nodes. */
-export function listKnownAbsences({ told: savedKeys = [], findings }: SavedRun): readonly string[] {
-  return [...savedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)), ...findings.filter(isHarmlessAbsence).map(objectKey)];
+export function listKnownAbsences({ announcedKeys = [], findings }: SavedRun): readonly string[] {
+  return [
+    ...announcedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)),
+    ...findings.filter(isHarmlessAbsence).map(objectKey),
+  ];
 }
 
 /** An offline node is graded `info` only if it has no guests, and its vote never counts. */
@@ -29,8 +32,8 @@ function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
 }
 
 /** Whether a storage that went away as usual has now stayed away for longer than usual. */
-export function isAwayLongerThanUsual(finding: CurrentFinding, { told: savedKeys = [] }: SavedRun): boolean {
-  return finding.isUnexpectedAbsence === true && savedKeys.includes(usualAbsenceKey(finding));
+export function isAwayLongerThanUsual(finding: CurrentFinding, { announcedKeys = [] }: SavedRun): boolean {
+  return finding.isUnexpectedAbsence === true && announcedKeys.includes(usualAbsenceKey(finding));
 }
 
 /**
@@ -42,13 +45,13 @@ export function isAwayLongerThanUsual(finding: CurrentFinding, { told: savedKeys
 export function listUsualStorageAbsences(
   findings: readonly CurrentFinding[],
   earlierVersions: ReadonlyMap<CurrentFinding, unknown>,
-  { told: savedKeys = [] }: SavedRun,
+  { announcedKeys = [] }: SavedRun,
 ): readonly string[] {
   const awayAsUsual = findings.filter(
     ({ isUnexpectedAbsence, severity }) => isUnexpectedAbsence === false && severity === 'info',
   );
   const hasJustGone = (finding: CurrentFinding): boolean => !earlierVersions.has(finding);
-  const hasKeyAlready = (finding: CurrentFinding): boolean => savedKeys.includes(usualAbsenceKey(finding));
+  const hasKeyAlready = (finding: CurrentFinding): boolean => announcedKeys.includes(usualAbsenceKey(finding));
   return awayAsUsual.filter((finding) => hasJustGone(finding) || hasKeyAlready(finding)).map(usualAbsenceKey);
 }
 

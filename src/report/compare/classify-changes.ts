@@ -58,7 +58,7 @@ export function classifyCurrentFindings(runs: PairedRuns, newEntries: readonly S
     ...runs,
     newEntryKeys: new Set(newEntries.map(({ key }) => key)),
     earlierEntryKeys: new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key))),
-    isBackupListBack: (before.unlisted ?? []).some((storage) => !now.unlisted?.includes(storage)),
+    isBackupListBack: (before.storagesJudgedByLogs ?? []).some((storage) => !now.storagesJudgedByLogs?.includes(storage)),
   };
   return [
     ...appeared.flatMap((finding) => toChanges(classifyAppeared(finding, context), finding)),
@@ -74,7 +74,7 @@ function classifyAppeared(finding: CurrentFinding, context: Context): ChangeKind
   if (finding.accepted === true) return isAcceptedByNewEntry(finding, context) ? 'accepted' : NO_CHANGE;
   const isLastingGap = finding.check === UNREAD_CHECK;
   if (isLastingGap) {
-    const { told: announcedKeys = [] } = context.before;
+    const { announcedKeys = [] } = context.before;
     return announcedKeys.includes(unreadKey(finding)) ? 'held_back' : 'new';
   }
   if (isKnownAbsence(finding, context.before)) return NO_CHANGE;

@@ -72,7 +72,7 @@ export function findUnexplainedGaps(
   baseline: Baseline,
 ): readonly IncompleteCheck[] {
   // Repeat the comparison as if today's run had only its unexplained gaps.
-  const onlyUnexplained = visibilityOf({ ...now, incomplete: now.unexplained ?? now.incomplete });
+  const onlyUnexplained = visibilityOf({ ...now, mainDataGaps: now.unexplained ?? now.mainDataGaps });
   return lostChecks.flatMap((check) => {
     const hasStoppedWithoutReason = visibleNow.gapOf(check) === undefined;
     if (hasStoppedWithoutReason) return { check, nodes: [], reasons: [] };

@@ -34,7 +34,7 @@ export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
 
 export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: ComparisonContext): PairedRuns {
   const checkById = new Map(checks.map((check) => [check.id, check]));
-  const privilegesNeverHeld = (now.denied ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
+  const privilegesNeverHeld = (now.missingPrivileges ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
   const visibleBefore = visibilityOf(before, privilegesNeverHeld);
   const { earlier, carriedBefore } = collectEarlierFindings(before, now, visibleBefore);
   // A forecast has the same key as the finding that it predicts.
@@ -57,21 +57,21 @@ function collectEarlierFindings(
   const gradingDataBefore = gradingDataVisibility(before);
   // `withheld` is the grading data that the token may not read. Earlier releases didn't save it, so assume the same as
   // today.
-  const assumedWithheld = before.withheld === undefined ? now.withheld : [];
+  const assumedWithheld = before.hiddenOptionalData === undefined ? now.hiddenOptionalData : [];
   const carriedBefore = new Set<CarriedFinding>(
     before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldDataIds(old, assumedWithheld)] })),
   );
   // A backup that is newer than a finding's `newestBackup` ends it. If a storage can no longer be listed, that time is
   // dropped below, because the finding may have come from the lost list. Only a backup made since the earlier run then ends
   // it.
-  const hasLostBackupList = (now.unlisted ?? []).some((storage) => !before.unlisted?.includes(storage));
+  const hasLostBackupList = (now.storagesJudgedByLogs ?? []).some((storage) => !before.storagesJudgedByLogs?.includes(storage));
   const foundBefore = before.findings.map((finding) => ({
     ...withAnnouncedSeverity(finding),
     seenAt: before.asOf,
     despite: [
       ...visibleBefore.restrictionsOn(finding),
       ...gradingDataBefore.restrictionsOn(finding),
-      ...withheldDataIds(finding, before.withheld ?? assumedWithheld),
+      ...withheldDataIds(finding, before.hiddenOptionalData ?? assumedWithheld),
     ],
     newestBackup: hasLostBackupList ? undefined : finding.newestBackup,
   }));

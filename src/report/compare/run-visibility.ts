@@ -25,17 +25,17 @@ export interface Visibility {
 
 /** @param alsoLacking privileges that the token lacked, besides those that the run was denied */
 export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = []): Visibility {
-  const ran = new Set(run.judged);
+  const ran = new Set(run.checksRun);
   const placesWithBackups = new Set(run.backups?.map(({ place }) => place));
-  const gaps = new Map(run.incomplete.map((gap) => [gap.check, gap]));
-  const denied = [...new Set([...(run.denied ?? []).map(requirementText), ...alsoLacking])];
+  const gaps = new Map(run.mainDataGaps.map((gap) => [gap.check, gap]));
+  const missingPrivileges = [...new Set([...(run.missingPrivileges ?? []).map(requirementText), ...alsoLacking])];
   const restrictionsByCheck = new Map(
-    run.incomplete.map(({ check, reasons }) => [check, [...reasons.map(identifyReason), ...denied]]),
+    run.mainDataGaps.map(({ check, reasons }) => [check, [...reasons.map(identifyReason), ...missingPrivileges]]),
   );
   return {
     ran: (check) => ran.has(check),
     gapOf: (check) => gaps.get(check),
-    restrictionsOn: ({ check }) => restrictionsByCheck.get(check) ?? denied,
+    restrictionsOn: ({ check }) => restrictionsByCheck.get(check) ?? missingPrivileges,
     missed(check, node) {
       if (!ran.has(check)) return true;
       const nodesWithGaps = gaps.get(check)?.nodes ?? [];
@@ -72,8 +72,8 @@ function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: str
 
 /** Like `visibilityOf`, for grading data, which only names a finding, sets its severity or excuses it. */
 export function gradingDataVisibility(run: SavedRun): Visibility {
-  const { unsure: gapsInGradingData = [] } = run;
-  return visibilityOf({ ...run, incomplete: gapsInGradingData });
+  const { optionalDataGaps = [] } = run;
+  return visibilityOf({ ...run, mainDataGaps: optionalDataGaps });
 }
 
 /** Returns the ids of the grading data that the finding's check uses and the token isn't allowed to read. */
@@ -85,13 +85,14 @@ export function withheldDataIds({ check }: SavedFinding, withheld: readonly With
 const ALWAYS_NEEDED: ReadonlySet<string> = new Set(['Sys.Audit', 'VM.Audit', 'Datastore.Audit']);
 
 /** Whether the token is known to have met the requirement in that run. One that it never met isn't lost. */
-export function hadPrivilege({ permissions, denied }: SavedRun, needs: Requirement): boolean {
+export function hadPrivilege({ permissions, missingPrivileges }: SavedRun, needs: Requirement): boolean {
   const { privilege, path } = needs;
-  if (denied === undefined) return false;
-  if (permissions === undefined) return ALWAYS_NEEDED.has(privilege) && denied.every((other) => other.privilege !== privilege);
+  if (missingPrivileges === undefined) return false;
+  if (permissions === undefined)
+    return ALWAYS_NEEDED.has(privilege) && missingPrivileges.every((other) => other.privilege !== privilege);
   // A denial overrules the permissions. They don't list a path on which the token has none, so they overlook a NoAccess
   // entry.
-  if (denied.some((other) => other.path === path && other.privilege === privilege)) return false;
+  if (missingPrivileges.some((other) => other.path === path && other.privilege === privilege)) return false;
   return isHeld({ permissions }, needs);
 }
 
