@@ -125,6 +125,8 @@ export interface FactDefinition<T> extends FactUse<T> {
   readonly cacheSeconds?: number | undefined;
   /** True if the fact is read after all others, in the time that remains, so that it can't delay them. */
   readonly isReadLast?: boolean | undefined;
+  /** True if a fact that is read last waits even for slow VMs. The others start while there is still time for them. */
+  readonly waitsForVms?: boolean | undefined;
   /** True if the data quotes no log, task status or server error, so that evidence made from it can go into a report's mail. */
   readonly isFreeOfLogText?: boolean | undefined;
   /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */

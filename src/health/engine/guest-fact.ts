@@ -25,7 +25,10 @@ import { entersGuests, guestsWithSkippedAgent, isInScope, scanGuests } from './r
 
 type GuestFactOptions = FactUse<Details> &
   Partial<
-    Pick<GuestFact, 'dependsOn' | 'after' | 'appliesTo' | 'checkPrivilege' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'>
+    Pick<
+      GuestFact,
+      'dependsOn' | 'after' | 'appliesTo' | 'asksQemu' | 'checkPrivilege' | 'disturbs' | 'cacheSeconds' | 'isFreeOfLogText'
+    >
   >;
 
 /** Defines a fact that is read for each guest, with at most this many requests per guest. */

@@ -1,17 +1,13 @@
-/**
- * Reads the guests of a health check in passes. A scheduled report also divides its time
- * among the passes, and saves the guests that it didn't reach for the next report.
- */
+/** Reads the guests of a scheduled report in passes, and saves those that it didn't reach for the next report. */
 
-import pLimit, { type LimitFunction } from 'p-limit';
 import { addToBacklog, type BacklogKind, backlogFirst } from '../../api/backlog.ts';
-import { isOutOfTime, isPartOfReport, withTimeout } from '../../api/call.ts';
-import { outOfTimeError } from '../../api/errors.ts';
-import { type FanOut, fanOut } from '../../api/fan-out.ts';
+import { withTimeout } from '../../api/call.ts';
+import { eachGuest, type FanOut } from '../../api/fan-out.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { createGuestQueue, type Pass } from './slow-vms.ts';
 
 /** A report reads only a few guests at a time, so that thousands of waiting requests don't fill the memory. */
 const CONCURRENT_GUESTS_PER_NODE = 4;
@@ -19,12 +15,6 @@ const CONCURRENT_GUESTS_PER_NODE = 4;
 const GUESTS_TIME_SHARE = 0.9;
 /** The share of the guests' time that the first pass can take, so that some is always left for the agents. */
 const FIRST_PASS_TIME_SHARE = 0.7;
-
-/** One round of reads: the guests that it covers, and what to read for each. */
-export interface Pass {
-  readonly guests: readonly Guest[];
-  read(guest: Guest): Promise<void>;
-}
 
 /**
  * Reads what the nodes know about the guests, then queries the guest agents, and then catches up on what the first pass
@@ -34,8 +24,8 @@ export interface Pass {
  */
 export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass): Promise<readonly ReadProblem[]> {
   const { backlog } = call;
-  const guestsCall = isPartOfReport(call) ? withTimeout(call, call.remaining() * GUESTS_TIME_SHARE) : call;
-  const firstPassCall = isPartOfReport(call) ? withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE) : call;
+  const guestsCall = withTimeout(call, call.remaining() * GUESTS_TIME_SHARE);
+  const firstPassCall = withTimeout(call, guestsCall.remaining() * FIRST_PASS_TIME_SHARE);
   const firstPass = await readPass(firstPassCall, 'guests', nodeData);
   const agentPass = await readPass(guestsCall, 'agents', agentData);
   const lastPass = await readPass(guestsCall, 'guests', { ...nodeData, guests: firstPass.left });
@@ -46,14 +36,9 @@ export async function readInPasses(call: Call, nodeData: Pass, agentData: Pass):
 
 /** Reads the guests, first those that the previous report didn't reach. The result's `left` has those that time ran out for. */
 function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promise<FanOut<Guest, void>> {
-  const queues = new Map<string, LimitFunction>();
-  function readQueued(guest: Guest): Promise<void> {
-    const queue = queues.get(guest.node) ?? pLimit(CONCURRENT_GUESTS_PER_NODE);
-    queues.set(guest.node, queue);
-    return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
-  }
+  const enqueue = createGuestQueue(call, CONCURRENT_GUESTS_PER_NODE);
   const ordered = backlogFirst(call.backlog, kind, guests, backlogName);
-  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), isPartOfReport(call) ? readQueued : read);
+  return eachGuest(call, ordered, (_, guest) => enqueue(guest, read));
 }
 
 function backlogName({ vmid }: Guest): string {

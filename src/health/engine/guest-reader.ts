@@ -20,6 +20,8 @@ export interface GuestFact extends FactDefinition<Details> {
   readonly after?: readonly FactDefinition<unknown>[];
   /** The guests that have such data, if not all do. Coverage counts only these. */
   readonly appliesTo?: (guest: Guest) => boolean;
+  /** True if a VM's QEMU process must answer the read, which can take seconds. */
+  readonly asksQemu?: boolean;
   /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
   readonly checkPrivilege: typeof agentPrivilege | undefined;
   /** Reads this data for one guest. `known` holds the guest, and the data already read for the facts in `dependsOn`. */

@@ -6,6 +6,7 @@
  * guests in vmid order until time runs out, and continues on its next page.
  */
 
+import { isPartOfReport, withTimeout } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import type { ReadProblem, Where } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
@@ -13,10 +14,12 @@ import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type FactDefinition, type HealthScope, type ReadContext, withSources } from './define-fact.ts';
-import { type Pass, readInPasses } from './guest-passes.ts';
+import { type Budget, type FactDefinition, type HealthScope, type ReadContext, withSources } from './define-fact.ts';
+import type { GuestDetail } from './guest-detail.ts';
+import { readInPasses } from './guest-passes.ts';
 import { createGuestReader, type Details, type GuestFact, type GuestReader } from './guest-reader.ts';
 import type { FactGap } from './missing-data.ts';
+import { createVmQueue, type Pass, type PendingVmReads, readAheadOfVms } from './slow-vms.ts';
 
 /** The outcome of the scan at the moment that it ended. A retry doesn't change it. */
 interface ScanSnapshot {
@@ -55,6 +58,11 @@ interface ScannedPage {
 
 /** Number of guests that a deep check reads before checking the remaining time again. */
 const GUESTS_PER_BATCH = 24;
+/**
+ * The share of a call after which a deep check that asks VMs ends its page. The rest outlasts a silent agent, and is for the
+ * reads that depend on the page's guests.
+ */
+const PAGE_TIME_SHARE = 0.8;
 
 /** Returns the guests that can be read one by one: all non-template guests on online nodes, sorted by vmid. */
 export function guestsToScan(scope: Pick<HealthScope, 'base' | 'node' | 'vmid'>): readonly Guest[] {
@@ -84,17 +92,53 @@ export function guestsWithSkippedAgent(details: Details): readonly Guest[] {
   return [...details.values()].filter(({ agent }) => agent === 'spared').map(({ guest }) => guest);
 }
 
+/** How far the guests were read. */
+interface ScanProgress {
+  readonly guestFailures?: readonly ReadProblem[];
+  readonly stoppedAfter?: number | undefined;
+  /** Set in an ordinary health check, which goes on while the VMs answer. */
+  readonly pending?: PendingVmReads;
+}
+
 /** Reads the wanted data for each guest, within the budget or else in vmid order until time runs out. */
-export async function scanGuests(context: ReadContext): Promise<GuestScan> {
-  const { call, budget, upTo = Number.POSITIVE_INFINITY } = context;
-  const { allowed: allowedFacts, denied } = await splitByPrivilege(context);
-  const reader = createGuestReader(context, allowedFacts);
+async function startScan(context: ReadContext) {
+  const { call, budget } = context;
+  const { allowed, denied } = await splitByPrivilege(context);
+  const reader = createGuestReader(context, allowed);
   const requested = guestsToScan(context).filter((guest) => isInVmidRange(guest, context));
-  const { guestFailures, stoppedAfter } =
+  const progress =
     budget === undefined ? await readInOrder(call, requested, reader) : await readWithinBudget(call, budget, reader);
+  return { ...progress, reader, requested, denied };
+}
+
+/** Returns the guests' data without waiting for slow VMs. Undefined if the scan has nothing left to wait for. */
+export async function readEarlyDetails({ once }: ReadContext): Promise<readonly GuestDetail[] | undefined> {
+  const { pending, reader, requested } = await once(startScan);
+  if (pending === undefined) return undefined;
+  return requested.flatMap(({ vmid }) => reader.details.get(vmid) ?? []).filter(({ guest }) => !guest.template);
+}
+
+/** Waits until the scan has asked one guest's agent, and returns the result. Undefined if the scan doesn't get one. */
+export async function waitForAgent({ call, once }: ReadContext, { vmid }: Guest): Promise<GuestDetail['agent']> {
+  const { pending, reader } = await once(startScan);
+  // The scan reports a failure itself.
+  await call.wait(Promise.allSettled([pending?.agents.get(vmid)]));
+  return reader.details.get(vmid)?.agent;
+}
+
+/** Whether the scan has read all that the nodes know about the guests, and still waits for a VM. */
+export async function isWaitingForVms({ call, once }: ReadContext): Promise<boolean> {
+  const { pending } = await once(startScan);
+  return pending !== undefined && (await withTimeout(call, 0).wait(pending.failures)) === undefined;
+}
+
+/** Returns the whole scan, once the VMs have answered or been given up on. */
+export async function scanGuests({ call, budget, once, upTo = Number.POSITIVE_INFINITY }: ReadContext): Promise<GuestScan> {
+  const { reader, requested, denied, stoppedAfter, pending, guestFailures = [] } = await once(startScan);
+  const laterFailures = (await pending?.failures) ?? [];
   const lastVmid = stoppedAfter ?? upTo;
   const onPage = requested.filter(({ vmid }) => vmid <= lastVmid);
-  const page: ScannedPage = { guests: onPage, lastVmid, guestFailures };
+  const page: ScannedPage = { guests: onPage, lastVmid, guestFailures: [...guestFailures, ...laterFailures] };
   const snapshot: ScanSnapshot = {
     read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
     details: new Map(reader.details),
@@ -103,7 +147,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   };
   return {
     ...snapshot,
-    retrySkippedAgents: () => retryAgents(call, allowedFacts.filter(entersGuests), reader, page),
+    retrySkippedAgents: () => retryAgents(call, reader.facts.filter(entersGuests), reader, page),
     resultOf: (fact) => collectResult(fact, reader, page, budget?.limits.get(fact) ?? 0),
   };
 }
@@ -177,15 +221,30 @@ function placeOf({ node, vmid }: Guest): Where {
   return { node, vmid };
 }
 
-async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader) {
-  const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), {
-    chunk: GUESTS_PER_BATCH,
-  });
-  return { guestFailures: [...gaps.problems], stoppedAfter };
+/** Sorts the facts by who answers: the node, a VM's QEMU process, or its agent. */
+function splitByResponder(facts: readonly GuestFact[]) {
+  return {
+    nodeFacts: facts.filter((fact) => !fact.asksQemu && !entersGuests(fact)),
+    statusFacts: facts.filter((fact) => fact.asksQemu),
+    agentFacts: facts.filter(entersGuests),
+  };
+}
+
+async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader): Promise<ScanProgress> {
+  const { nodeFacts, statusFacts, agentFacts } = splitByResponder(reader.facts);
+  const vmFacts = [...statusFacts, ...agentFacts];
+  const asksSeveralVms = vmFacts.length > 0 && guests.length > 1;
+  const pageCall = asksSeveralVms ? withTimeout(call, call.remaining() * PAGE_TIME_SHARE) : call;
+  const enqueue = createVmQueue(pageCall);
+  const readGuest = (guest: Guest) =>
+    Promise.all([reader.read(guest, nodeFacts), enqueue(guest, () => reader.read(guest, vmFacts))]);
+  const { gaps, stoppedAfter } = await readByGuest(pageCall, guests, readGuest, { chunk: GUESTS_PER_BATCH });
+  return { guestFailures: gaps.problems, stoppedAfter };
 }
 
 /** Reads each fact for as many guests as the budget allows, from the top of the budget's list. */
-async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
+async function readWithinBudget(call: Call, { guests, limits }: Budget, reader: GuestReader): Promise<ScanProgress> {
+  if (guests.length === 0) return {};
   // A fact with a limit of 40 is read for the guests of ranks 0 to 39.
   const ranks = new Map(guests.map((guest, rank) => [guest, rank]));
   function passFor(facts: readonly GuestFact[]): Pass {
@@ -195,7 +254,8 @@ async function readWithinBudget(call: Call, { guests, limits }: NonNullable<Heal
       read: (guest) => reader.read(guest, fundedFor(guest)),
     };
   }
-  const nodeData = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
-  const agentData = passFor(reader.facts.filter(entersGuests));
-  return { guestFailures: [...(await readInPasses(call, nodeData, agentData))], stoppedAfter: undefined };
+  const { nodeFacts, statusFacts, agentFacts } = splitByResponder(reader.facts);
+  if (isPartOfReport(call))
+    return { guestFailures: await readInPasses(call, passFor([...nodeFacts, ...statusFacts]), passFor(agentFacts)) };
+  return { pending: await readAheadOfVms(call, passFor(nodeFacts), passFor(statusFacts), passFor(agentFacts)) };
 }

@@ -20,9 +20,11 @@ import {
   toFactGaps,
 } from '../engine/define-fact.ts';
 import { readFullScan } from '../engine/full-scan.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { guestsWithKnownState } from '../engine/known-states.ts';
 import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
+import { readEarlyDetails } from '../engine/read-guests.ts';
 import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
 import { readLeftOff } from './read-left-off.ts';
@@ -131,10 +133,22 @@ export const guestFacts = {
   },
 } as const satisfies Facts;
 
-/** The guests whose configuration was read, with whatever else this health check has learnt about them. */
-export async function configsOf({ once }: ReadContext) {
+type ConfiguredGuest = GuestDetail & { readonly config: GuestConfig };
+
+/** Returns the guests whose configuration was read. It doesn't wait for slow VMs, so that further reads can start. */
+export async function configsOf(context: ReadContext): Promise<readonly Pick<ConfiguredGuest, 'guest' | 'config'>[]> {
+  const earlyDetails = await readEarlyDetails(context);
+  return earlyDetails?.filter(hasConfig) ?? fullDetailsOf(context);
+}
+
+/** Like {@link configsOf}, but waits for all that this health check learns about the guests. */
+export async function fullDetailsOf({ once }: ReadContext): Promise<readonly ConfiguredGuest[]> {
   const { data } = await once(details.read);
-  return [...(data?.values() ?? [])].flatMap(({ config, ...detail }) => (config === undefined ? [] : [{ ...detail, config }]));
+  return [...(data?.values() ?? [])].filter(hasConfig);
+}
+
+function hasConfig(detail: GuestDetail): detail is ConfiguredGuest {
+  return detail.config !== undefined;
 }
 
 /** HA guests don't count: HA restarts them, and has checks of its own for when it can't. */

@@ -11,7 +11,7 @@ import { type Fact, type Facts, RECENT_S, type ReadContext, toFactGaps } from '.
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { AUXILIARY_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
-import { agents, configsOf, details } from './facts.ts';
+import { agents, details, fullDetailsOf } from './facts.ts';
 
 const REQUESTS_PER_VM = 1;
 
@@ -59,7 +59,7 @@ async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Pro
 }
 
 async function readLeftOutFileSystems(context: ReadContext): Promise<Fact<ReadonlyMap<number, readonly FileSystem[]>>> {
-  const guests = await configsOf(context);
+  const guests = await fullDetailsOf(context);
   const alreadyRead = guests.flatMap(({ guest, fileSystems }) =>
     fileSystems === undefined ? [] : [[guest.vmid, fileSystems] as const],
   );

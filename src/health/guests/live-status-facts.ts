@@ -23,6 +23,7 @@ export const liveStatus = guestFact(
   async (call, { guest }, context) => ((await isWorthAsking(guest, context)) ? { live: await readGuestStatus(call, guest) } : {}),
   {
     appliesTo: needsLiveStatus,
+    asksQemu: true,
     ...WITHOUT_FACT_CACHE,
     isFreeOfLogText: true,
     when: 'at once',

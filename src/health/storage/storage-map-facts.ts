@@ -5,12 +5,14 @@ import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../models/storage-map/r
 import type { GuestAddresses, StorageMap } from '../../models/storage-map/storage-map.ts';
 import { addressesByNode } from '../../models/storage-map/storage-servers.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
 import { AUXILIARY_FACT_OPTIONS } from '../engine/pass-evidence.ts';
-import { configsOf, details } from '../guests/facts.ts';
+import { waitForAgent } from '../engine/read-guests.ts';
+import { configsOf, details, fullDetailsOf } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
 import { storageFacts } from './facts.ts';
 
@@ -45,7 +47,7 @@ async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
     once(definitions.read),
     once(zfsPools.read),
     once(volumeGroups.read),
-    configsOf(context),
+    fullDetailsOf(context),
     once(membership.read),
     once(networks.read),
   ]);
@@ -73,6 +75,6 @@ async function readAddresses(context: ReadContext): Promise<Reading<GuestAddress
     ({ guest, config }) =>
       vmidsInNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
   );
-  const askable = leftOut.filter(({ agent }) => agent !== 'silent');
-  return readGuestAddresses(call, { inventory: base.inventory, definitions: backupStorages, configs }, askable);
+  const hasSilentAgent = async (guest: Guest): Promise<boolean> => (await waitForAgent(context, guest)) === 'silent';
+  return readGuestAddresses(call, { inventory: base.inventory, definitions: backupStorages, configs }, leftOut, hasSilentAgent);
 }

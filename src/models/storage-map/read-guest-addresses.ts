@@ -30,11 +30,14 @@ export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
  * Sends no request if it is known already, or if the settings spare guests.
  *
  * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
+ *
+ * @param hasSilentAgent says whether a guest's agent has failed to answer already, so that it isn't asked again
  */
 export async function readGuestAddresses(
   call: Call,
   map: StorageMap,
   candidates: StorageMap['configs'],
+  hasSilentAgent?: (guest: Guest) => Promise<boolean>,
 ): Promise<Reading<GuestAddresses>> {
   const guestAddresses = new Map<number, readonly string[]>();
   const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
@@ -43,8 +46,10 @@ export async function readGuestAddresses(
 
   const askable = await listAskableGuests(call, candidates);
   const failures: Gaps[] = [];
-  for (const [askedCount, { guest, config }] of askable.entries()) {
+  for (const { guest, config } of askable) {
     if (areAllServersFound()) break;
+    if (await hasSilentAgent?.(guest)) continue;
+    const askedCount = guestAddresses.size + failures.length;
     if (askedCount === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
       const skippedGaps = capGaps(
         true,
