@@ -94,6 +94,8 @@ export interface Gaps {
   readonly expectedGaps?: readonly ExpectedGap[] | undefined;
   /** True if one reason in `why` is that the call's time ran out. */
   readonly isLate?: true | undefined;
+  /** Set by `canSeeAll` if the coverage is unknown because a request failed. Merged gaps don't keep it. */
+  readonly arePrivilegesUnread?: boolean | undefined;
 }
 
 /** The result of a read: the data, plus a description of anything that is missing from it. */

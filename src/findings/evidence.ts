@@ -1,6 +1,7 @@
 /** Words the faults of one object together, so that a row doesn't grow with their number. */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
 import type { Finding, FindingTarget } from './finding.ts';
 
 /** An object's faults are named while they fit in this length. The others are only counted. */
@@ -14,12 +15,17 @@ export interface ObjectEvidence {
   readonly unnamed: number;
 }
 
-/** One entry for each object that these findings of one check are on, in their order. */
+/** One entry for each object that these findings of one check are on, in their order. The evidence ends with its doubts. */
 export function evidenceByObject(findings: readonly Finding[]): readonly ObjectEvidence[] {
-  return [...groupBy(findings, ({ on }) => on.name).values()].map((objectFindings) => ({
-    on: objectFindings[0].on,
-    ...mergeEvidence([...new Set(objectFindings.map(({ evidence }) => evidence))]),
-  }));
+  return [...groupBy(findings, ({ on }) => on.name).values()].map((objectFindings) => {
+    const merged = mergeEvidence(unique(objectFindings.map(({ evidence }) => evidence)));
+    const doubts = unique(objectFindings.flatMap(({ doubt }) => doubt ?? []));
+    return { on: objectFindings[0].on, evidence: [merged.evidence, ...doubts].join('; '), unnamed: merged.unnamed };
+  });
+}
+
+export function evidenceWithDoubt({ evidence, doubt }: Finding): string {
+  return doubt === undefined ? evidence : `${evidence}; ${doubt}`;
 }
 
 /**

@@ -191,6 +191,10 @@ export interface Finding extends Advice {
   readonly evidence: string;
   /** The evidence without quotations from a log, a task's status or a server's error. A report mails this instead. */
   readonly figures?: string | undefined;
+  /** Says which data that could excuse the alarm couldn't be read. The health check sets it, and it follows the evidence. */
+  readonly doubt?: string | undefined;
+  /** True if no unread data could make this finding milder, although it could for others of its check. It then gets no `doubt`. */
+  readonly isBeyondExcuse?: boolean | undefined;
   /** What went wrong, if the findings of one check can differ in that. A shortened list keeps one finding for each reason. */
   readonly reason?: string | undefined;
   /** When it last happened, if it is an event or a failed run, in seconds since the epoch. */

@@ -42,6 +42,9 @@ export interface JudgeOptions {
   readonly idle?: ReadonlySet<number>;
 }
 
+/** Adds to a check's findings what the check itself can't know. */
+type Annotator<C> = (check: C, findings: readonly Finding[]) => readonly Finding[];
+
 /**
  * @param causeChecks further checks, whose findings aren't reported. An entry can accept a finding for as long as its cause
  * lasts, and these show whether it does.
@@ -58,14 +61,15 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     isInFocus = () => true,
     clusterObjects = NO_OBJECTS,
     idle: stoppedGuests = new Set(),
-  }: JudgeOptions,
+    annotate = (_, findings) => findings,
+  }: JudgeOptions & { readonly annotate?: Annotator<C> },
   causeChecks: readonly C[] = [],
 ): Judgement<C> {
   const outcomes = checks.map((check) => runCheck(check, facts, context));
-  const allFindings = outcomes.flatMap(toCheckFindings);
+  const allFindings = outcomes.flatMap(({ check, findings = [] }) => toCheckFindings(check, annotate(check, findings)));
   const checksRun = outcomes.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
   const idsRun = new Set(checksRun.map(({ id }) => id));
-  const causeFindings = causeChecks.flatMap((check) => toCheckFindings(runCheck(check, facts, context)));
+  const causeFindings = causeChecks.flatMap((check) => toCheckFindings(check, runCheck(check, facts, context).findings));
   const applied = applyEntries([...allFindings, ...causeFindings], acceptances, clusterObjects, context.now);
   const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id) && isInFocus(result);
   const open = applied.open.filter(isReported);
@@ -101,13 +105,7 @@ function reviewUnsureEntries(
   return wouldAccept.map((entry) => ({ entry, lapse: 'other-address' }));
 }
 
-function toCheckFindings({
-  check,
-  findings = [],
-}: {
-  check: CheckInfo;
-  findings: readonly Finding[] | undefined;
-}): readonly CheckFinding[] {
+function toCheckFindings(check: CheckInfo, findings: readonly Finding[] = []): readonly CheckFinding[] {
   return findings.map((finding) => ({ check, finding, severity: finding.severity ?? check.severity }));
 }
 

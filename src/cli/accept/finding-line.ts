@@ -1,6 +1,7 @@
 import { faultName } from '../../findings/accept-text.ts';
 import { type ClusterObjects, guestOf } from '../../findings/accepting.ts';
 import { type CheckFinding, shortId } from '../../findings/check.ts';
+import { evidenceWithDoubt } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 
@@ -20,5 +21,5 @@ export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterO
   const description = guestOf(object, clusterObjects)?.name ?? distinctTitle;
   const quotedName = ownWord(acceptNameOf(checkFinding));
   const label = [quotedName, description].filter(Boolean).join(' ');
-  return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
+  return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${evidenceWithDoubt(finding)})`;
 }

@@ -3,7 +3,7 @@
 import { overSsh } from '../../findings/advice.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
 import { dataPathOn } from '../../models/backups/data-paths.ts';
-import { type ExcludingGuest, whyExcluded } from '../../models/backups/exclusion-reasons.ts';
+import { type ExcludingGuest, isSystemDisk, whyExcluded } from '../../models/backups/exclusion-reasons.ts';
 import { leftOutByConfig, lossOf, volumesText } from '../../models/backups/left-out.ts';
 import { withSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -77,6 +77,7 @@ function exclusionFindings(
       fault: disk.key,
       evidence: [volume, ...extraEvidence].filter(Boolean).join('; '),
       severity: isOff ? 'info' : severity,
+      isBeyondExcuse: isSystemDisk(disk, config) || knownDataPathOn(disk) !== undefined,
       change: canBeSaved && !isPending && !disk.isSkipped ? includeDiskAdvice(excluding, disk) : undefined,
       remark: canBeSaved ? undefined : OTHER_MEANS,
     };

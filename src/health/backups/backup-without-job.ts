@@ -11,6 +11,7 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
@@ -66,6 +67,7 @@ export const withoutJobChecks: readonly Check[] = [
     remark: 'add a job for all guests under Datacenter > Backup, with a storage on other disks than theirs',
     needs: ['jobs', 'guests'],
     uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
+    excusedBy: ['backups', 'definitions'],
     isFreeOfLogText: true,
     judge: (facts, context) => {
       const { jobs, details } = facts;
@@ -77,8 +79,10 @@ export const withoutJobChecks: readonly Check[] = [
       const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
       const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
       const hasOnlyOldBackups = ages.length > 0 && unsaved.length === guests.length;
-      const newest = hasOnlyOldBackups ? `; the newest backup is ${formatDuration(Math.min(...ages))} old` : '';
-      return findingsWithoutAnyJob(jobsText + newest, guests.length, unsaved, unsavedInUse).map((finding) => ({
+      const found = [...coverage.values()].some(({ hasUnreadStorage }) => hasUnreadStorage) ? ' found' : '';
+      const newest = hasOnlyOldBackups ? `; the newest backup${found} is ${formatDuration(Math.min(...ages))} old` : '';
+      const unread = facts.backups === undefined ? "; the guests' backups weren't read" : '';
+      return findingsWithoutAnyJob(jobsText + newest + unread, guests.length, unsaved, unsavedInUse, coverage).map((finding) => ({
         on: CLUSTER,
         ...finding,
       }));
@@ -132,7 +136,7 @@ function wasEverBackedUp(backups: GuestCoverage | undefined): boolean {
  * Grades a cluster without an enabled job. Usually that is one finding for all guests. But if something else, such as a
  * script, saves some guests, there is a warning for each guest in use that it misses.
  *
- * @param unsaved the guests without a recent backup
+ * @param unsaved the guests that aren't known to have a recent backup
  * @param inUse those of them that run or start at boot
  */
 function findingsWithoutAnyJob(
@@ -140,19 +144,33 @@ function findingsWithoutAnyJob(
   guestCount: number,
   unsaved: readonly Guest[],
   inUse: readonly Guest[],
-): readonly Pick<Finding, 'fault' | 'faultTitle' | 'severity' | 'evidence'>[] {
+  coverage: ReadonlyMap<number, GuestCoverage>,
+): readonly Omit<Finding, 'on'>[] {
   const forAllGuests = (severity: Severity, evidence: string) => [{ fault: 'all', faultTitle: 'all guests', severity, evidence }];
   const savedText = `${jobsText}, but ${guestCount - unsaved.length} of ${guestCount} guests have a recent backup`;
   if (unsaved.length === 0) return forAllGuests('info', `${jobsText}, but every guest has a recent backup`);
   if (unsaved.length === guestCount && inUse.length > 0) return forAllGuests('critical', jobsText);
   if (unsaved.length === guestCount) return forAllGuests('warning', `${jobsText}; all guests are switched off`);
-  if (inUse.length === 0)
-    return forAllGuests('info', `${savedText}; switched off without one: ${shortList(unsaved.map(({ vmid }) => vmid))}`);
-  return inUse.map(({ vmid }) => ({
-    fault: String(vmid),
+  const listGuests = (usage: string, guests: readonly Guest[]): string => {
+    const byLack = groupBy(
+      guests.map(({ vmid }) => vmid),
+      (vmid) => describeLack(coverage.get(vmid)),
+    );
+    return [...byLack].map(([lack, vmids]) => `${usage} ${lack}: ${shortList(vmids)}`).join('; ');
+  };
+  if (inUse.length === 0) return forAllGuests('info', `${savedText}; ${listGuests('switched off', unsaved)}`);
+  return inUse.map((guest) => ({
+    fault: String(guest.vmid),
     severity: 'warning',
-    evidence: `${savedText}; in use without one: ${vmid}`,
+    evidence: `${savedText}; ${listGuests('in use', [guest])}`,
+    isBeyondExcuse: coverage.get(guest.vmid)?.isAllRead,
   }));
+}
+
+/** Says that a guest has no recent backup only if all its backups were listed. */
+function describeLack(backups: GuestCoverage | undefined): string {
+  if (backups === undefined || backups.hasUnreadStorage) return 'with backups not fully read';
+  return backups.isAllRead ? 'without one' : 'with none found';
 }
 
 function lastBackupText(backups: GuestCoverage, now: number): string {

@@ -52,6 +52,7 @@ export const failingJobCheck = defineCheck({
   remark: "read why in the log of the job's last run, remove the cause, and run the job again",
   needs: ['failedRuns'],
   uses: [...OPTIONAL_COVERAGE_FACTS, 'storages', 'running'],
+  excusedBy: ['failedRuns', ...OPTIONAL_COVERAGE_FACTS],
   // A disabled or overdue job doesn't pass merely because it has no failed runs. Those also disappear when the task list is
   // rotated, and when the job is edited or disabled.
   unknown: (facts, context) => {
@@ -105,6 +106,7 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
   // A run that failed before its first guest, or was interrupted, puts all of the job's guests at risk.
   const vmids = failedGuests.length === 0 ? on.vmids : failedGuests.map(({ vmid }) => vmid);
   const hasOtherBackups = wasWholeLogRead && haveRecentBackups(vmids, coverage);
+  const severity = count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical';
   const atLeast = runs.mayBeMore ? 'at least ' : '';
   const streakText =
     count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
@@ -115,7 +117,8 @@ function failureFinding(runs: FailedRuns, fault: string, jobFacts: JobFacts): Fi
     on: { ...on, node: lastRun.node, vmids },
     fault,
     faultTitle: fault === lastRun.node ? `on ${fault}` : `guest ${fault}`,
-    severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
+    severity,
+    isBeyondExcuse: severity === 'warning',
     at: lastRun.start,
     isBeingFixed: isBackingUp(jobFacts, { node: lastRun.node, vmid: failedGuests[0]?.vmid }, ({ id }) => id === job.id),
     causedBy: [

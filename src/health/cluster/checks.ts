@@ -55,6 +55,7 @@ export const clusterChecks: readonly Check[] = [
     command: 'pvecm status; journalctl -u corosync -n 50 --no-pager',
     needs: ['nodes'],
     uses: ['guests', 'allGuests', 'ha', 'membership', 'quorum'],
+    excusedBy: [],
     judge: ({ nodes, guests = [], allGuests, ha, membership, quorum }, context) =>
       nodes
         .filter((n) => n.status === 'offline')

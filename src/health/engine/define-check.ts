@@ -46,9 +46,18 @@ export interface Undecided {
   readonly why: string;
 }
 
+/** What could make a check's alarm milder or needless. If that data fails to arrive, the alarm says so: see run/doubts.ts. */
+interface Excuses<Name = FactName> {
+  /** The facts that can excuse an alarm. By default, those in `uses`, except for the ones that never excuse any. */
+  readonly excusedBy?: readonly Name[];
+  /** What they could show, if it is always the same, e.g. `the space may only be reserved`. */
+  readonly excuse?: string;
+}
+
 /** `N`, `A` and `U` are the names of the facts in `needs`, `also` and `uses`. */
 interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName>
-  extends Omit<CheckInfo, 'stake' | 'about' | 'thresholds'> {
+  extends Omit<CheckInfo, 'stake' | 'about' | 'thresholds'>,
+    Excuses<NoInfer<N | A | U>> {
   /** Defaults to the usual stake of the area. */
   readonly stake?: Stake;
   /** Defaults to what is usual for the area. */
@@ -72,7 +81,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
 }
 
 /** A check of a cluster, which names the facts that must be read for it. */
-export interface Check extends CheckOn<HealthFacts> {
+export interface Check extends CheckOn<HealthFacts>, Excuses {
   readonly needs: readonly FactName[];
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];

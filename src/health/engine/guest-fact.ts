@@ -98,6 +98,6 @@ export function problemFactGaps(problems: readonly ReadProblem[]): readonly Fact
     // For an unreachable node, name no guests. They differ from fact to fact, so each fact would get a line of its own.
     if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken, about };
     const why = `${guestPrefix}${asClause(message)}`;
-    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken, about };
+    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, vmids, kind, broken, about };
   });
 }

@@ -177,13 +177,13 @@ function collectResult(fact: GuestFact, reader: GuestReader, page: ScannedPage, 
     .map(({ guest }) => guest)
     .filter((guest) => fact.appliesTo === undefined || fact.appliesTo(guest));
   const { succeeded, untried } = countOutcomes(fact, reader, applicableGuests, problems);
-  if (untried === 0) return { details, problems, unread: [] };
+  if (untried.length === 0) return { details, problems, unread: [] };
   const why = `${fact.what} were read for ${succeeded} of ${applicableGuests.length} guests`;
 
   // The budget counts every guest, applicable or not. If the scan used less than its budget, time must have run out.
   const usedBudget = visitedDetails.length + page.guestFailures.length;
   const isLate = usedBudget < budgetedGuests ? true : undefined;
-  return { details, problems, unread: [{ why, skipped: 'budget', guests: untried, isLate }] };
+  return { details, problems, unread: [{ why, skipped: 'budget', guests: untried.length, vmids: untried, isLate }] };
 }
 
 /** Lists the page's failed reads: of the fact, of the facts that it depends on, and of whole guests. */
@@ -192,12 +192,12 @@ function listProblems(fact: GuestFact, reader: GuestReader, page: ScannedPage): 
   return [...factFailures, ...page.guestFailures].filter(({ where }) => (where.vmid ?? 0) <= page.lastVmid);
 }
 
-/** Counts the guests for which the fact was read, and those for which it wasn't tried. A failed guest is neither. */
+/** Counts the guests for which the fact was read, and lists those for which it wasn't tried. A failed guest is neither. */
 function countOutcomes(fact: GuestFact, reader: GuestReader, guests: readonly Guest[], problems: readonly ReadProblem[]) {
   const failedVmids = new Set(problems.map(({ where }) => where.vmid));
   const withoutFailure = guests.filter(({ vmid }) => !failedVmids.has(vmid));
-  const succeeded = withoutFailure.filter((guest) => reader.wasTried(fact, guest)).length;
-  return { succeeded, untried: withoutFailure.length - succeeded };
+  const untried = withoutFailure.filter((guest) => !reader.wasTried(fact, guest)).map(({ vmid }) => vmid);
+  return { succeeded: withoutFailure.length - untried.length, untried };
 }
 
 /** Sorts the wanted facts into those that the token can read and those that it can't. */

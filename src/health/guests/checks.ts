@@ -108,6 +108,7 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     also: ['liveStatus'],
     uses: ['details', 'storageMap', 'latestTasks'],
+    excusedBy: [],
     isFreeOfLogText: true,
     requiredValues: [],
     // Only a running VM passes: one that was stuck may have died since.

@@ -14,6 +14,7 @@ import {
   baseFact,
   clusterFact,
   completeOnly,
+  type Fact,
   type Facts,
   RECENT_S,
   type ReadContext,
@@ -39,6 +40,8 @@ const guests = baseFact(
   ({ inventory, guests: gaps }) => ({ data: inventory.guests, factGaps: toFactGaps(gaps) }),
   LIST_FACT_OPTIONS,
 );
+
+const completeGuests = completeOnly(guests);
 
 /** Each guest's running configuration and pending changes. */
 export const details = guestFact(
@@ -81,7 +84,7 @@ export const guestFacts = {
     },
   }),
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
-  allGuests: completeOnly(guests),
+  allGuests: { ...completeGuests, read: readAllGuests },
   details,
   snapshots: guestFact(
     'snapshots',
@@ -132,6 +135,13 @@ export const guestFacts = {
     read: (context: ReadContext) => readFullScan(context, details),
   },
 } as const satisfies Facts;
+
+/** Adds to the gaps that a request failed, if only that keeps the list of guests from counting as complete. */
+async function readAllGuests(context: ReadContext): Promise<Fact<readonly Guest[]>> {
+  const { data, factGaps } = await completeGuests.read(context);
+  const about = context.base.guests.arePrivilegesUnread ? ["the token's privileges"] : undefined;
+  return { data, factGaps: factGaps.map((gap) => ({ about, ...gap })) };
+}
 
 type ConfiguredGuest = GuestDetail & { readonly config: GuestConfig };
 

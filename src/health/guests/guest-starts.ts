@@ -43,6 +43,7 @@ export const guestStartChecks: readonly Check[] = [
     remark: "create the bridge or choose another, unless a script or interfaces.d makes it, which the API doesn't show",
     needs: ['details', 'networks', 'sdn'],
     uses: ['jobs'],
+    excusedBy: [],
     judge: ({ details, networks, sdn, jobs }) => {
       const vnets = new Set(sdn.vnets.map((vnet) => vnet.id));
       return judgeEachConfig(details, (config, guest) => {
@@ -75,6 +76,7 @@ export const guestStartChecks: readonly Check[] = [
     command: 'ssh <node> <qm> config <vmid>',
     needs: ['details', 'allStorages', 'storages'],
     uses: ['jobs'],
+    excusedBy: [],
     unknown: ({ details, storages }) =>
       guestsWithDisk(details, ({ storage }, { node }) =>
         storages.some((s) => s.storage === storage && s.nodes.includes(node) && s.state === 'unknown'),
@@ -145,6 +147,7 @@ export const guestStartChecks: readonly Check[] = [
     needs: ['details', 'nodes'],
     also: ['missingImages', 'takenDevices', 'figures'],
     uses: ['jobs'],
+    excusedBy: [],
     judge: ({ details, nodes, missingImages, takenDevices, jobs }) =>
       judgeEachConfig(details, (config, guest) => {
         const node = nodes.find((n) => n.node === guest.node);

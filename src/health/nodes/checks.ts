@@ -144,6 +144,7 @@ export const nodeChecks: readonly Check[] = [
     command: 'ssh <node> timedatectl',
     needs: ['clocks'],
     uses: ['membership'],
+    excusedBy: [],
     thresholds: ['clock-warning', 'clock-critical'],
     judge: ({ clocks, membership }, context) =>
       [...clocks].flatMap(([node, clock]): Finding[] => {

@@ -176,6 +176,7 @@ export const notificationChecks: readonly Check[] = [
     },
     needs: ['notifications', 'jobs'],
     uses: ['failedRuns'],
+    excusedBy: [],
     isFreeOfLogText: true,
     undecided: ({ jobs }) => withUnknownMode(jobs, ({ id }) => id),
     judge: ({ notifications, jobs, failedRuns }) =>

@@ -89,9 +89,12 @@ export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts
 }
 
 function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
-  // `collectCheckGaps` ignores `uses`, so pass those facts as the only ones that the check examines.
-  const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
-  return collectCheckGaps(optional, facts);
+  return checks.flatMap((check) => gapsInFacts(check, check.uses, facts));
+}
+
+/** Returns the gaps that a check would have if it examined these facts, and needed none. */
+export function gapsInFacts(check: Check, names: readonly FactName[], facts: HealthFacts): readonly CheckGap[] {
+  return collectCheckGaps([{ ...check, needs: [], also: names }], facts);
 }
 
 /**

@@ -4,7 +4,7 @@ import { counted, shortList } from '../../answer/units.ts';
 import type { Where } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { CheckGap } from '../engine/missing-data.ts';
+import type { CheckGap, FactGap } from '../engine/missing-data.ts';
 
 const MAX_NAMED = 3;
 /** The name for a gap without a `what`. Only the inventory has no name of its own. */
@@ -64,10 +64,18 @@ function placeName({ vmid, storage, server, node }: Where): readonly string[] {
   return name === undefined ? [] : [name];
 }
 
+/** A fact's full name, which has to stay because saved reports hold it. */
+const BACKUPS = 'backups on storages';
+
+/** Names the data of a failed read: that of its request, unless that went to a storage, which holds many kinds. */
+export function nameFailedRead({ about: [requested] = [], what = INVENTORY, problem }: FactGap): string {
+  const name = problem === undefined ? (requested ?? what) : what;
+  return name === BACKUPS ? 'backups' : name;
+}
+
 /** Names data of which only a part is missing: `some certificates`, or `Ceph (in part)` where "some" doesn't fit. */
 export function namePartOf(what: string): string {
-  // The full name has to stay elsewhere, because saved reports hold it.
-  if (what === 'backups on storages') return 'some backups';
+  if (what === BACKUPS) return 'some backups';
   const isPlainPlural = what.endsWith('s') && !/^(?:the|whether|\w+'s) /.test(what);
   return isPlainPlural ? `some ${what}` : `${what} (in part)`;
 }

@@ -57,16 +57,19 @@ export function fullnessFinding(storage: Storage, facts: FullnessFacts, context:
     const allocation = isReserved
       ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
       : 'allocated';
-    return { on, ...gradeAllocation(`${usage} ${allocation}`, replicated), ...ALL_ALLOCATED, ...advice };
+    return { on, ...gradeAllocation(`${usage} ${allocation}`, replicated), isBeyondExcuse: true, ...ALL_ALLOCATED, ...advice };
   }
 
   const fillText = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, context)].join(', ');
   const waste = wasteOn(storage, users, facts.fileSystems);
+  const mayHavePoolRoom = pool === undefined || poolHasRoom;
+  const mayBeReserved = storage.plugin === 'zfspool' && storage.sparse !== true && mayHavePoolRoom;
   const isFull = isUsedUp(storage.used, storage.total) || outlook?.free === 0;
   return {
     on,
     severity: gradeFullness(storage, severityByShare, outlook, users, context),
     evidence: waste === undefined ? fillText : `${fillText}; ${waste.evidence}`,
+    isBeyondExcuse: !mayBeReserved,
     ...advice,
     remark: waste?.remark ?? advice.remark,
     ...(isFull ? FULL : NEARLY_FULL),

@@ -1,6 +1,6 @@
 /** The storage map says which guests use which storages, and which pools, disks and servers those are on. */
 
-import type { Reading } from '../../api/reading.ts';
+import { attempt } from '../../api/reading.ts';
 import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../models/storage-map/read-guest-addresses.ts';
 import type { GuestAddresses, StorageMap } from '../../models/storage-map/storage-map.ts';
 import { addressesByNode } from '../../models/storage-map/storage-servers.ts';
@@ -9,7 +9,8 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
-import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+import { type Fact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
+import type { FactGap } from '../engine/missing-data.ts';
 import { AUXILIARY_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { waitForAgent } from '../engine/read-guests.ts';
 import { configsOf, details, fullDetailsOf } from '../guests/facts.ts';
@@ -33,12 +34,15 @@ export const storageMapFacts = {
    * The live addresses of the guests that backups leave out, wholly or in part. They show whether such a guest is itself a
    * backup server, which excuses leaving it out. Only as many are read as that takes.
    */
-  guestAddresses: clusterFact('addresses of guests', { requestsPerCluster: MAX_ASKED_GUESTS }, readAddresses, {
+  guestAddresses: {
+    what: 'addresses of guests',
+    requestsPerCluster: MAX_ASKED_GUESTS,
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
     cacheSeconds: 300,
     ...AUXILIARY_FACT_OPTIONS,
-  }),
+    read: readAddresses,
+  },
 } as const satisfies Facts;
 
 async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
@@ -63,7 +67,7 @@ async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
   return { data, factGaps: definitionsFact.factGaps };
 }
 
-async function readAddresses(context: ReadContext): Promise<Reading<GuestAddresses>> {
+async function readAddresses(context: ReadContext): Promise<Fact<GuestAddresses>> {
   const { call, base, once } = context;
   const [definitionsFact, jobsFact, configs] = await Promise.all([once(definitions.read), once(jobs.read), configsOf(context)]);
   const enabledJobs = jobsFact.data?.filter((job) => job.enabled) ?? [];
@@ -76,5 +80,11 @@ async function readAddresses(context: ReadContext): Promise<Reading<GuestAddress
       vmidsInNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
   );
   const hasSilentAgent = async (guest: Guest): Promise<boolean> => (await waitForAgent(context, guest)) === 'silent';
-  return readGuestAddresses(call, { inventory: base.inventory, definitions: backupStorages, configs }, leftOut, hasSilentAgent);
+  const map = { inventory: base.inventory, definitions: backupStorages, configs };
+  const { data: search, ...failure } = await attempt({}, () => readGuestAddresses(call, map, leftOut, hasSilentAgent));
+  if (search === undefined) return { data: undefined, factGaps: toFactGaps(failure) };
+  const vmids = (search.unanswered ?? []).filter((vmid) => !search.problems.some(({ where }) => where.vmid === vmid));
+  // A silent agent puts its guest's alarm in doubt. It is marked `unable`, because a report meets it every day.
+  const silence: FactGap = { why: 'a guest agent is silent', what: 'its addresses', vmids, kind: 'timeout', skipped: 'unable' };
+  return { data: search.data, factGaps: [...toFactGaps(search), ...(vmids.length === 0 ? [] : [silence])] };
 }

@@ -63,6 +63,7 @@ export const unreachableStorageChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
+    excusedBy: [],
     isFreeOfLogText: true,
     requiredValues: [],
     judge: (facts) => {
@@ -115,7 +116,7 @@ export const unreachableStorageChecks: readonly Check[] = [
     remark: "check the network from that node to the storage's server, and that the server lets the node in",
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
-    uses: ['allGuests', 'storageMap', 'jobs'],
+    uses: ['allGuests', 'storageMap', 'jobs', 'details'],
     requiredValues: ['health'],
     judge: (facts) =>
       facts.storages.flatMap((storage) =>

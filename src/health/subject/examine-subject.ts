@@ -14,8 +14,8 @@ import { guestCoverage, type Inventory, storageCoverage } from '../../pve/invent
 import { FACT_NAMES, type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
-import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
-import type { CheckGap } from '../engine/missing-data.ts';
+import { type Fact, type HealthBase, type PerNode, toFactGaps } from '../engine/define-fact.ts';
+import { type CheckGap, type FactGap, hasFailed } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
 import { isDeferredFact, isDue, type SubjectOutline, type SuspectedCause } from '../engine/when.ts';
 import { UNKNOWN_RULES, unknownRuleGaps } from '../run/check-gaps.ts';
@@ -88,7 +88,7 @@ export async function examineSubject(
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: hasSysAudit.data ?? true };
-  const preloaded = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.preloadedFacts };
+  const preloaded = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]]), dependencies), ...subject.preloadedFacts };
   const outline = outlineOf(subject, dependencies.data);
   const context = checkContext(call.now(), call.session.health.thresholds);
   const setup: Setup = { call, base, subject, outline, preloaded, acceptances, context };
@@ -189,14 +189,22 @@ function essentialFacts({ needs, uses }: Check): readonly FactName[] {
   return [...needs, ...uses.filter((name) => name === 'neighbours')];
 }
 
-/** Makes facts of the pools that were read as dependencies. Only those under the subject were read in detail. */
-export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<HealthFacts> {
+/**
+ * Makes facts of the pools that were read as dependencies. Only those under the subject were read in detail.
+ *
+ * @param gaps those of the dependencies. The answer reports them itself, so here they only put alarms in doubt
+ */
+export function poolFacts(byNode: ReadonlyMap<string, Dependencies>, gaps: Gaps = NO_GAPS): Partial<HealthFacts> {
+  const failedReads = toFactGaps(gaps)
+    .filter(hasFailed)
+    .map(({ why, kind, about }): FactGap => ({ why, kind, about, skipped: 'not-applicable' }));
+  const unread = failedReads.length === 0 ? NOT_READ : { data: undefined, factGaps: failedReads };
   function factOf<T>(pick: (parts: Dependencies['parts']) => T | undefined): Fact<PerNode<T>> {
     const entries = [...byNode].flatMap(([node, { parts }]) => {
       const data = pick(parts);
       return data === undefined ? [] : [[node, data] as const];
     });
-    return entries.length === 0 ? NOT_READ : { data: new Map(entries), factGaps: [] };
+    return entries.length === 0 ? unread : { data: new Map(entries), factGaps: [] };
   }
   return {
     zfsPools: factOf(({ zfs }) => zfs),

@@ -50,6 +50,7 @@ export const taskChecks: readonly Check[] = [
     next: suggestCall('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'lastRuns'],
+    excusedBy: ['latestTasks', 'allGuests', 'lastRuns'],
     judge: ({ ended, taskCauses, guestOutcomes, ...aftermath }) =>
       toFindings(
         streaksOf(ended, aftermath.latestTasks ?? [], 'failed')
@@ -111,6 +112,7 @@ export const taskChecks: readonly Check[] = [
     next: suggestCall('list_recent_tasks', 'node=<node> state=unknown since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses', 'guestOutcomes'],
+    excusedBy: ['latestTasks'],
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
         // A later success (`recovery`) settles it, except for a backup: the later one may have gone to another storage.

@@ -44,7 +44,7 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   return undefined;
 }
 
-function isSystemDisk(disk: GuestDisk, config: GuestConfig): boolean {
+export function isSystemDisk(disk: GuestDisk, config: GuestConfig): boolean {
   const disks = config.disks.filter(({ kind }) => kind === 'disk');
   return disk === (disks.length === 1 ? disks[0] : bootDiskOf(config));
 }

@@ -11,7 +11,7 @@ import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inv
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from './copy.ts';
 import type { BackupHistory } from './history/history.ts';
-import { loggedCreationOf, restoresOf } from './history/lineage.ts';
+import { guestExistsSince, loggedCreationOf, restoresOf } from './history/lineage.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { groupsOf, type ServerListing } from './servers/listing.ts';
 
@@ -77,7 +77,10 @@ export async function readCreationTimes(
   ]);
   const creationTimes = uncertainGuests.map(({ guest, times }): [number, number] => {
     const timeByTasks = history === undefined ? 0 : loggedCreationOf(history, guest, times);
-    return [guest.vmid, Math.max(timeByTasks, timesInConfigs.byItem.get(guest) ?? 0)];
+    // If the configuration wasn't read, the task that created the guest stands in for it.
+    const isConfigRead = timesInConfigs.byItem.has(guest);
+    const createdAt = isConfigRead ? timesInConfigs.byItem.get(guest) : history && guestExistsSince(history, guest.vmid);
+    return [guest.vmid, Math.max(timeByTasks, createdAt ?? 0)];
   });
   // Of the history's gaps, only failed requests to these guests' nodes are reported. It is no gap that a node has dropped
   // its old tasks, because only a task that is found changes anything.

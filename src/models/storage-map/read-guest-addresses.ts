@@ -18,6 +18,11 @@ export const MAX_ASKED_GUESTS = 20;
  */
 const MAX_FAILURES = 2;
 
+interface AddressSearch extends Reading<GuestAddresses> {
+  /** If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. */
+  readonly unanswered?: readonly number[];
+}
+
 /** Whether a guest runs, and may have an address that its configuration doesn't show. */
 export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
   if (guest.status !== 'running') return false;
@@ -38,7 +43,7 @@ export async function readGuestAddresses(
   map: StorageMap,
   candidates: StorageMap['configs'],
   hasSilentAgent?: (guest: Guest) => Promise<boolean>,
-): Promise<Reading<GuestAddresses>> {
+): Promise<AddressSearch> {
   const guestAddresses = new Map<number, readonly string[]>();
   const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
   const areAllServersFound = (): boolean => storagesWithUnknownServer({ ...map, definitions, guestAddresses }).length === 0;
@@ -46,24 +51,24 @@ export async function readGuestAddresses(
 
   const askable = await listAskableGuests(call, candidates);
   const failures: Gaps[] = [];
-  for (const { guest, config } of askable) {
-    if (areAllServersFound()) break;
+  const listUnanswered = (guests: StorageMap['configs']) =>
+    guests.map(({ guest }) => guest.vmid).filter((vmid) => !guestAddresses.has(vmid));
+  for (const [index, { guest, config }] of askable.entries()) {
     if (await hasSilentAgent?.(guest)) continue;
     const askedCount = guestAddresses.size + failures.length;
-    if (askedCount === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
-      const skippedGaps = capGaps(
-        true,
-        'the other guests',
-        `${askedCount} of ${askable.length} guests were asked for their addresses`,
-      );
-      return withGaps(guestAddresses, ...failures, skippedGaps);
+    const hasGivenUp = failures.length === MAX_FAILURES;
+    if (askedCount === MAX_ASKED_GUESTS || hasGivenUp) {
+      const why = `${askedCount} of ${askable.length} guests were asked for their addresses`;
+      const unanswered = listUnanswered(hasGivenUp ? askable : askable.slice(0, index));
+      return { ...withGaps(guestAddresses, ...failures, capGaps(true, 'the other guests', why)), unanswered };
     }
     const reading = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
     const ips = reading.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
     if (ips === undefined) failures.push(reading);
     else guestAddresses.set(guest.vmid, ips);
+    if (areAllServersFound()) return withGaps(guestAddresses, ...failures);
   }
-  return withGaps(guestAddresses, ...failures);
+  return { ...withGaps(guestAddresses, ...failures), unanswered: listUnanswered(askable) };
 }
 
 async function listAskableGuests(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {

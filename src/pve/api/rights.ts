@@ -1,5 +1,5 @@
 import type { PathParams } from '../../api/allow-list.ts';
-import { toApiError } from '../../api/errors.ts';
+import { isFailure, toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, type Hidden, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
@@ -96,6 +96,7 @@ export function createRights(get: Get, identity: string): Rights {
         ...NO_GAPS,
         coverage: 'unknown',
         why: [`the token's own privileges could not be read (${asClause(error.words)})`],
+        arePrivilegesUnread: isFailure(error.kind),
       };
     } finally {
       await listsSettled;

@@ -12,6 +12,10 @@ test.each([
     { node: 'pve1', part: 'the guest agent of 102 on node pve1' },
   ],
   [routeOf('/nodes/{node}/qemu/{vmid}/config', { node: 'pve1', vmid: 102 }), { node: 'pve1', part: 'guest 102 on node pve1' }],
+  [
+    routeOf('/nodes/{node}/qemu/{vmid}/status/current', { node: 'pve1', vmid: 102 }),
+    { node: 'pve1', part: 'the status of guest 102 on node pve1' },
+  ],
   [routeOf('/nodes/{node}/ceph/osd', { node: 'pve1' }), { node: 'pve1', part: 'Ceph on node pve1' }],
   [routeOf('/cluster/ceph/status', {}), { part: 'Ceph' }],
   [routeOf('/cluster/status', {}), { part: '/cluster/status' }],

@@ -29,5 +29,8 @@ function targetOf(path: string, params: Params): Route {
 function partOf(path: string, { storage, vmid }: Params): Words {
   if (storage !== undefined) return phrase`storage ${variable('storage', storage)}`;
   if (vmid === undefined) return withoutPlaceholders(path.replace('/nodes/{node}/', ''));
-  return phrase`${path.includes('/agent/') ? 'the guest agent of' : 'guest'} ${variable('vmid', vmid)}`;
+  if (path.includes('/agent/')) return phrase`the guest agent of ${variable('vmid', vmid)}`;
+  // A status waits for the guest itself. Its configuration is a file on the node, which can be read even if the guest is stuck.
+  if (path.endsWith('/status/current')) return phrase`the status of guest ${variable('vmid', vmid)}`;
+  return phrase`guest ${variable('vmid', vmid)}`;
 }

@@ -15,7 +15,7 @@ import { counted, shortList } from '../../answer/units.ts';
 import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { type RankedFinding, shortId } from '../../findings/check.ts';
-import { evidenceByObject } from '../../findings/evidence.ts';
+import { evidenceByObject, evidenceWithDoubt } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { headlineOf, sentenceOf, whatHappened, whatHappenedTo } from '../../findings/titles.ts';
@@ -76,7 +76,7 @@ function describeFaults([worst, ...lesserFaults]: readonly RankedFinding[]): str
 }
 
 function titleWithEvidence(ranked: RankedFinding): string {
-  return `${whatHappened(ranked)} (${ranked.finding.evidence})`;
+  return `${whatHappened(ranked)} (${evidenceWithDoubt(ranked.finding)})`;
 }
 
 const MAX_TITLES_PER_CELL = 8;

@@ -1,8 +1,9 @@
 /** check_health for one guest: the verdict of get_guest, and on top of it the checks that get_guest skips. */
 
-import { mergeGaps, NO_GAPS, problemGaps, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, problemGaps, withGaps } from '../../api/reading.ts';
 import { linksAmong } from '../../findings/causes.ts';
 import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
+import { vmidsOf } from '../../findings/finding.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
 import { type HealthBase, toFactGaps } from '../../health/engine/define-fact.ts';
@@ -35,12 +36,26 @@ export async function examineGuest(call: Call, base: HealthBase, request: GuestR
   // The guest's own checks come first, in case time runs out or a request hangs. `includes` keeps every finding for now:
   // `joinVerdicts` picks those that concern the guest.
   const examination = await examine(call, base, { ...request, includes: () => true });
-  const getGuestResult = await examineAsGetGuest(call, guest, base);
+  const place = { node: guest.node, vmid: guest.vmid };
+  const { data: getGuestResult, ...failure } = await attempt(place, () => examineAsGetGuest(call, guest, base));
+  if (getGuestResult === undefined) return keepOwnFindings(examination, guest, failure);
   const skippedGaps = wanted === undefined ? skippedOnNode(getGuestResult, ` (see check_health node=${guest.node})`) : NO_GAPS;
   return {
     ...examination,
     verdict: joinVerdicts(getGuestResult, examination.verdict, wanted),
     gaps: mergeGaps(examination.gaps, skippedGaps),
+  };
+}
+
+/** Returns what the guest's own checks found, for when a slow VM has left no time for what it depends on. */
+function keepOwnFindings(examination: Examination, { vmid }: Guest, failure: Gaps): Examination {
+  const { verdict, gaps } = examination;
+  const isOwn = ({ finding }: CheckFinding): boolean => vmidsOf(finding.on).includes(vmid);
+  const problems = failure.problems.map((problem) => ({ ...problem, about: ['the storages and network'] }));
+  return {
+    ...examination,
+    verdict: { ...verdict, findings: verdict.findings.filter(isOwn), accepted: verdict.accepted.filter(isOwn) },
+    gaps: mergeGaps(gaps, { ...failure, problems }),
   };
 }
 

@@ -11,7 +11,7 @@ import { adviceFor, changeText } from '../../findings/advice.ts';
 import { linkedChecks, type Problem, relationsOf } from '../../findings/causes.ts';
 import { type RankedFinding, shortId } from '../../findings/check.ts';
 import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
-import { type Advice, type FindingTarget, titleOf } from '../../findings/finding.ts';
+import { type Advice, type Finding, type FindingTarget, titleOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
@@ -162,7 +162,7 @@ function needsRowEach({ check, members }: FindingGroup): boolean {
 }
 
 /** Whether the findings are on one object, and all fit in a cell once the words that their evidence shares are merged. */
-function fitsOnceMerged(findings: readonly RankedFinding['finding'][]): boolean {
+function fitsOnceMerged(findings: readonly Finding[]): boolean {
   const [object, ...otherObjects] = evidenceByObject(findings);
   if (object === undefined || otherObjects.length > 0) return false;
   const namesEveryFault = object.unnamed === 0;
@@ -190,13 +190,15 @@ function buildRow(
   const variants = countAdviceVariants(advice);
   const stepKind = command === undefined ? 'call' : 'command';
   const remarks = [textFor(missing, remark), variants > 1 && `the ${stepKind} is for the first of ${variants}`];
-  const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
+  // The doubts are worded apart from the evidence, so that a shortened cell keeps them.
+  const labelled = evidenceByObject(findings.map(({ doubt, ...finding }) => finding)).map(({ on, evidence }) => ({
     name: nameObject(on, style),
     label: labelOf(on, context, style),
     evidence,
   }));
   // OSDs come by the dozen, and in a cell of limited length their names would leave no room for the evidence.
   const maxNames = check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length;
+  const cells = objectAndEvidenceCells(labelled, cellChars, maxNames);
   return {
     severity,
     priority,
@@ -206,12 +208,28 @@ function buildRow(
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
-    ...objectAndEvidenceCells(labelled, cellChars, maxNames),
+    on: cells.on,
+    evidence: withDoubts(cells.evidence, describeDoubts(findings, style)),
     why: textFor(missing, why),
     command,
     next: stepFor(missing, next) || undefined,
     remark: remarks.filter(Boolean).join('; ') || undefined,
   };
+}
+
+/** Words each doubt of a row once, with its objects unless it concerns them all. */
+function describeDoubts(findings: readonly Finding[], style: NamingStyle): readonly string[] {
+  const namesOf = (group: readonly Finding[]) => unique(group.map(({ on }) => nameObject(on, style)));
+  return [...groupBy(findings, ({ doubt }) => doubt)].flatMap(([doubt, group]) => {
+    if (doubt === undefined) return [];
+    return namesOf(group).length === namesOf(findings).length ? doubt : `for ${shortList(namesOf(group))}, ${doubt}`;
+  });
+}
+
+/** Adds the doubts to a cell. They come first if the evidence is long, because the text cuts off the end of a cell. */
+function withDoubts(evidence: string | undefined, doubts: readonly string[]): string | undefined {
+  if (evidence === undefined) return nonEmpty(doubts)?.join('; ');
+  return (evidence.length > MAX_CELL_CHARS ? [...doubts, evidence] : [evidence, ...doubts]).join('; ');
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Accepted } from '../../findings/accepting.ts';
 import { adviceFor } from '../../findings/advice.ts';
 import { findingsOf, type Problem, relationsOf } from '../../findings/causes.ts';
 import type { CheckFinding } from '../../findings/check.ts';
-import { evidenceByObject } from '../../findings/evidence.ts';
+import { evidenceByObject, evidenceWithDoubt } from '../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
@@ -115,7 +115,7 @@ function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, str
 }
 
 function toDetailRow({ check, finding, severity }: CheckFinding, context: RowContext) {
-  const { on, fault, evidence } = finding;
+  const { on, fault } = finding;
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
@@ -130,7 +130,7 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
     vmids: nonEmpty(vmidsOf(on).map(String)),
     storage: on.storage,
     gauge: check.gauge,
-    evidence,
+    evidence: evidenceWithDoubt(finding),
     command,
     change: change?.steps,
     risk: change?.risk,
