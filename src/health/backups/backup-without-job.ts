@@ -6,12 +6,14 @@ import type { Severity } from '../../findings/severity.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
 import { findNearMiss, nearMissText } from '../../models/backups/near-miss.ts';
+import type { ClusterBackups } from '../../models/backups/read-coverage.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
@@ -81,7 +83,7 @@ export const withoutJobChecks: readonly Check[] = [
       const hasOnlyOldBackups = ages.length > 0 && unsaved.length === guests.length;
       const found = [...coverage.values()].some(({ hasUnreadStorage }) => hasUnreadStorage) ? ' found' : '';
       const newest = hasOnlyOldBackups ? `; the newest backup${found} is ${formatDuration(Math.min(...ages))} old` : '';
-      const unread = facts.backups === undefined ? "; the guests' backups weren't read" : '';
+      const unread = unsaved.length === guests.length ? describeUnreadStorages(facts.backups) : '';
       return findingsWithoutAnyJob(jobsText + newest + unread, guests.length, unsaved, unsavedInUse, coverage).map((finding) => ({
         on: CLUSTER,
         ...finding,
@@ -165,6 +167,13 @@ function findingsWithoutAnyJob(
     evidence: `${savedText}; ${listGuests('in use', [guest])}`,
     isBeyondExcuse: coverage.get(guest.vmid)?.isAllRead,
   }));
+}
+
+/** Returns a clause on the backups that weren't looked for, because the settings skip them or their storage is unreachable. */
+function describeUnreadStorages(backups: ClusterBackups | undefined): string {
+  if (backups === undefined) return "; the guests' backups weren't read";
+  const storages = unique(backups.places.filter(({ state }) => state === 'unreachable').map(({ storage }) => storage));
+  return storages.length === 0 ? '' : `; the backups on ${shortList(storages)} weren't read`;
 }
 
 /** Says that a guest has no recent backup only if all its backups were listed. */

@@ -181,11 +181,11 @@ describe('a report on each of several mornings', () => {
     asOf: NOW + 0.6 * DAY,
     release: '1',
     findings: [],
-    judged: [check.id],
+    checksRun: [check.id],
     carried: [],
-    incomplete: [],
-    unseen: [],
-    denied: [],
+    mainDataGaps: [],
+    unreadablePlaces: [],
+    missingPrivileges: [],
   };
 
   /** @param diary what is logged, by its day */
@@ -202,7 +202,15 @@ describe('a report on each of several mornings', () => {
       const digest = digestOfRows(rows, asOf);
       const judged = foundIn(digest, asOf).map((found) => ({ ...found, priority: 0, causes: [] }));
       const run = {
-        ...{ asOf, release: '2', judged: [check.id], carried: [], incomplete: [], unseen: [], denied: [] },
+        ...{
+          asOf,
+          release: '2',
+          checksRun: [check.id],
+          carried: [],
+          mainDataGaps: [],
+          unreadablePlaces: [],
+          missingPrivileges: [],
+        },
         findings: currentFindingsOf({ findings: judged, accepted: [] }),
         factValues: [{ checks: [check.id], objects: [] }],
         watches: [watchOf('n1', { ...digest, disks })],

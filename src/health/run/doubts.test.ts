@@ -66,6 +66,13 @@ test.each([
   expect(text).toMatch(/99% of 900 GiB; couldn't read ZFS pools/);
 });
 
+test('an inactive storage is named by the alarm about having no job, and adds no doubt', async () => {
+  const lab = innocentLab(SCRIPTED);
+  lab.storages[2].status = 'unknown';
+  const alarm = alarmsOf(await lab.ask('check_health')).find(({ check }) => check === 'PVE-B02');
+  expect(alarm.evidence).toMatch(/backups on pbs weren't read$/);
+});
+
 test('a row of many objects keeps the doubt of the last', async () => {
   const lab = failingLab(SERVER, /115\/agent\/network/);
   lab.guests[1].address = '10.0.0.99';

@@ -53,8 +53,12 @@ export function addDoubts(check: Check, findings: readonly Finding[], facts: Hea
   });
 }
 
-/** False for data that is hidden from the token or left out on purpose, and for that of an offline node, which has its own alarm. */
+/**
+ * False for data that is hidden from the token or left out on purpose. Also false for an offline node or an inactive storage:
+ * it isn't asked, has a finding of its own, and can be away for weeks.
+ */
 function hasFailedToArrive({ kind, isLate, about: failedRequest }: FactGap): boolean {
+  if (kind === 'unreachable') return failedRequest !== undefined;
   if (kind !== undefined) return isFailure(kind);
   return isLate === true || failedRequest !== undefined;
 }
