@@ -60,8 +60,11 @@ export function describeTool(tool: Tool, structured: boolean): ListedTool {
   };
 }
 
-/** Schema constraints that models rarely violate. They are omitted from the tool list to save tokens, but still enforced. */
-const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', 'maximum'] as const;
+/**
+ * Constraints that are enforced, but omitted from the tool list. Models rarely violate the limits, which cost tokens. A pattern
+ * with `\d` or `\w` keeps llama.cpp from compiling the whole list.
+ */
+const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', 'maximum', 'pattern'] as const;
 
 /** Converts an object schema to JSON Schema, omitting `$schema` and the constraints in `UNLISTED`. */
 function objectSchema(schema: z.ZodType): ListedTool['inputSchema'] {

@@ -88,6 +88,24 @@ describe('tools/list', () => {
     }
   });
 
+  // llama.cpp compiles all tools into one grammar, so a keyword that it can't handle breaks them all.
+  it('input schemas use only keywords that local models accept', () => {
+    const listKeywords = (schema): string[] => {
+      const children = [...Object.values(schema.properties ?? {}), ...(schema.items ? [schema.items] : [])];
+      return [...Object.keys(schema), ...children.flatMap(listKeywords)];
+    };
+    const keywords = new Set(listOf(TOOLSETS).flatMap(({ inputSchema }) => listKeywords(inputSchema)));
+    expect([...keywords].sort()).toEqual(['additionalProperties', 'description', 'enum', 'items', 'properties', 'required', 'type']);
+  });
+
+  it.each([
+    ['list_replication', 'job', '100-0', {}],
+    ['explain_firewall_path', 'nic', 'net0', { source: '192.0.2.1' }],
+  ])("%s checks the form of %s, which it doesn't advertise", (name, key, valid, others) => {
+    const { schema } = catalog.find((tool) => tool.name === name) ?? expect.unreachable();
+    expect([valid, '../x'].map((value) => schema.safeParse({ ...others, [key]: value }).success)).toEqual([true, false]);
+  });
+
   it('schemas are portable: objects without $ref, one type per property, no undeclared arguments', () => {
     for (const { name, inputSchema } of listOf(TOOLSETS)) {
       const text = JSON.stringify(inputSchema);
