@@ -2,8 +2,8 @@ import { type Parsed, sentenceProblem } from './parsed.ts';
 import type { Environment } from './variables.ts';
 
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
-/** Captures the name and the raw value of `NAME=value` or `export NAME=value`. */
-const ASSIGNMENT = /^(?:export\s+)?([^\s=]+)\s*=\s*(.*)$/s;
+/** Splits `NAME=value` or `export NAME=value`. Captures all that precedes the value, the name, and the rest of the line. */
+const ASSIGNMENT = /^(\s*(?:export\s+)?([^\s=#][^\s=]*)\s*=(?:\s*(?=[^\s#]))?)(.*)$/s;
 /** Only our own variables are named in messages: any other word in the file could be a secret. */
 const OWN_VARIABLE = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
 const OPENING_QUOTE = /^["'`]/;
@@ -19,6 +19,20 @@ export interface EnvironmentFile {
   readonly repeated: readonly { readonly name: string; readonly line: number; readonly earlier: number }[];
 }
 
+/** A line that sets a variable. */
+export interface Assignment {
+  readonly name: string;
+  readonly value: string;
+  /** The text before the value and its quotation marks, such as `export NAME=`. */
+  readonly prefix: string;
+  /** The text after them, such as ` # a comment`. */
+  readonly suffix: string;
+  /** The quotation mark around the value. */
+  readonly quote?: string;
+  /** The opening quotation mark, if the line doesn't close it. */
+  readonly unclosedQuote?: string;
+}
+
 /**
  * Parses a settings file: `NAME=value`, optional `export`, quotes, `#` comments. Node's `parseEnv` isn't used because each release
  * of Node reads indented and blank lines differently, and none reports a line. Error messages never contain a value.
@@ -32,11 +46,11 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
     const written = lines[index]?.trim() ?? '';
     if (written === '' || written.startsWith('#')) continue;
     const fault = (what: string): Parsed<never> => ({ fault: sentenceProblem(`line ${line} ${what}`, ACCEPTS) });
-    const [, name, rawValue = ''] = ASSIGNMENT.exec(written) ?? [];
-    if (name === undefined || /^\$env:/i.test(name)) return fault(whyNoAssignment(written));
+    const assignment = parseAssignment(written);
+    if (assignment === undefined || /^\$env:/i.test(assignment.name)) return fault(whyNoAssignment(written));
+    const { name, value, unclosedQuote } = assignment;
     // Undefined for another program's variable.
     const ownName = OWN_VARIABLE.exec(name)?.[0];
-    const { value, unclosedQuote } = parseValue(name, rawValue);
     if (unclosedQuote !== undefined) {
       if (ownName !== undefined) return fault(`has an unclosed quotation mark in the value of ${ownName}`);
       // Skip the remaining lines of another program's multi-line value.
@@ -50,30 +64,33 @@ export function parseEnvironmentFile(text: string): Parsed<EnvironmentFile> {
   return { value: { env: Object.fromEntries([...assignments].map(([name, { value }]) => [name, value])), repeated } };
 }
 
-/** Returns a value without its quotes or comment, and the opening quotation mark if the line doesn't close it. */
-function parseValue(name: string, rawValue: string): { readonly value: string; readonly unclosedQuote?: string } {
-  const [quote] = OPENING_QUOTE.exec(rawValue) ?? [];
-  if (quote === undefined) return { value: unquotedValue(name, rawValue) };
-  const closingIndex = rawValue.indexOf(quote, 1);
-  if (closingIndex === -1) return { value: unquotedValue(name, rawValue), unclosedQuote: quote };
-  return { value: rawValue.slice(1, closingIndex) };
+/** Splits a line into its parts. Returns undefined if it sets no variable. */
+export function parseAssignment(line: string): Assignment | undefined {
+  const [, prefix = '', name, rest = ''] = ASSIGNMENT.exec(line) ?? [];
+  if (name === undefined) return undefined;
+  const [quote] = OPENING_QUOTE.exec(rest) ?? [];
+  if (quote === undefined) return { name, prefix, ...splitUnquoted(name, rest) };
+  const closingIndex = rest.indexOf(quote, 1);
+  if (closingIndex === -1) return { name, prefix, ...splitUnquoted(name, rest), unclosedQuote: quote };
+  return { name, prefix, quote, value: rest.slice(1, closingIndex), suffix: rest.slice(closingIndex + 1) };
 }
 
 /**
- * Returns an unquoted value without its comment. `#` starts a comment, except in an address copied from the browser
- * (`…/#v1:0:18`) that is followed by another address.
+ * Separates an unquoted value from its comment. `#` starts a comment, except in an address copied from the browser
+ * (`…/#v1:0:18`), whose fragment belongs to neither.
  */
-function unquotedValue(name: string, rawValue: string): string {
-  const [beforeComment = ''] = rawValue.split(/\s#/, 1);
-  const text = name.endsWith('_URL') ? beforeComment.replace(FRAGMENT_BEFORE_NEXT_URL, '') : beforeComment;
-  return (text.split('#', 1)[0] ?? '').trim();
+function splitUnquoted(name: string, text: string): Pick<Assignment, 'value' | 'suffix'> {
+  const commentStart = name.endsWith('_URL') ? /(?:^|\s)#/ : '#';
+  const [written = ''] = text.split(commentStart, 1);
+  const [value = ''] = written.replace(FRAGMENT_BEFORE_NEXT_URL, '').split('#', 1);
+  return { value: value.trim(), suffix: text.slice(written.trimEnd().length) };
 }
 
 /** Finds the last line of another program's multi-line value, such as a key. Never skips a line that sets one of our variables. */
 function endOfQuotation(lines: readonly string[], start: number, quote: string): number {
   for (let index = start + 1; index < lines.length; index += 1) {
     const line = lines[index] ?? '';
-    if (OWN_VARIABLE.test(ASSIGNMENT.exec(line.trim())?.[1] ?? '')) break;
+    if (OWN_VARIABLE.test(parseAssignment(line)?.name ?? '')) break;
     if (line.includes(quote)) return index;
   }
   return start;

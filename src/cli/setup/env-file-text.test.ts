@@ -7,7 +7,33 @@ describe('setVariables', () => {
     const before = '# mine\nexport PROXMOX_URL="https://a:8006"\n\nOTHER=1\nPROXMOX_TLS_FINGERPRINT=AA\n#PROXMOX_CA_FILE=x\n';
     expect(
       setVariables(before, { PROXMOX_URL: 'https://b:8006', PROXMOX_CA_FILE: '/ca.pem', PROXMOX_TLS_FINGERPRINT: undefined }),
-    ).toBe('# mine\nPROXMOX_URL=https://b:8006\n\nOTHER=1\n#PROXMOX_CA_FILE=x\nPROXMOX_CA_FILE=/ca.pem\n');
+    ).toBe('# mine\nexport PROXMOX_URL="https://b:8006"\n\nOTHER=1\n#PROXMOX_CA_FILE=x\nexport PROXMOX_CA_FILE=/ca.pem\n');
+  });
+
+  it.each([
+    'export A=old # pve1\n',
+    '\texport  A = old\t# it\'s "mine"  \n',
+    'A="old" # "x"\r\nB=1\n',
+    "A='old';\n",
+    'A=old#pve1\n',
+    'B=1\rA=old\rC=2\r',
+    'A=old',
+  ])('changes only the value in %j', (text) => {
+    expect(setVariables(text, { A: 'new' })).toBe(text.replace('old', 'new'));
+  });
+
+  it.each([
+    ['A= # later\n', { A: '1' }, 'A=1 # later\n'],
+    ['A="x # y" # z\n', { A: '1' }, 'A="1" # z\n'],
+    ['A=1 # z\n', { A: 'x y' }, "A='x y' # z\n"],
+    ["A='1'\n", { A: "it's" }, 'A="it\'s"\n'],
+    ['A="1"\n', { A: '$x' }, "A='$x'\n"],
+    ['PBS_URL=https://a/#v1:0,https://b # both\n', { PBS_URL: 'https://c' }, 'PBS_URL=https://c # both\n'],
+    ['A=1 # why\nB=2\n', { A: undefined }, '# why\nB=2\n'],
+    ['A=1\r\nB=2', { C: '3' }, 'A=1\r\nB=2\r\nC=3\r\n'],
+    ['export PBS_CA_FILE=a\n', { PBS_CA_FILE: undefined, PBS_TLS_FINGERPRINT: 'AA' }, 'export PBS_TLS_FINGERPRINT=AA\n'],
+  ])('%j with %j becomes %j', (text, values, expected) => {
+    expect(setVariables(text, values)).toBe(expected);
   });
 
   it('removes duplicate lines for a variable', () => {

@@ -1,37 +1,54 @@
+import { type Assignment, parseAssignment } from '../../config/environment-file.ts';
+import type { Environment } from '../../config/variables.ts';
+
+const LINE_BREAK = /\r\n|[\r\n]/;
+const LINE_WITH_BREAK = /[^\r\n]*(?:\r\n|[\r\n])|[^\r\n]+/g;
+const OWN_EXPORT = /^[ \t]*export\s+(?:PROXMOX|PBS)_/m;
+
 /**
- * Sets or removes variables in the text of a settings file, leaving other lines unchanged. If a variable being set occurs more than
- * once, the last occurrence is updated and the rest are removed.
+ * Sets or removes variables in the text of a settings file. Only values change: `export`, comments and line breaks stay. If a
+ * variable being set occurs more than once, the last occurrence is updated and the rest are removed.
  *
  * @param values new values by variable name; undefined removes the variable
  */
-export function setVariables(text: string, values: Readonly<Record<string, string | undefined>>): string {
-  const lines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/);
-  const lastLineByName = new Map<string, number>();
-  for (const [index, line] of lines.entries()) {
-    const name = assignedVariableName(line);
-    if (name !== undefined) lastLineByName.set(name, index);
-  }
-  const updatedLines = lines.flatMap((line, index) => {
-    const name = assignedVariableName(line);
-    if (name === undefined || !Object.hasOwn(values, name)) return [line];
+export function setVariables(text: string, values: Environment): string {
+  const lines = text.match(LINE_WITH_BREAK) ?? [];
+  const assignments = lines.map(parseAssignment);
+  const names = assignments.map((assignment) => assignment?.name);
+  const updatedLines = lines.map((line, index) => {
+    const assignment = assignments[index];
+    if (assignment === undefined || !Object.hasOwn(values, assignment.name)) return line;
+    const { name, prefix, quote, suffix } = assignment;
     const value = values[name];
-    return value === undefined || lastLineByName.get(name) !== index ? [] : [`${name}=${quote(value)}`];
+    if (value === undefined || names.lastIndexOf(name) !== index) return extractComment(assignment);
+    return prefix + quoteValue(value, quote) + suffix;
   });
+  // A shell that reads the file passes on only what is exported, so new lines follow the existing ones.
+  const keyword = OWN_EXPORT.test(text) ? 'export ' : '';
   const addedLines = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined || lastLineByName.has(name) ? [] : [`${name}=${quote(value)}`],
+    value === undefined || names.includes(name) ? [] : [`${keyword}${name}=${quoteValue(value)}`],
   );
-  return `${[...updatedLines, ...addedLines].join('\n')}\n`;
+  return appendLines(updatedLines.join(''), addedLines, LINE_BREAK.exec(text)?.[0] ?? '\n');
 }
 
-function assignedVariableName(line: string): string | undefined {
-  return /^\s*(?:export\s+)?([A-Z][A-Z0-9_]*)\s*=/.exec(line)?.[1];
+function extractComment({ suffix }: Assignment): string {
+  return /#.*/s.exec(suffix)?.[0] ?? '';
 }
 
-/** Quotes a value only if it contains whitespace, `#`, a backslash or a quotation mark. */
-function quote(value: string): string {
-  if (/^[^\s#"'`\\]*$/.test(value)) return value;
+function appendLines(text: string, lines: readonly string[], lineBreak: string): string {
+  if (lines.length === 0) return text;
+  const missingBreak = /[^\r\n]$/.test(text) ? lineBreak : '';
+  return text + missingBreak + lines.join(lineBreak) + lineBreak;
+}
+
+/** Quotes a value if the old one was quoted, or if it contains whitespace, `#`, a backslash or a quotation mark. */
+function quoteValue(value: string, oldMark?: string): string {
+  if (oldMark === undefined && /^[^\s#"'`\\]*$/.test(value)) return value;
+  // A shell expands `$` and backticks, except between single quotes.
+  const preferredMark = /[$`]/.test(value) ? "'" : oldMark;
   const possibleMarks = value.includes('\\') ? ["'", '`'] : ["'", '"', '`'];
-  const mark = possibleMarks.find((candidate) => !value.includes(candidate));
+  const usableMarks = possibleMarks.filter((candidate) => !value.includes(candidate));
+  const mark = usableMarks.find((candidate) => candidate === preferredMark) ?? usableMarks[0];
   if (mark === undefined || value.includes('\n')) throw new TypeError("a settings file can't hold this value");
   return `${mark}${value}${mark}`;
 }
