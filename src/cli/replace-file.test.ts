@@ -1,8 +1,9 @@
 import * as fs from 'node:fs';
+import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { replaceFile } from './replace-file.ts';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { createFile, replaceFile } from './replace-file.ts';
 
 let folder: string;
 let path: string;
@@ -47,4 +48,20 @@ test.skipIf(process.platform === 'win32').each(['file', 'missing'])('a link to "
   fs.symlinkSync(target, link);
   await replaceFile(link, 'new');
   expect([fs.readlinkSync(link), fs.readFileSync(join(folder, target), 'utf8')]).toEqual([target, 'new']);
+});
+
+test.skipIf(process.platform === 'win32').each([
+  ['uid', 0o600, false],
+  ['gid', 0o640, false],
+  ['gid', 0o600, true],
+  ['gid', 0o644, true],
+])("if the %s can't be kept, a file with mode %d is written: %s", async (id, mode, isWritten) => {
+  const handle = await open(path);
+  await handle.close();
+  const chown = vi.spyOn(Object.getPrototypeOf(handle), 'chown').mockRejectedValue(Object.assign(new Error(), { code: 'EPERM' }));
+  onTestFinished(() => chown.mockRestore());
+  const copy = join(folder, 'copy');
+  const original = { path, stats: { ...fs.statSync(path), [id]: 4321, mode } };
+  const error = await createFile(copy, 'new', original, {}).catch(({ name }) => name);
+  expect([error, fs.existsSync(copy)]).toEqual([isWritten ? undefined : 'UnusableFile', isWritten]);
 });

@@ -20,6 +20,17 @@ export class UnusableFile extends Error {
 export interface ReplaceOptions {
   /** The mode of a file that doesn't exist yet, before the umask. */
   readonly newMode?: number | undefined;
+  /** The mode to enforce. Without it, an existing file keeps its mode. */
+  readonly mode?: number;
+  /** Applies access restrictions that `mode` can't express, before the file is put in place. */
+  readonly protect?: (path: string) => Promise<void>;
+  readonly replacesReadOnly?: boolean;
+}
+
+/** The file whose owner and mode a new file takes. */
+interface Original {
+  readonly path: string;
+  readonly stats: Stats;
 }
 
 const ANY_WRITE_BIT = 0o222;
@@ -30,7 +41,7 @@ const ANY_WRITE_BIT = 0o222;
 const DESCRIPTOR_PATH = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
 
 /**
- * Writes a temporary file in the same folder, which must exist, and renames it into place.
+ * Writes a temporary file in the same folder, which must exist, and renames it into place. By default:
  * - The owner and the mode stay the same.
  * - If the path is a link, its target is replaced.
  * - A read-only file is refused, even for root.
@@ -38,17 +49,22 @@ const DESCRIPTOR_PATH = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
  *
  * @throws UnusableFile
  */
-export async function replaceFile(path: string, text: string, { newMode = 0o666 }: ReplaceOptions = {}): Promise<void> {
+export async function replaceFile(path: string, text: string, options: ReplaceOptions = {}): Promise<void> {
   try {
     const oldStats = await undefinedIfMissing(stat(path));
     const isSpecialFile = oldStats !== undefined && !oldStats.isFile();
     if (isSpecialFile || DESCRIPTOR_PATH.test(path)) return await writeFile(path, text);
-    if (oldStats !== undefined) await requireWritable(path, oldStats);
-    await writeAndRename(await resolveLinks(path), text, oldStats, newMode);
+    if (oldStats !== undefined && !options.replacesReadOnly) await requireWritable(path, oldStats);
+    await writeAndRename(await resolveLinks(path), text, oldStats, options);
   } catch (thrown) {
-    const code = codeOf(thrown);
-    throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`, { cause: thrown });
+    throw explainWriteError(path, thrown);
   }
+}
+
+/** Turns a system error into an `UnusableFile`, and returns any other as it is. */
+export function explainWriteError(path: string, thrown: unknown): unknown {
+  const code = codeOf(thrown);
+  return code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`, { cause: thrown });
 }
 
 /** Throws unless the file itself is writable. Renaming needs only the folder's permission, so it would get round the file's. */
@@ -65,17 +81,10 @@ async function resolveLinks(path: string): Promise<string> {
   return link === undefined ? path : resolveLinks(resolve(await realpath(dirname(path)), link));
 }
 
-async function writeAndRename(target: string, text: string, oldStats: Stats | undefined, newMode: number): Promise<void> {
+async function writeAndRename(target: string, text: string, oldStats: Stats | undefined, options: ReplaceOptions): Promise<void> {
   const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
-  const file = await open(draftPath, 'wx', oldStats === undefined ? newMode : 0o600);
+  await createFile(draftPath, text, oldStats && { path: target, stats: oldStats }, options);
   try {
-    try {
-      await file.writeFile(text);
-      if (oldStats !== undefined) await copyOwnerAndMode(oldStats, file, target);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
     await rename(draftPath, target);
   } catch (thrown) {
     await rm(draftPath, { force: true });
@@ -83,18 +92,53 @@ async function writeAndRename(target: string, text: string, oldStats: Stats | un
   }
 }
 
-async function copyOwnerAndMode({ uid, gid, mode }: Stats, file: FileHandle, target: string): Promise<void> {
+/** Creates a file that must not exist yet. A failure leaves nothing behind. */
+export async function createFile(
+  path: string,
+  contents: string | Buffer,
+  original: Original | undefined,
+  options: ReplaceOptions,
+): Promise<void> {
+  const newMode = options.mode ?? options.newMode ?? 0o666;
+  const file = await open(path, 'wx', original === undefined ? newMode : 0o600);
+  try {
+    try {
+      await file.writeFile(contents);
+      if (original !== undefined) await setOwnerAndMode(file, original, options.mode ?? original.stats.mode);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await options.protect?.(path);
+  } catch (thrown) {
+    await rm(path, { force: true });
+    throw thrown;
+  }
+}
+
+async function setOwnerAndMode(file: FileHandle, original: Original, mode: number): Promise<void> {
+  const { uid, gid } = original.stats;
   const draftStats = await file.stat();
   try {
     if (draftStats.uid !== uid || draftStats.gid !== gid) await file.chown(uid, gid);
   } catch (thrown) {
     if (codeOf(thrown) !== 'EPERM') throw thrown;
-    throw new UnusableFile(target, `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`);
+    // After `chown USER FILE`, the group is still root's, which that user can't set. Losing it is usually harmless.
+    if (draftStats.uid !== uid || dependsOnGroup(mode))
+      throw new UnusableFile(
+        original.path,
+        `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`,
+      );
   }
   if (draftStats.mode !== mode) await file.chmod(mode);
 }
 
-async function undefinedIfMissing<T>(result: Promise<T>): Promise<T | undefined> {
+/** Whether the group's permissions differ from everyone else's. */
+function dependsOnGroup(mode: number): boolean {
+  return (mode & 0o070) >> 3 !== (mode & 0o007);
+}
+
+export async function undefinedIfMissing<T>(result: Promise<T>): Promise<T | undefined> {
   try {
     return await result;
   } catch (thrown) {

@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -60,5 +60,24 @@ it.skipIf(process.platform === 'win32')(
     expect(await readFile(path, 'utf8')).toBe('new');
     const backup = await backupAndWrite(path, 'newer', { mode: 0o600, now: new Date('2026-12-01T00:00:00Z') });
     for (const each of [path, backup ?? '']) expect((await stat(each)).mode & 0o777).toBe(0o600);
+  },
+);
+
+it.skipIf(process.platform === 'win32').each([0o666, 0o400])('the file and its backup keep the mode %d', async (mode) => {
+  const path = join(folder, 'x.json');
+  await writeFile(path, 'old');
+  await chmod(path, mode);
+  const backup = await backupAndWrite(path, 'new');
+  for (const each of [path, backup]) expect((await stat(each)).mode & 0o777).toBe(mode);
+});
+
+it.runIf(process.getuid?.() === 0).each([{}, { mode: 0o600 }])(
+  'the file and its backup keep their owner (%j)',
+  async (options) => {
+    const path = join(folder, 'x.env');
+    await writeFile(path, 'old');
+    await chown(path, 1234, 4321);
+    const backup = await backupAndWrite(path, 'new', options);
+    for (const each of [path, backup]) expect(await stat(each)).toMatchObject({ uid: 1234, gid: 4321 });
   },
 );

@@ -1,10 +1,16 @@
-import { randomBytes } from 'node:crypto';
 import { lstatSync } from 'node:fs';
-import { chmod, constants, copyFile, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { codeOf, whyUnreadable } from '../../config/read-file.ts';
 import { systemClock } from '../../util/time/clock.ts';
-import { type ReplaceOptions, UnusableFile } from '../replace-file.ts';
+import {
+  createFile,
+  explainWriteError,
+  type ReplaceOptions,
+  replaceFile,
+  UnusableFile,
+  undefinedIfMissing,
+} from '../replace-file.ts';
 
 /** Reads a file, or returns undefined if it doesn't exist. @throws UnusableFile */
 export async function readIfExists(path: string): Promise<Buffer | undefined> {
@@ -20,66 +26,37 @@ export async function readIfExists(path: string): Promise<Buffer | undefined> {
 }
 
 export interface WriteOptions extends ReplaceOptions {
-  /** The mode to enforce. Without it, an existing file keeps its mode, and a new file gets `newMode`. */
-  readonly mode?: number;
-  /**
-   * Applies access restrictions that can't be set with `mode`. Called for the backup, and for the new file before it is renamed
-   * into place.
-   */
-  readonly protect?: (path: string) => Promise<void>;
   /** The timestamp for the backup's file name. */
   readonly now?: Date;
 }
 
 /**
- * Replaces a file's contents atomically: keeps a copy of the old file, writes the new one under another name, and renames it. If
- * the file is a link, its target is replaced.
+ * Copies a file and then replaces it, or creates it and its folder. The copy gets the same owner and permissions as the new file.
+ * A read-only file is replaced too, because the user has asked for this change.
  *
  * @returns path of the backup, or undefined if there was no file
  * @throws UnusableFile
  */
 export async function backupAndWrite(path: string, text: string, options: WriteOptions = {}): Promise<string | undefined> {
   try {
-    return await replace(path, text, options);
+    await mkdir(dirname(path), { recursive: true });
+    const target = await undefinedIfMissing(realpath(path));
+    const backup = target === undefined ? undefined : await copyBeside(target, options);
+    await replaceFile(path, text, { ...options, replacesReadOnly: true });
+    return backup;
   } catch (thrown) {
-    const code = codeOf(thrown);
-    throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`);
+    throw explainWriteError(path, thrown);
   }
-}
-
-async function replace(path: string, text: string, options: WriteOptions): Promise<string | undefined> {
-  const { mode: enforcedMode, newMode: modeIfNew = 0o666, protect, now = new Date(systemClock.now()) } = options;
-  await mkdir(dirname(path), { recursive: true });
-  const target = await realpath(path).catch((thrown: unknown) => {
-    if (codeOf(thrown) === 'ENOENT') return path;
-    throw thrown;
-  });
-  const oldStats = await stat(target).catch(() => undefined);
-  const backup = oldStats === undefined ? undefined : await copyBeside(target, formatTimestamp(now));
-  if (backup !== undefined) {
-    // Restrict access to the backup too. It was copied with the old file's permissions, which could expose a secret to other users.
-    if (enforcedMode !== undefined) await chmod(backup, enforcedMode);
-    await protect?.(backup);
-  }
-  const draftPath = `${target}.${randomBytes(6).toString('hex')}.tmp`;
-  const defaultMode = oldStats === undefined ? modeIfNew : oldStats.mode & 0o777;
-  try {
-    await writeFile(draftPath, text, { flag: 'wx', mode: enforcedMode ?? defaultMode });
-    await protect?.(draftPath);
-    await rename(draftPath, target);
-  } catch (thrown) {
-    await rm(draftPath, { force: true });
-    throw thrown;
-  }
-  return backup;
 }
 
 /** Copies a file to a new name in the same folder. */
-async function copyBeside(path: string, stamp: string): Promise<string> {
+async function copyBeside(path: string, options: WriteOptions): Promise<string> {
+  const stamp = formatTimestamp(options.now ?? new Date(systemClock.now()));
+  const [contents, stats] = await Promise.all([readFile(path), stat(path)]);
   for (let count = 1; ; count += 1) {
     const copy = `${path}.${stamp}${count === 1 ? '' : `-${count}`}.bak`;
     try {
-      await copyFile(path, copy, constants.COPYFILE_EXCL);
+      await createFile(copy, contents, { path, stats }, options);
       return copy;
     } catch (thrown) {
       if (codeOf(thrown) !== 'EEXIST') throw thrown;

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import type { ProductSettings } from '../../config/products.ts';
 import { type Environment, isSet } from '../../config/variables.ts';
 import { backupAndWrite } from '../clients/backup-and-write.ts';
@@ -18,6 +19,7 @@ import type { ConnectionTestResult } from './verify.ts';
 
 const NEW_FILE_HEADER = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';
 const OWNER_ONLY_MODE = 0o600;
+const SHARED_READ_BITS = 0o044;
 
 /**
  * Asks for a file, and writes the product's settings into it.
@@ -83,10 +85,21 @@ export async function writeSettings(
   ]);
   if (keptNames.length > 0 && !usesOnlySavedHosts(file, product, variables))
     ui.warn(`${keptNames.join(', ')} will now be used with a new address. Remove what was meant for the old one.`);
+  if (oldText !== undefined && isShared(path))
+    ui.warn("Everyone but the file's owner will lose access to it, including a report or service that runs as another user.");
   if (!(await ui.confirm('Write it?'))) return false;
   const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: restrictToOwner });
-  ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
+  const owner = isOwnFile(path) ? 'you' : 'its owner';
+  ui.success(`Written to ${path}; only ${owner} can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
   return true;
+}
+
+function isShared(path: string): boolean {
+  return process.platform !== 'win32' && (statSync(path).mode & SHARED_READ_BITS) !== 0;
+}
+
+function isOwnFile(path: string): boolean {
+  return process.getuid === undefined || statSync(path).uid === process.getuid();
 }
 
 /** Returns the value that each variable should have. Undefined means "remove it", whereas a variable that is left out stays as it is. */
