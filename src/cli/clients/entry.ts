@@ -88,6 +88,10 @@ export function clientSnippet(client: ClientDefinition, options: EntryOptions): 
   };
 }
 
+export function listVariableNames({ env = {}, env_vars = [] }: ServerEntry): readonly string[] {
+  return [...Object.keys(env), ...env_vars];
+}
+
 interface ReferencedSettings {
   readonly env: Readonly<Record<string, string>>;
   /** The variables that Codex forwards by name, in `env_vars`. */

@@ -127,6 +127,15 @@ describe('JSON files', () => {
     });
   });
 
+  it.each([
+    [{}, {}],
+    [{ secretBy: 'env', values: { PBS_URL: 'https://new' } }, { PBS_TIMEOUT: '30' }],
+  ])("drops the earlier entry's backup server (%j)", (options, kept) => {
+    const env = { PBS_URL: 'https://old', PBS_TOKEN_SECRET: 'x', PBS_VERIFY_TLS: 'false', PBS_TIMEOUT: '30', TZ: 'UTC' };
+    const { text, snippet } = merge('cursor', JSON.stringify({ mcpServers: { proxmox: { env } } }), { demo: false, ...options });
+    expect(JSON.parse(text).mcpServers.proxmox.env).toEqual({ ...snippet.entry.env, ...kept, TZ: 'UTC' });
+  });
+
   it('keeps the comments in a list', () => {
     expect(appendJsonc('{"a": [\n  1 // one, only\n]}', ['a'], 2)).toBe('{"a": [\n  1, // one, only\n  2\n]}');
   });

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parse, TomlError } from 'smol-toml';
-import { CONNECTION_VARIABLES } from '../../config/variables.ts';
+import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES } from '../../config/variables.ts';
 import type { ClientDefinition } from './clients.ts';
-import type { ClientSnippet } from './entry.ts';
+import { type ClientSnippet, listVariableNames } from './entry.ts';
 import { appendJsonc, parseJsonc, setJsonc } from './jsonc-edit.ts';
 import { renderFile, renderToml } from './render.ts';
 import { setToml } from './toml-edit.ts';
@@ -84,8 +84,14 @@ function parsesTo(parseFile: (text: string) => unknown, text: string, expectedDo
 function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields): Fields {
   const without = (from: Fields, keys: readonly string[]): Fields =>
     Object.fromEntries(Object.entries(from).filter(([key]) => !keys.includes(key)));
-  const env = { ...without(asRecord(earlierEntry['env']) ?? {}, CONNECTION_VARIABLES), ...entry.env };
+  const env = { ...without(asRecord(earlierEntry['env']) ?? {}, listReplacedVariables(entry)), ...entry.env };
   return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
+}
+
+/** Lists the variables of both connections. The backup server's timeout stays for as long as the entry names such a server. */
+function listReplacedVariables(entry: ClientSnippet['entry']): readonly string[] {
+  const names = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
+  return listVariableNames(entry).includes('PBS_URL') ? names.filter((name) => name !== 'PBS_TIMEOUT') : names;
 }
 
 /** @throws SyntaxError with the line number; the parser's own message quotes the file, which may hold secrets */
