@@ -1,6 +1,14 @@
 import { resolve } from 'node:path';
 import { CLIENT_IDS, type ClientDefinition, findClient, type SecretSource } from './clients/clients.ts';
-import { type ClientSnippet, clientSnippet, DEFAULT_ENV_FILE, type EntryOptions, type PlainVariable } from './clients/entry.ts';
+import { chooseDestination, redirectToFile } from './clients/destination.ts';
+import {
+  type ClientSnippet,
+  clientSnippet,
+  DEFAULT_ENV_FILE,
+  type EntryOptions,
+  listVariableNames,
+  type PlainVariable,
+} from './clients/entry.ts';
 import { hostEnvironment } from './clients/host.ts';
 import { installLink } from './clients/links.ts';
 import { planChange } from './clients/plan-change.ts';
@@ -43,17 +51,20 @@ function printLine(line: string): void {
  * settings, and never shows or writes a secret.
  */
 export async function runClientConfig(id: string, flags: ClientConfigFlags): Promise<ExitCode> {
-  const client = findClient(id);
-  if (client === undefined) {
+  const namedClient = findClient(id);
+  if (namedClient === undefined) {
     printLine(`mcp-proxmox client-config: use one of ${CLIENT_IDS.join(', ')}`);
     return EXIT.usage;
   }
-  const snippet = buildSnippet(client, flags);
-  if (typeof snippet === 'string') {
-    printLine(`mcp-proxmox client-config: ${snippet}`);
+  const host = hostEnvironment();
+  const client = flags.file === undefined ? namedClient : redirectToFile(namedClient, resolve(flags.file), host);
+  const options = parseEntryOptions(client, flags);
+  if (typeof options === 'string') {
+    printLine(`mcp-proxmox client-config: ${options}`);
     return EXIT.usage;
   }
-  const variableNames = [...Object.keys(snippet.entry.env ?? {}), ...(snippet.entry.env_vars ?? [])];
+  const snippet = clientSnippet(client, options);
+  const variableNames = listVariableNames(snippet.entry);
   if (variableNames.includes('PROXMOX_URL') && !variableNames.includes('PBS_URL'))
     printLine('This entry has no backup server. To connect one, add --pbs-url and --pbs-fingerprint.');
   const link = installLink(client.id, snippet);
@@ -65,15 +76,16 @@ export async function runClientConfig(id: string, flags: ClientConfigFlags): Pro
     process.stdout.write(`${link}\n`);
     return EXIT.ok;
   }
-  const file = flags.file === undefined ? client.file(hostEnvironment()) : resolve(flags.file);
-  if (flags.write === true || flags.dryRun === true) return writeClientFile(client, snippet, file, flags.dryRun === true);
+  const destination = flags.file === undefined ? await chooseDestination(client, snippet, host) : client;
+  if (flags.write === true || flags.dryRun === true)
+    return writeClientFile(destination, clientSnippet(destination, options), destination.file(host), flags.dryRun === true);
   process.stdout.write(renderFile(client, snippet));
-  for (const line of installationHints(client, snippet, file, link)) printLine(line);
+  for (const line of installationHints(client, snippet, client.file(host), destination.file(host), link)) printLine(line);
   return EXIT.ok;
 }
 
-/** Builds the entry from the flags, or returns an error message if they are invalid. */
-function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): ClientSnippet | string {
+/** Reads the entry's options from the flags, or returns an error message if they are invalid. */
+function parseEntryOptions(client: ClientDefinition, flags: ClientConfigFlags): EntryOptions | string {
   const demo = flags.demo === true;
   const name = flags.name ?? (demo ? 'proxmox-demo' : 'proxmox');
   if (!/^[A-Za-z0-9_-]{1,40}$/.test(name)) return '--name: use letters, digits, hyphens and underscores';
@@ -92,7 +104,7 @@ function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): Clien
   }
   if (hasValueFlags && secretBy === 'file')
     return '--url, --token-id, --ca-file, --fingerprint and the --pbs flags belong in the settings file (or use --secret env)';
-  return clientSnippet(client, {
+  return {
     name,
     launch: ownLaunch(),
     demo,
@@ -100,7 +112,7 @@ function buildSnippet(client: ClientDefinition, flags: ClientConfigFlags): Clien
     envFile: absoluteForClient(file ?? DEFAULT_ENV_FILE),
     toolsets: flags.toolsets,
     values,
-  });
+  };
 }
 
 function nonSecretValues(flags: ClientConfigFlags): EntryOptions['values'] {
@@ -132,6 +144,7 @@ function installationHints(
   client: ClientDefinition,
   snippet: ClientSnippet,
   file: string,
+  fileToWrite: string,
   link: string | undefined,
 ): readonly string[] {
   return [
@@ -139,7 +152,8 @@ function installationHints(
     `${client.title}: ${file}`,
     ...allProjectsHint(client, snippet),
     ...(link === undefined ? [] : [`or open: ${link}`]),
-    'or let this command add it to the file: --write (--dry-run shows what would change).',
+    `or let this command add it to ${fileToWrite === file ? 'the file' : fileToWrite}: --write (--dry-run shows what would change).`,
+    ...(client.before === undefined ? [] : [client.before]),
     client.after,
   ];
 }
@@ -163,6 +177,7 @@ async function writeClientFile(
   }
   printLine(`${file} (${change.what})`);
   for (const line of change.lines) process.stdout.write(`${line}\n`);
+  if (client.before !== undefined) printLine(`${client.before} If it is running now, quit it and repeat this command.`);
   if (dryRun) {
     printLine('Nothing was written.');
     return EXIT.ok;

@@ -7,7 +7,13 @@ import { loadSettings } from '../config/load-settings.ts';
 import { BACKUP_SERVER, PROXMOX_VE } from '../config/products.ts';
 import { readFileFromDisk, readNamedFile, resolvePath } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
-import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, hasUrlOrTokenVariable, isSet } from '../config/variables.ts';
+import {
+  BACKUP_SERVER_VARIABLES,
+  CONNECTION_VARIABLES,
+  type Environment,
+  hasUrlOrTokenVariable,
+  isSet,
+} from '../config/variables.ts';
 import { DEMO_ACCEPTED_FILE, USUAL_ACCEPTED_FILE, withAcceptedFindings } from './accepted-findings.ts';
 import { DEFAULT_ENV_FILE } from './clients/entry.ts';
 
@@ -95,9 +101,12 @@ function withStateFolder(settings: Settings): Settings {
  * Adds the settings file that `setup` writes to the flags, if it exists. The file is left out if any part of a connection is
  * given in another way, so that two connections are never mixed.
  */
-export async function withDefaultSettingsFile(flags: ConfigFlags, printLine: (line: string) => void): Promise<ConfigFlags> {
-  const { env } = process;
-  if (flags.envFile !== undefined || isConnectionInEnvironment()) return flags;
+export async function withDefaultSettingsFile(
+  flags: ConfigFlags,
+  printLine: (line: string) => void,
+  env: Environment = process.env,
+): Promise<ConfigFlags> {
+  if (flags.envFile !== undefined || isConnectionInEnvironment(env)) return flags;
   const envFile = resolvePath(DEFAULT_ENV_FILE, process.cwd());
   if (!existsSync(envFile)) return flags;
   const config = flags.config ?? (isSet(env['PROXMOX_CONFIG']) ? env['PROXMOX_CONFIG'] : undefined);
@@ -106,13 +115,13 @@ export async function withDefaultSettingsFile(flags: ConfigFlags, printLine: (li
   return { ...flags, envFile, config };
 }
 
-function isConnectionInEnvironment(): boolean {
-  return [PROXMOX_VE, BACKUP_SERVER].some((product) => hasUrlOrTokenVariable(product, (name) => isSet(process.env[name])));
+function isConnectionInEnvironment(env: Environment): boolean {
+  return [PROXMOX_VE, BACKUP_SERVER].some((product) => hasUrlOrTokenVariable(product, (name) => isSet(env[name])));
 }
 
 /** Prints a notice if the file that `setup` wrote is ignored because the environment defines a connection. */
 export function reportIgnoredFile(flags: ConfigFlags, printLine: (line: string) => void): void {
-  if (flags.envFile !== undefined || !isConnectionInEnvironment()) return;
+  if (flags.envFile !== undefined || !isConnectionInEnvironment(process.env)) return;
   const file = resolvePath(DEFAULT_ENV_FILE, process.cwd());
   if (!existsSync(file)) return;
   const names = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES].filter((name) => isSet(process.env[name]));

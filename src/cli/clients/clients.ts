@@ -37,6 +37,10 @@ export interface ClientDefinition {
   /** The client's syntax for referencing an environment variable. Only applies if `secretBy` includes `env`. */
   readonly reference?: (variable: string) => string;
   readonly file: (host: HostEnvironment) => string;
+  /** Further files that the client reads or once read. Setup renews the entries in them too. */
+  readonly otherFiles?: (host: HostEnvironment) => readonly string[];
+  /** Tells the user what to do before the file is changed. */
+  readonly before?: string;
   /** Tells the user what to do for the change to take effect. */
   readonly after: string;
   /** The mode of a file that doesn't exist yet. */
@@ -46,6 +50,8 @@ export interface ClientDefinition {
    * `client-config` writes `file`, which scripts rely on.
    */
   readonly userScope?: Pick<ClientDefinition, 'file' | 'after' | 'newMode'>;
+  /** Describes the file that the client is moving to. `chooseDestination` decides which of the two gets an entry. */
+  readonly successor?: Pick<ClientDefinition, 'title' | 'file' | 'root' | 'secretBy' | 'reference' | 'after' | 'newMode'>;
 }
 
 /** Returns the platform's per-user application settings folder. */
@@ -59,17 +65,21 @@ function joinPath({ platform }: HostEnvironment, ...parts: readonly string[]): s
   return platform === 'win32' ? win32.join(...parts) : posix.join(...parts);
 }
 
-/**
- * Locates Claude Desktop's file. Installed from its usual MSIX package, Claude Desktop has a folder of its own, and then
- * ignores the ordinary one.
- */
-function claudeDesktopFile(host: HostEnvironment): string {
+/** The places where a client may keep something: the usual one, and those that take precedence if they exist. */
+type Places = readonly [usual: string, ...preferred: string[]];
+
+function choosePlace(host: HostEnvironment, [usual, ...preferred]: Places): string {
+  return preferred.find(host.exists) ?? usual;
+}
+
+/** Installed from its usual MSIX package, Claude Desktop has a folder of its own, and then ignores the ordinary one. */
+function listClaudeDesktopFiles(host: HostEnvironment): Places {
   const relativePath = ['Claude', 'claude_desktop_config.json'];
   const packages = joinPath(host, host.env['LOCALAPPDATA'] ?? joinPath(host, host.home, 'AppData', 'Local'), 'Packages');
   const packagedFiles = (host.platform === 'win32' ? host.list(packages) : [])
     .filter((folder) => folder.startsWith('Claude_'))
     .map((folder) => joinPath(host, packages, folder, 'LocalCache', 'Roaming', ...relativePath));
-  return packagedFiles.find(host.exists) ?? joinPath(host, applicationFolder(host), ...relativePath);
+  return [joinPath(host, applicationFolder(host), ...relativePath), ...packagedFiles];
 }
 
 export function claudeCodeFolder(host: HostEnvironment): string {
@@ -77,25 +87,43 @@ export function claudeCodeFolder(host: HostEnvironment): string {
 }
 
 /** Claude Code prefers the file of its early releases, if that exists. */
-function claudeCodeUserFile(host: HostEnvironment): string {
+function listClaudeCodeUserFiles(host: HostEnvironment): Places {
   const legacyFile = joinPath(host, claudeCodeFolder(host), '.config.json');
-  if (host.exists(legacyFile)) return legacyFile;
-  return joinPath(host, host.env['CLAUDE_CONFIG_DIR'] || host.home, '.claude.json');
+  return [joinPath(host, host.env['CLAUDE_CONFIG_DIR'] || host.home, '.claude.json'), legacyFile];
+}
+
+function listLmStudioFolders(host: HostEnvironment): Places {
+  return [joinPath(host, host.home, '.lmstudio'), joinPath(host, host.home, '.cache', 'lm-studio')];
 }
 
 /** Locates LM Studio's folder, trying the same places in the same order as LM Studio does. */
 function lmStudioHome(host: HostEnvironment): string {
-  const cache = joinPath(host, host.home, '.cache', 'lm-studio');
   return (
     host.env['LMSTUDIO_HOME'] ||
     host.read(joinPath(host, host.home, '.lmstudio-home-pointer'))?.trim() ||
-    (host.exists(cache) ? cache : joinPath(host, host.home, '.lmstudio'))
+    choosePlace(host, listLmStudioFolders(host))
   );
 }
 
-function windsurfFolder(host: HostEnvironment): string {
+/** Windsurf has become Devin Desktop, which has a folder of its own, and imports Windsurf's entries. */
+function listWindsurfFolders(host: HostEnvironment): Places {
+  const windsurf = joinPath(host, host.home, '.codeium', 'windsurf');
   const devin = joinPath(host, host.home, '.config', 'devin');
-  return host.exists(devin) ? devin : joinPath(host, host.home, '.codeium', 'windsurf');
+  return host.platform === 'darwin' ? [windsurf, devin] : [windsurf, joinPath(host, applicationFolder(host), 'devin'), devin];
+}
+
+function locateVsCodeFile(host: HostEnvironment, ...parts: readonly string[]): string {
+  return joinPath(host, applicationFolder(host), 'Code', 'User', ...parts);
+}
+
+function listOtherVsCodeFiles(host: HostEnvironment): readonly string[] {
+  const profiles = host.list(locateVsCodeFile(host, 'profiles'));
+  return [
+    ...profiles.map((profile) => locateVsCodeFile(host, 'profiles', profile, 'mcp.json')),
+    locateVsCodeFile(host, 'settings.json'),
+    joinPath(host, host.cwd, '.vscode', 'mcp.json'),
+    joinPath(host, host.cwd, '.github', 'mcp.json'),
+  ];
 }
 
 /** The clients that this program can configure, in the order they appear in the docs. */
@@ -108,7 +136,9 @@ export const CLIENTS: readonly ClientDefinition[] = [
     typed: false,
     alwaysEnv: false,
     secretBy: ['file'],
-    file: claudeDesktopFile,
+    file: (host) => choosePlace(host, listClaudeDesktopFiles(host)),
+    otherFiles: listClaudeDesktopFiles,
+    before: 'Quit Claude Desktop before its file is changed, or it may undo the change.',
     after: 'Quit Claude Desktop and start it again.',
   },
   {
@@ -121,10 +151,11 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (host) => joinPath(host, host.cwd, '.mcp.json'),
+    otherFiles: listClaudeCodeUserFiles,
     after: 'Start claude in this folder and approve the server when prompted; /mcp shows its status.',
     // Claude Code later saves the user's account in this file, and keeps its mode.
     userScope: {
-      file: claudeCodeUserFile,
+      file: (host) => choosePlace(host, listClaudeCodeUserFiles(host)),
       newMode: 0o600,
       after: "Start claude in any folder that you trust; /mcp shows the server's status.",
     },
@@ -139,6 +170,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
     file: (host) => joinPath(host, host.home, '.cursor', 'mcp.json'),
+    otherFiles: (host) => [joinPath(host, host.cwd, '.cursor', 'mcp.json')],
     after: 'Enable the server under Settings > MCP.',
   },
   {
@@ -151,8 +183,18 @@ export const CLIENTS: readonly ClientDefinition[] = [
     // Copilot's agent sessions don't get servers that prompt for a value.
     secretBy: ['file', 'prompt', 'env'],
     reference: (variable) => `\${env:${variable}}`,
-    file: (host) => joinPath(host, applicationFolder(host), 'Code', 'User', 'mcp.json'),
+    file: (host) => locateVsCodeFile(host, 'mcp.json'),
+    otherFiles: listOtherVsCodeFiles,
     after: 'Run "MCP: List Servers" from the command palette and start the server. In a project, the file is .vscode/mcp.json.',
+    successor: {
+      title: 'VS Code (Copilot)',
+      root: 'mcpServers',
+      secretBy: ['file', 'env'],
+      reference: (variable) => `\${${variable}}`,
+      file: (host) => joinPath(host, host.env['COPILOT_HOME'] || joinPath(host, host.home, '.copilot'), 'mcp-config.json'),
+      newMode: 0o600,
+      after: 'Restart VS Code or Copilot CLI, which share this file.',
+    },
   },
   {
     id: 'codex',
@@ -163,6 +205,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     file: (host) => joinPath(host, host.env['CODEX_HOME'] ?? joinPath(host, host.home, '.codex'), 'config.toml'),
+    otherFiles: (host) => [joinPath(host, host.cwd, '.codex', 'config.toml')],
     after: 'Restart Codex, then type /mcp to list its MCP servers.',
   },
   {
@@ -175,6 +218,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (host) => joinPath(host, host.env['GEMINI_CLI_HOME'] || host.home, '.gemini', 'settings.json'),
+    otherFiles: (host) => [joinPath(host, host.cwd, '.gemini', 'settings.json')],
     after: 'Restart Gemini CLI in a folder that you trust (elsewhere it starts no servers), then type /mcp.',
   },
   {
@@ -189,6 +233,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
       host.platform === 'win32'
         ? joinPath(host, applicationFolder(host), 'Zed', 'settings.json')
         : joinPath(host, host.env['XDG_CONFIG_HOME'] ?? joinPath(host, host.home, '.config'), 'zed', 'settings.json'),
+    otherFiles: (host) => [joinPath(host, host.cwd, '.zed', 'settings.json')],
     after: 'Zed starts the server as soon as the file is saved.',
   },
   {
@@ -200,7 +245,8 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
-    file: (host) => joinPath(host, windsurfFolder(host), 'mcp_config.json'),
+    file: (host) => joinPath(host, choosePlace(host, listWindsurfFolders(host)), 'mcp_config.json'),
+    otherFiles: (host) => listWindsurfFolders(host).map((folder) => joinPath(host, folder, 'mcp_config.json')),
     after: 'Refresh the servers in the Cascade panel.',
   },
   {
@@ -212,6 +258,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file'],
     file: (host) => joinPath(host, lmStudioHome(host), 'mcp.json'),
+    otherFiles: (host) => listLmStudioFolders(host).map((folder) => joinPath(host, folder, 'mcp.json')),
     after: 'Enable the server in the Program tab.',
   },
   {
@@ -223,6 +270,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file'],
     file: (host) => joinPath(host, host.home, '.gemini', 'config', 'mcp_config.json'),
+    otherFiles: (host) => [joinPath(host, host.home, '.gemini', 'antigravity', 'mcp_config.json')],
     after: 'Restart Antigravity.',
   },
 ];

@@ -1,13 +1,14 @@
-/** Finds the entries of a client's file that start this program with a given settings file, and renews the paths in them. */
+/** Finds the entries of a client's file that start this program, and renews the paths in them. */
 
 import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute } from 'node:path';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { isRaw } from '../../api/lenient.ts';
 import { homeFolder, resolvePath } from '../../config/read-file.ts';
+import type { Environment } from '../../config/variables.ts';
 import type { Launch } from '../installation.ts';
+import { withDefaultSettingsFile } from '../open-settings.ts';
 import type { ClientDefinition } from './clients.ts';
-import { DEFAULT_ENV_FILE } from './entry.ts';
 import { parseClientFile } from './merge.ts';
 
 /** The keys that lead to a value, such as `['mcpServers', 'proxmox', 'args', '0']`. */
@@ -16,6 +17,8 @@ type KeyPath = readonly string[];
 /** An entry that starts this program. `keys` locates it in the client's file. */
 export interface OwnEntry extends Launch {
   readonly keys: KeyPath;
+  /** The real path of the settings file that it reads, if any. */
+  readonly settingsFile: string | undefined;
 }
 
 export interface PathChange {
@@ -28,27 +31,44 @@ export interface PathChange {
 const NODE_EXECUTABLE = /(?:^|[\\/])node(?:js)?[\d-]*(?:\.exe)?$/i;
 const OWN_SCRIPT = /(?:^|[\\/])mcp-proxmox\.mjs$/;
 const INSTALLED_COMMAND = /(?:^|[\\/])mcp-proxmox(?:\.cmd|\.mjs)?$/;
-const CONNECTION_VARIABLE = /^(?:PROXMOX|PBS)_(?:URL|TOKEN_|CONFIG)/;
 
 /**
- * Lists the entries that use this settings file, whatever their names. Those that go through another program, such as ssh or
+ * Lists the entries that start this program, whatever their names. Those that go through another program, such as ssh or
  * docker, are left out, because their paths belong to another machine.
  *
  * @throws SyntaxError if the file can't be parsed
  */
-export function findOwnEntries(client: ClientDefinition, text: string, settingsFile: string): readonly OwnEntry[] {
+export async function findOwnEntries(client: ClientDefinition, text: string): Promise<readonly OwnEntry[]> {
   const document = parseClientFile(client, text);
-  // `claude mcp add` keeps a list of servers for each project.
-  const projectLists = keysAt(document, ['projects']).map((project) => ['projects', project, client.root]);
-  const entryKeys = [[client.root], ...projectLists].flatMap((list) => keysAt(document, list).map((name) => [...list, name]));
-  return entryKeys.flatMap((keys) => {
+  const entries: OwnEntry[] = [];
+  for (const keys of locateEntries(client, document)) {
     const entry = valueAt(document, keys);
-    if (!isRaw(entry)) return [];
+    if (!isRaw(entry)) continue;
     const launch = { command: String(entry['command']), args: asStrings(entry['args']) };
-    if (!startsThisProgram(launch)) return [];
-    const file = findSettingsFile(launch.args, [...keysAt(entry, ['env']), ...asStrings(entry['env_vars'])]);
-    return file !== undefined && realPath(file) === realPath(settingsFile) ? [{ keys, ...launch }] : [];
-  });
+    if (!startsThisProgram(launch)) continue;
+    const file = await findSettingsFile(launch.args, readVariables(entry));
+    entries.push({ keys, ...launch, settingsFile: file && realPath(file) });
+  }
+  return entries;
+}
+
+function locateEntries({ root, successor }: ClientDefinition, document: unknown): readonly KeyPath[] {
+  const lists = [
+    [root],
+    ...(successor === undefined ? [] : [[successor.root]]),
+    // VS Code once kept its servers among its other settings.
+    ['mcp', root],
+    // `claude mcp add` keeps a list of servers for each project.
+    ...keysAt(document, ['projects']).map((project) => ['projects', project, root]),
+  ];
+  return lists.flatMap((list) => keysAt(document, list).map((name) => [...list, name]));
+}
+
+/** Returns an entry's variables. Those that Codex forwards by name get a placeholder, so that they count as set. */
+function readVariables(entry: unknown): Environment {
+  const forwarded = asStrings(valueAt(entry, ['env_vars'])).map((name) => [name, `\${${name}}`]);
+  const written = keysAt(entry, ['env']).map((name) => [name, expandHome(String(valueAt(entry, ['env', name]) ?? ''))]);
+  return Object.fromEntries([...forwarded, ...written]);
 }
 
 function startsThisProgram({ command, args }: Launch): boolean {
@@ -56,13 +76,15 @@ function startsThisProgram({ command, args }: Launch): boolean {
 }
 
 /** Returns the settings file that the program reads when started with these arguments and variables, if any. */
-function findSettingsFile(args: readonly string[], variableNames: readonly string[]): string | undefined {
-  const options = { settings: { type: 'string' }, 'env-file': { type: 'string' } } as const;
+async function findSettingsFile(args: readonly string[], env: Environment): Promise<string | undefined> {
+  const options = { settings: { type: 'string' }, 'env-file': { type: 'string' }, config: { type: 'string' } } as const;
   const { values } = parseArgs({ args: [...args], options, strict: false });
   const file = values.settings ?? values['env-file'];
   if (typeof file === 'string') return file;
-  if (values['demo'] !== undefined || values['config'] !== undefined) return undefined;
-  return variableNames.some((name) => CONNECTION_VARIABLE.test(name)) ? undefined : DEFAULT_ENV_FILE;
+  if (values['demo'] !== undefined) return undefined;
+  const config = typeof values.config === 'string' ? expandHome(values.config) : undefined;
+  const { envFile } = await withDefaultSettingsFile({ config }, () => undefined, env);
+  return envFile;
 }
 
 /** Expands a client's variable for the home folder, such as `${userHome}` or `${env:HOME}`, at the start of a path. */
@@ -75,11 +97,16 @@ function expandHome(path: string): string {
  * removed.
  */
 export function hasMissingCommand({ command }: OwnEntry): boolean {
-  const path = expandHome(command);
-  return !NODE_EXECUTABLE.test(path) && isAbsolute(path) && !existsSync(path);
+  return !NODE_EXECUTABLE.test(command) && isMissing(command);
 }
 
-function realPath(path: string): string {
+/** Whether this is a full path that leads nowhere. */
+export function isMissing(writtenPath: string): boolean {
+  const path = expandHome(writtenPath);
+  return isAbsolute(path) && !existsSync(path);
+}
+
+export function realPath(path: string): string {
   const fullPath = resolvePath(expandHome(path), process.cwd());
   return existsSync(fullPath) ? realpathSync(fullPath) : fullPath;
 }

@@ -12,8 +12,7 @@ export type ClientChange =
   | { readonly kind: 'refused'; readonly why: string }
   | {
       readonly kind: 'change';
-      /** `new file`, `added` or `replaced`. */
-      readonly what: string;
+      readonly what: 'new file' | 'added' | 'replaced';
       /** This server's section of the new file. The rest isn't shown, because it may contain other servers' secrets. */
       readonly lines: readonly string[];
       /** Writes the change. If the file already existed, returns the path of its backup. */

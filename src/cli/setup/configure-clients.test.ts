@@ -9,7 +9,7 @@ let home: string;
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'clients-'));
   for (const name of ['HOME', 'USERPROFILE', 'APPDATA', 'LOCALAPPDATA', 'XDG_CONFIG_HOME', 'PATH']) vi.stubEnv(name, home);
-  vi.stubEnv('CLAUDE_CONFIG_DIR', '');
+  for (const name of ['CLAUDE_CONFIG_DIR', 'COPILOT_HOME']) vi.stubEnv(name, '');
   vi.spyOn(process, 'cwd').mockReturnValue(join(home, 'clone'));
 });
 afterEach(() => {
@@ -67,4 +67,11 @@ test('an entry of the same name that appears during the question is not replaced
   save('.claude.json', {});
   await expect(takeDefaults(() => save('.claude.json', theirs))).rejects.toMatchObject({ name: 'UnusableFile' });
   expect(read('.claude.json')).toEqual(theirs);
+});
+
+test.each(['', 'work'])("VS Code gets the server in Copilot's file (COPILOT_HOME: %j)", async (folder) => {
+  vi.stubEnv('COPILOT_HOME', folder && join(home, folder));
+  mkdirSync(join(home, folder || '.copilot'));
+  expect(await takeDefaults()).toContain('mcp-config.json');
+  expect(read(`${folder || '.copilot'}/mcp-config.json`)).toEqual(OURS);
 });

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { CLIENTS, type ClientDefinition, claudeCodeFolder, findClient, type HostEnvironment } from '../clients/clients.ts';
-import { clientSnippet } from '../clients/entry.ts';
+import { chooseDestination } from '../clients/destination.ts';
+import { type ClientSnippet, clientSnippet } from '../clients/entry.ts';
 import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
@@ -30,7 +31,8 @@ export async function configureClients(
   // The choice `none` matches no client, which ends the loop.
   for (let client = findClient(id); client !== undefined; client = findClient(id)) {
     const userWideClient = { ...client, ...client.userScope };
-    const step = await configureClient(ui, userWideClient, userWideClient.file(host), envFile);
+    const destination = await chooseDestination(userWideClient, buildSnippet(client, envFile), host);
+    const step = await configureClient(ui, destination, destination.file(host), envFile);
     if (step !== undefined) remainingSteps.set(client, `${client.title}: ${step}`);
     id = await ui.choose('Another one?', [...choices, { value: 'none', label: 'No, done' }], 'none');
   }
@@ -42,14 +44,14 @@ export async function configureClients(
  * a `userScope`, keeps its file in the home folder, so its own folder, file and command are looked for instead.
  */
 function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
+  if (client.successor !== undefined && host.exists(dirname(client.successor.file(host)))) return true;
   if (client.userScope === undefined) return host.exists(dirname(client.file(host)));
   const commands = findOnPath('claude', host.env['PATH'] ?? '');
   return [claudeCodeFolder(host), client.userScope.file(host), ...commands].some(host.exists);
 }
 
-/** Returns what is left to do, or undefined if the user left the client alone. */
-async function configureClient(ui: Dialog, client: ClientDefinition, file: string, envFile: string): Promise<string | undefined> {
-  const snippet = clientSnippet(client, {
+function buildSnippet(client: ClientDefinition, envFile: string): ClientSnippet {
+  return clientSnippet(client, {
     name: 'proxmox',
     launch: ownLaunch(),
     demo: false,
@@ -58,6 +60,11 @@ async function configureClient(ui: Dialog, client: ClientDefinition, file: strin
     toolsets: undefined,
     values: {},
   });
+}
+
+/** Returns what is left to do, or undefined if the user left the client alone. */
+async function configureClient(ui: Dialog, client: ClientDefinition, file: string, envFile: string): Promise<string | undefined> {
+  const snippet = buildSnippet(client, envFile);
   const printForManualEdit = (): string => {
     process.stdout.write(`\n${renderFile(client, snippet)}\n`);
     return `Add the entry above to ${file}. ${client.after}`;
@@ -68,6 +75,7 @@ async function configureClient(ui: Dialog, client: ClientDefinition, file: strin
     { value: 'no', label: 'Leave it' },
   ]);
   if (method === 'no') return undefined;
+  if (client.before !== undefined) ui.warn(client.before);
   if (method === 'print') return printForManualEdit();
   const change = await planChange(client, snippet, file);
   if (change.kind === 'refused') {

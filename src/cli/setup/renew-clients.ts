@@ -1,11 +1,11 @@
 /** An MCP client starts this server by the full paths of Node.js and of the program, and an upgrade can change either. */
 
-import { decodeText, detectEncoding } from '../../config/decode-text.ts';
+import { detectEncoding } from '../../config/decode-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { backupAndWrite, readIfExists } from '../clients/backup-and-write.ts';
-import { CLIENTS, type ClientDefinition } from '../clients/clients.ts';
-import { hostEnvironment } from '../clients/host.ts';
-import { findOwnEntries, hasMissingCommand, listPathChanges, type PathChange, replacePath } from '../clients/own-entries.ts';
+import { type ClientFile, describeFileProblem, readClientFiles } from '../clients/client-files.ts';
+import type { ClientDefinition } from '../clients/clients.ts';
+import { hasMissingCommand, listPathChanges, type PathChange, realPath, replacePath } from '../clients/own-entries.ts';
 import { ownLaunch } from '../installation.ts';
 import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
@@ -19,35 +19,31 @@ export interface ConfiguredClient {
 
 /** Finds the clients that use this settings file, and offers to renew their paths of Node.js and the program. */
 export async function renewClients(ui: Dialog, settingsFile: string): Promise<readonly ConfiguredClient[]> {
-  const host = hostEnvironment();
   const configuredClients: ConfiguredClient[] = [];
-  for (const client of CLIENTS) {
-    const files = [client.userScope?.file(host), client.file(host)].filter((file) => file !== undefined);
-    for (const file of files.filter(host.exists)) {
-      const paths = await renewFile(ui, client, file, settingsFile).catch((thrown: unknown) => reportFailure(ui, file, thrown));
-      if (paths !== undefined) configuredClients.push({ title: client.title, file, paths });
-    }
+  for (const clientFile of await readClientFiles()) {
+    const { client, file } = clientFile;
+    const paths = await renewFile(ui, clientFile, settingsFile).catch((thrown: unknown) =>
+      reportProblem(ui, describeFileProblem(file, thrown)),
+    );
+    if (paths !== undefined) configuredClients.push({ title: client.title, file, paths });
   }
   return configuredClients;
 }
 
-function reportFailure(ui: Dialog, file: string, thrown: unknown): 'unfixed' {
-  if (thrown instanceof UnusableFile) ui.error(`${thrown.message}.`);
-  else if (thrown instanceof SyntaxError || thrown instanceof RangeError) ui.error(`${file} was not changed: ${thrown.message}.`);
-  else throw thrown;
+function reportProblem(ui: Dialog, problem: string): 'unfixed' {
+  ui.error(problem);
   return 'unfixed';
 }
 
 /** Offers to update the paths in one client's file. Returns undefined if none of the file's entries uses the settings file. */
 async function renewFile(
   ui: Dialog,
-  client: ClientDefinition,
-  file: string,
+  clientFile: ClientFile,
   settingsFile: string,
 ): Promise<ConfiguredClient['paths'] | undefined> {
-  const text = decodeText((await readIfExists(file)) ?? Buffer.alloc(0));
-  if (!text.includes('mcp-proxmox')) return undefined;
-  const entries = findOwnEntries(client, text, settingsFile);
+  const { client, file, problem } = clientFile;
+  if (problem !== undefined) return reportProblem(ui, problem);
+  const entries = clientFile.entries.filter((entry) => entry.settingsFile === realPath(settingsFile));
   if (entries.length === 0) return undefined;
 
   const changes = entries.flatMap((entry) => listPathChanges(entry, ownLaunch()));
@@ -65,6 +61,7 @@ async function offerChanges(
 ): Promise<ConfiguredClient['paths']> {
   const lines = new Set(changes.map(({ from, to }) => `${cleanText(from)} -> ${to}`));
   ui.show(`${client.title}: these paths in ${file} have changed:`, [...lines]);
+  if (client.before !== undefined) ui.warn(client.before);
   if (!(await ui.confirm('Update them? Everything else in the file stays.'))) return 'unfixed';
   // The file is read again, because a running client may have saved its own state there while the user was deciding.
   const bytes = (await readIfExists(file)) ?? Buffer.alloc(0);

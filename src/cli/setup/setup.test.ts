@@ -1,6 +1,6 @@
 /** Setup on a second visit. */
 
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -38,7 +38,8 @@ function save(name: string, text: string) {
 beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'setup-'));
   for (const name of ['HOME', 'USERPROFILE', 'APPDATA', 'LOCALAPPDATA', 'XDG_CONFIG_HOME', 'PATH']) vi.stubEnv(name, home);
-  for (const name of ['CLAUDE_CONFIG_DIR', 'CODEX_HOME', 'GEMINI_CLI_HOME', 'LMSTUDIO_HOME']) vi.stubEnv(name, undefined);
+  for (const name of ['CLAUDE_CONFIG_DIR', 'CODEX_HOME', 'COPILOT_HOME', 'GEMINI_CLI_HOME', 'LMSTUDIO_HOME'])
+    vi.stubEnv(name, undefined);
   vi.spyOn(process, 'cwd').mockReturnValue(home);
   vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   save('.config/secret', server.token('auditor').secret);
@@ -56,7 +57,7 @@ async function visit(settings: string, answers = {}) {
   const answer = async (message: string, preselected: unknown) => {
     if (++questions > 30) expect.unreachable(`setup keeps asking: ${message}`);
     const given = Object.entries(answers).find(([start]) => message.startsWith(start))?.[1] ?? preselected;
-    return typeof given === 'function' ? given() : given;
+    return typeof given === 'function' ? given(print.mock.calls.join()) : given;
   };
   const [print, show] = [vi.fn(), vi.fn()];
   const ui = {
@@ -151,6 +152,89 @@ test.each([
   for (const [name, text] of Object.entries(clientFiles(paths))) expect(read(name)).toBe(text);
   expect(steps.slice(1, 5).map((step) => step.split(':')[0])).toEqual(['Claude Code', 'Cursor', 'Codex', 'Gemini CLI']);
   expect(steps.join()).not.toContain('client-config');
+});
+
+const UNTESTED = 'PROXMOX_CONFIG=clusters.json\n';
+const serverList = ({ node, script }, flags = [], env = {}) => ({
+  lab: { command: JSON.parse(node), args: [JSON.parse(script), ...flags], env },
+});
+
+test.runIf(process.platform === 'linux').each([
+  [['.copilot/mcp-config.json', 'copilot/mcp-config.json', join('.github', 'mcp.json')], ['mcpServers']],
+  [['Code/User/mcp.json', 'Code/User/profiles/1a/mcp.json', '.vscode/mcp.json'], ['servers']],
+  [['Code/User/settings.json'], ['mcp', 'servers']],
+  [['.config/devin/mcp_config.json', 'devin/mcp_config.json', '.codeium/windsurf/mcp_config.json'], ['mcpServers']],
+  [['.claude/.config.json', '.claude.json', '.mcp.json'], ['mcpServers']],
+  [['.cache/lm-studio/mcp.json', '.lmstudio/mcp.json'], ['mcpServers']],
+  [['.gemini/config/mcp_config.json', '.gemini/antigravity/mcp_config.json'], ['mcpServers']],
+])('the entries in all of %j are renewed', async (files, keys) => {
+  vi.stubEnv('COPILOT_HOME', join(home, 'copilot'));
+  const text = (paths) => JSON.stringify(keys.reduceRight((value, key) => ({ [key]: value }), serverList(paths)));
+  for (const file of files) save(file, text(OLD));
+  const decline = vi.fn(() => false);
+  await visit(UNTESTED, { 'Update them?': decline });
+  expect(decline).toHaveBeenCalledTimes(files.length);
+  await visit(UNTESTED);
+  expect(files.map(read)).toEqual(files.map(() => text(CURRENT)));
+});
+
+test.each([
+  [['--config', '~/limits.json'], {}, CURRENT],
+  [[], { PROXMOX_CONFIG: `\${userHome}/limits.json` }, CURRENT],
+  [[], { PROXMOX_URL: '' }, CURRENT],
+  [['--config', '~/clusters.json'], {}, OLD],
+  [['--settings', '~/work.env'], {}, OLD],
+  [[], { PBS_TOKEN_SECRET: OLD_SECRET }, OLD],
+])('an entry with %j and %j is renewed if it reads this file, and otherwise named', async (flags, env, paths) => {
+  save('limits.json', '{}');
+  save('clusters.json', '{"clusters":{}}');
+  save('.cursor/mcp.json', JSON.stringify({ mcpServers: serverList(OLD, flags, env) }));
+  const { steps, shown, printed } = await visit(UNTESTED);
+  expect(JSON.parse(read('.cursor/mcp.json')).mcpServers).toEqual(serverList(paths, flags, env));
+  const parts = ['"lab"', join(home, '.cursor/mcp.json'), JSON.parse(OLD.script), JSON.parse(CURRENT.script)];
+  expect(steps.some((step) => parts.every((part) => step.includes(part)))).toBe(paths === OLD);
+  expect(shown + printed).not.toContain(OLD_SECRET);
+});
+
+test('an entry with other settings and working paths is named, but needs no repair', async () => {
+  save('other/mcp-proxmox.mjs', '');
+  const script = JSON.stringify(join(home, 'other/mcp-proxmox.mjs'));
+  save('.cursor/mcp.json', JSON.stringify({ mcpServers: serverList({ ...CURRENT, script }, ['--demo']) }));
+  const { steps, printed } = await visit(UNTESTED);
+  expect([printed, steps.join()].map((text) => text.includes('"lab"'))).toEqual([true, false]);
+});
+
+test("a folder of profiles that can't be listed doesn't stop setup", async () => {
+  save('Code/User/profiles', '');
+  expect((await visit(UNTESTED)).steps.join()).toContain('client-config');
+});
+
+test('advice gives the two paths apart, never as the start of a command', async () => {
+  save('.cursor/mcp.json', JSON.stringify({ mcpServers: serverList(OLD) }));
+  const { steps, printed } = await visit(UNTESTED, { 'Update them?': false });
+  const paths = [ownLaunch().command, ...ownLaunch().args];
+  for (const advice of [steps[1], printed])
+    expect([...paths, paths.join(' ')].map((part) => advice.includes(part))).toEqual([true, true, false]);
+});
+
+test.runIf(process.platform === 'linux').each([
+  ['Update them?', serverList(OLD), 'none'],
+  ['Write it?', {}, 'claude-desktop'],
+])('the user is told to quit Claude Desktop before "%s"', async (question, mcpServers, client) => {
+  save('Claude/claude_desktop_config.json', JSON.stringify({ mcpServers }));
+  const confirm = vi.fn(() => true);
+  await visit(UNTESTED, { 'Configure a client?': client, [question]: confirm });
+  expect(confirm).toHaveBeenCalledWith(expect.stringContaining('Quit Claude Desktop'));
+});
+
+test.skipIf(process.platform === 'win32').each([
+  [0o640, true],
+  [0o600, false],
+])('with mode %d, setup warns that others will lose access: %s', async (mode, warns) => {
+  save(FILE, '');
+  chmodSync(join(home, FILE), mode);
+  const { printed } = await visit(cluster({ pin: OLD_PIN }), { 'Is it the same?': true, 'Write it?': false });
+  expect(printed.includes('lose access')).toBe(warns);
 });
 
 test('what a client saves during the question is kept', async () => {

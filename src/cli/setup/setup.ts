@@ -2,10 +2,11 @@ import { resolvePath } from '../../config/read-file.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
-import { commandLine, isVersionedPath, ownLaunch } from '../installation.ts';
+import { isVersionedPath, ownLaunch } from '../installation.ts';
 import { configureClients } from './configure-clients.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerMessages, wantsDailyReport } from './offer-messages.ts';
+import { findOtherEntries, type OtherEntry } from './other-entries.ts';
 import { type ConfiguredClient, renewClients } from './renew-clients.ts';
 import { formatTestCommand, reportJob, scheduleSteps, thisMachine } from './schedule.ts';
 import { listFileProblems, type SavedSetup, setUpConnections } from './set-up-connections.ts';
@@ -43,8 +44,10 @@ export async function runWizard(ui: Dialog, suggestedFile: string): Promise<Exit
   const { file, target } = setup;
   const clients = await renewClients(ui, file);
   const newClientSteps = await configureClients(ui, file, { isPreselected: setup.change === 'new' && clients.length === 0 });
+  const otherEntries = await findOtherEntries(file);
+  for (const { description } of otherEntries.filter(({ isBroken }) => !isBroken)) ui.info(description);
   showAdvice(ui, setup);
-  const steps = [...listRemainingSteps(setup, clients, newClientSteps), ...(await listFileProblems(file))];
+  const steps = [...listRemainingSteps(setup, clients, otherEntries, newClientSteps), ...(await listFileProblems(file))];
   if (steps.length > 0) ui.show('Left to do:', steps);
   await scheduleReport(ui, resolvePath(file, process.cwd()));
   ui.outro(`Then ask your assistant: ${target === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
@@ -62,10 +65,16 @@ function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
     ui.warn(
       'The path of Node.js contains its version. After an upgrade, run setup again, or clients and the daily report will stop working.',
     );
-  if (!isNew) ui.info(`If you have scheduled the daily report, make sure that it runs ${commandLine(ownLaunch(), ['report'])}`);
+  if (!isNew) ui.info(`If you have scheduled the daily report, check the paths in its command. ${adviseOnPaths()}`);
   if (change === 'updated') ui.info('A running client or service uses the new settings only after a restart.');
   const commands = [commandFor('view', file), commandFor('check', file)];
   ui.show('To see the cluster in your browser, or to test the connection and the token:', commands);
+}
+
+/** Names the two paths apart. Side by side they look like a whole command, and pasting that would drop the user's arguments. */
+function adviseOnPaths(): string {
+  const { command, args } = ownLaunch();
+  return `Change only the paths, and keep every argument: Node.js is at ${command} and mcp-proxmox is at ${args[0]}`;
 }
 
 /** Builds a command that uses this settings file. Commands find the usual file by themselves. */
@@ -77,17 +86,20 @@ function commandFor(command: string, file: string): string {
 function listRemainingSteps(
   setup: SavedSetup,
   clients: readonly ConfiguredClient[],
+  otherEntries: readonly OtherEntry[],
   newClientSteps: readonly string[] = [],
 ): readonly string[] {
   const steps: string[] = [];
-  const launch = commandLine(ownLaunch(), []);
   if (setup.needsTest) steps.push(`Not every connection is known to work. Test them with: ${commandFor('check', setup.file)}`);
   for (const { title, file, paths } of clients) {
-    if (paths === 'unfixed') steps.push(`${title}: make sure that its entry in ${file} runs ${launch}`);
+    if (paths === 'unfixed') steps.push(`${title}: check its entry in ${file}. ${adviseOnPaths()}`);
     else if (paths === 'renewed' || setup.change !== 'none') steps.push(`${title}: quit it and start it again.`);
   }
-  if (clients.length + newClientSteps.length === 0)
-    steps.push(`No client is configured yet. Add one with: ${commandFor('client-config CLIENT --write', setup.file)}`);
+  steps.push(...otherEntries.filter(({ isBroken }) => isBroken).map(({ description }) => description));
+  if (clients.length + newClientSteps.length === 0) {
+    const state = otherEntries.length === 0 ? 'No client is configured yet' : `No client uses ${setup.file} yet`;
+    steps.push(`${state}. Add one with: ${commandFor('client-config CLIENT --write', setup.file)}`);
+  }
   return [...new Set(steps), ...newClientSteps];
 }
 

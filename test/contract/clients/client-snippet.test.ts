@@ -86,6 +86,7 @@ describe('file locations', () => {
       '/home/a/.cache/lm-studio/mcp.json',
     ]);
     expect(client('windsurf').file(used)).toBe('/home/a/.config/devin/mcp_config.json');
+    expect(client('windsurf').file(packaged)).toBe('C:\\Users\\a\\AppData\\Roaming\\devin\\mcp_config.json');
     expect(client('gemini').file({ ...linux, env: { GEMINI_CLI_HOME: '/g' } })).toBe('/g/.gemini/settings.json');
   });
 
