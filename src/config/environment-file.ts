@@ -3,7 +3,7 @@ import type { Environment } from './variables.ts';
 
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
 /** Splits `NAME=value` or `export NAME=value`. Captures all that precedes the value, the name, and the rest of the line. */
-const ASSIGNMENT = /^(\s*(?:export\s+)?([^\s=#][^\s=]*)\s*=(?:\s*(?=[^\s#]))?)(.*)$/s;
+const ASSIGNMENT = /^(\s*(?!#)(?:export\s+)?([^\s=]+)\s*=(?:\s*(?=[^\s#]))?)(.*)$/s;
 /** Only our own variables are named in messages: any other word in the file could be a secret. */
 const OWN_VARIABLE = /^(?:PROXMOX|PBS)_[A-Z_]{1,40}\b/;
 const OPENING_QUOTE = /^["'`]/;

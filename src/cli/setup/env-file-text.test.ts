@@ -23,6 +23,7 @@ describe('setVariables', () => {
   });
 
   it.each([
+    ['PBS_URL=#a,https://b\n', { PBS_URL: 'https://c' }, 'PBS_URL=https://c #a,https://b\n'],
     ['A= # later\n', { A: '1' }, 'A=1 # later\n'],
     ['A="x # y" # z\n', { A: '1' }, 'A="1" # z\n'],
     ['A=1 # z\n', { A: 'x y' }, "A='x y' # z\n"],
