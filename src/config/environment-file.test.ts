@@ -14,6 +14,7 @@ test.each<[string, Record<string, string>]>([
   ['PROXMOX_CA_FILE="C:\\new\\ca.pem"', { PROXMOX_CA_FILE: 'C:\\new\\ca.pem' }],
   ['PROXMOX_URL=https://a:8006/#v1:0:18:::,https://b:8006/#v1:0 # both', { PROXMOX_URL: 'https://a:8006/,https://b:8006/' }],
   ['PROXMOX_URL=https://a #old,https://b', { PROXMOX_URL: 'https://a' }],
+  ['PROXMOX_URL= #https://a,https://b', { PROXMOX_URL: ',https://b' }],
   ['KEY="first\nsecond line"\nB=2', { KEY: '"first', B: '2' }],
 ])('%j is read as %j', (text, env) => {
   expect(parseEnvironmentFile(text).value?.env).toEqual(env);

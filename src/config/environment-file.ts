@@ -75,15 +75,20 @@ export function parseAssignment(line: string): Assignment | undefined {
   return { name, prefix, quote, value: rest.slice(1, closingIndex), suffix: rest.slice(closingIndex + 1) };
 }
 
-/**
- * Separates an unquoted value from its comment. `#` starts a comment, except in an address copied from the browser
- * (`…/#v1:0:18`), whose fragment belongs to neither.
- */
+/** Separates an unquoted value from what follows it. The fragment of a Proxmox address (`…/#v1:0:18`) belongs to neither. */
 function splitUnquoted(name: string, text: string): Pick<Assignment, 'value' | 'suffix'> {
-  const commentStart = name.endsWith('_URL') ? /(?:^|\s)#/ : '#';
-  const [written = ''] = text.split(commentStart, 1);
-  const [value = ''] = written.replace(FRAGMENT_BEFORE_NEXT_URL, '').split('#', 1);
-  return { value: value.trim(), suffix: text.slice(written.trimEnd().length) };
+  const [written = ''] = text.split(/\s#|#(?!v1:)/, 1);
+  return { value: unquotedValue(name, text.trimStart()), suffix: text.slice(written.trimEnd().length) };
+}
+
+/**
+ * Returns an unquoted value without its comment. `#` starts a comment, except in an address copied from the browser
+ * (`…/#v1:0:18`) that is followed by another address.
+ */
+function unquotedValue(name: string, rawValue: string): string {
+  const [beforeComment = ''] = rawValue.split(/\s#/, 1);
+  const text = name.endsWith('_URL') ? beforeComment.replace(FRAGMENT_BEFORE_NEXT_URL, '') : beforeComment;
+  return (text.split('#', 1)[0] ?? '').trim();
 }
 
 /** Finds the last line of another program's multi-line value, such as a key. Never skips a line that sets one of our variables. */

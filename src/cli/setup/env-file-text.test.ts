@@ -15,7 +15,6 @@ describe('setVariables', () => {
     '\texport  A = old\t# it\'s "mine"  \n',
     'A="old" # "x"\r\nB=1\n',
     "A='old';\n",
-    'A=old#pve1\n',
     'B=1\rA=old\rC=2\r',
     'A=old',
   ])('changes only the value in %j', (text) => {
@@ -24,6 +23,7 @@ describe('setVariables', () => {
 
   it.each([
     ['PBS_URL=#a,https://b\n', { PBS_URL: 'https://c' }, 'PBS_URL=https://c #a,https://b\n'],
+    ['PBS_URL=https://a#main server\n', { PBS_URL: 'https://c' }, 'PBS_URL=https://c #main server\n'],
     ['A= # later\n', { A: '1' }, 'A=1 # later\n'],
     ['A="x # y" # z\n', { A: '1' }, 'A="1" # z\n'],
     ['A=1 # z\n', { A: 'x y' }, "A='x y' # z\n"],

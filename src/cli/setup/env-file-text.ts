@@ -21,8 +21,8 @@ export function setVariables(text: string, values: Environment): string {
     const { name, prefix, quote, suffix } = assignment;
     const value = values[name];
     if (value === undefined || names.lastIndexOf(name) !== index) return extractComment(assignment);
-    // In `NAME=#comment`, the comment must not become part of the new value.
-    const space = assignment.value === '' && suffix.startsWith('#') ? ' ' : '';
+    // Without a space before it, a comment could become part of the new value.
+    const space = suffix.startsWith('#') ? ' ' : '';
     return prefix + quoteValue(value, quote) + space + suffix;
   });
   // A shell that reads the file passes on only what is exported, so new lines follow the existing ones.
