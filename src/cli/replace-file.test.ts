@@ -53,6 +53,7 @@ test.skipIf(process.platform === 'win32').each(['file', 'missing'])('a link to "
 test.skipIf(process.platform === 'win32').each([
   ['uid', 0o600, false],
   ['gid', 0o640, false],
+  ['gid', 0o604, false],
   ['gid', 0o600, true],
   ['gid', 0o644, true],
 ])("if the %s can't be kept, a file with mode %d is written: %s", async (id, mode, isWritten) => {
@@ -62,6 +63,7 @@ test.skipIf(process.platform === 'win32').each([
   onTestFinished(() => chown.mockRestore());
   const copy = join(folder, 'copy');
   const original = { path, stats: { ...fs.statSync(path), [id]: 4321, mode } };
-  const error = await createFile(copy, 'new', original, {}).catch(({ name }) => name);
-  expect([error, fs.existsSync(copy)]).toEqual([isWritten ? undefined : 'UnusableFile', isWritten]);
+  const error = await createFile(copy, 'new', original, {}).catch(({ why }) => why);
+  const refusal = expect.stringContaining(id === 'uid' ? 'its owner' : 'its group');
+  expect([error, fs.existsSync(copy)]).toEqual([isWritten ? undefined : refusal, isWritten]);
 });

@@ -116,18 +116,20 @@ export async function createFile(
   }
 }
 
-async function setOwnerAndMode(file: FileHandle, original: Original, mode: number): Promise<void> {
-  const { uid, gid } = original.stats;
+async function setOwnerAndMode(file: FileHandle, { path, stats }: Original, mode: number): Promise<void> {
+  const { uid, gid } = stats;
   const draftStats = await file.stat();
   try {
     if (draftStats.uid !== uid || draftStats.gid !== gid) await file.chown(uid, gid);
   } catch (thrown) {
     if (codeOf(thrown) !== 'EPERM') throw thrown;
-    // After `chown USER FILE`, the group is still root's, which that user can't set. Losing it is usually harmless.
-    if (draftStats.uid !== uid || dependsOnGroup(mode))
+    if (draftStats.uid !== uid)
+      throw new UnusableFile(path, `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`);
+    // After `chown USER FILE`, the group is still root's, which that user can't set. It can go if nobody's access changes.
+    if (dependsOnGroup(mode))
       throw new UnusableFile(
-        original.path,
-        `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`,
+        path,
+        `would lose its group (${gid}), so it was left as it is; give it one of your groups with chgrp`,
       );
   }
   if (draftStats.mode !== mode) await file.chmod(mode);

@@ -8,9 +8,11 @@ import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
+import { BACKUP_SERVER } from '../../config/products.ts';
 import { ownLaunch } from '../installation.ts';
 import { Cancelled } from './dialog.ts';
 import { runWizard } from './setup.ts';
+import { writeSettings } from './write-settings.ts';
 
 liftTimeLimits();
 
@@ -235,6 +237,14 @@ test.skipIf(process.platform === 'win32').each([
   chmodSync(join(home, FILE), mode);
   const { printed } = await visit(cluster({ pin: OLD_PIN }), { 'Is it the same?': true, 'Write it?': false });
   expect(printed.includes('lose access')).toBe(warns);
+});
+
+test.skipIf(process.platform === 'win32')('that warning is also given if only the mode changes', async () => {
+  save(FILE, `PBS_URL=${CLOSED_URL}\n`);
+  chmodSync(join(home, FILE), 0o640);
+  const warn = vi.fn();
+  await writeSettings({ warn, success: vi.fn() }, `~/${FILE}`, BACKUP_SERVER, { PBS_URL: CLOSED_URL });
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining('lose access'));
 });
 
 test('what a client saves during the question is kept', async () => {

@@ -69,6 +69,7 @@ export async function writeSettings(
   const newText = setVariables(oldText ?? NEW_FILE_HEADER, Object.fromEntries(changes));
   if (newText === oldText) {
     // The content is unchanged, but the file's permissions may still be too open.
+    warnIfShared(ui, path);
     await restrictToOwner(path);
     ui.success(`${path} already contains these settings.`);
     return true;
@@ -85,8 +86,7 @@ export async function writeSettings(
   ]);
   if (keptNames.length > 0 && !usesOnlySavedHosts(file, product, variables))
     ui.warn(`${keptNames.join(', ')} will now be used with a new address. Remove what was meant for the old one.`);
-  if (oldText !== undefined && isShared(path))
-    ui.warn("Everyone but the file's owner will lose access to it, including a report or service that runs as another user.");
+  if (oldText !== undefined) warnIfShared(ui, path);
   if (!(await ui.confirm('Write it?'))) return false;
   const backup = await backupAndWrite(path, newText, { mode: OWNER_ONLY_MODE, protect: restrictToOwner });
   const owner = isOwnFile(path) ? 'you' : 'its owner';
@@ -94,8 +94,9 @@ export async function writeSettings(
   return true;
 }
 
-function isShared(path: string): boolean {
-  return process.platform !== 'win32' && (statSync(path).mode & SHARED_READ_BITS) !== 0;
+function warnIfShared(ui: Dialog, path: string): void {
+  if (process.platform === 'win32' || (statSync(path).mode & SHARED_READ_BITS) === 0) return;
+  ui.warn("Everyone but the file's owner will lose access to it, including a report or service that runs as another user.");
 }
 
 function isOwnFile(path: string): boolean {
