@@ -76,7 +76,7 @@ export async function runClientConfig(id: string, flags: ClientConfigFlags): Pro
     process.stdout.write(`${link}\n`);
     return EXIT.ok;
   }
-  const destination = flags.file === undefined ? await chooseDestination(client, snippet, host) : client;
+  const destination = flags.file === undefined ? await chooseDestination(client, snippet, host, printLine) : client;
   if (flags.write === true || flags.dryRun === true)
     return writeClientFile(destination, clientSnippet(destination, options), destination.file(host), flags.dryRun === true);
   process.stdout.write(renderFile(client, snippet));
@@ -177,6 +177,7 @@ async function writeClientFile(
   }
   printLine(`${file} (${change.what})`);
   for (const line of change.lines) process.stdout.write(`${line}\n`);
+  if (change.warning !== undefined) printLine(change.warning);
   if (client.before !== undefined) printLine(`${client.before} If it is running now, quit it and repeat this command.`);
   if (dryRun) {
     printLine('Nothing was written.');

@@ -136,6 +136,12 @@ describe('JSON files', () => {
     expect(JSON.parse(text).mcpServers.proxmox.env).toEqual({ ...snippet.entry.env, ...kept, TZ: 'UTC' });
   });
 
+  it("keeps the earlier entry's backup server if only the cluster's variables are replaced", () => {
+    const env = { PBS_URL: 'https://old', PBS_TOKEN_SECRET: 'x' };
+    const { text } = merge('cursor', JSON.stringify({ mcpServers: { proxmox: { env } } }), { demo: false, secretBy: 'env' });
+    expect(JSON.parse(text).mcpServers.proxmox.env).toMatchObject(env);
+  });
+
   it('keeps the comments in a list', () => {
     expect(appendJsonc('{"a": [\n  1 // one, only\n]}', ['a'], 2)).toBe('{"a": [\n  1, // one, only\n  2\n]}');
   });

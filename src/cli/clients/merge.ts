@@ -9,7 +9,13 @@ import { setToml } from './toml-edit.ts';
 
 /** The new text of a client's file, or why it can't be changed. */
 export type Merged =
-  | { readonly ok: true; readonly text: string; readonly change: 'new file' | 'added' | 'replaced' | 'none' }
+  | {
+      readonly ok: true;
+      readonly text: string;
+      readonly change: 'new file' | 'added' | 'replaced' | 'none';
+      /** The names of the variables that a replaced entry loses. */
+      readonly removedVariables?: readonly string[];
+    }
   | { readonly ok: false; readonly why: string };
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -40,7 +46,8 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   const oldDocument = asRecord(parseFile(text));
   if (oldDocument === undefined) throw new TypeError('the file is not an object');
   const servers = asRecord(oldDocument[root]);
-  const entry = withUsersSettings(snippet.entry, asRecord(servers?.[name]) ?? {});
+  const earlierEntry = asRecord(servers?.[name]) ?? {};
+  const entry = withUsersSettings(snippet.entry, earlierEntry);
   // `inputs` is VS Code's list of the values that it prompts for.
   const existingInputs = asList(oldDocument['inputs']);
   const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
@@ -60,7 +67,12 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   };
   if (!parsesTo(parseFile, mergedText, expectedDocument))
     throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
-  return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced' };
+  const removedVariables = listVariables(earlierEntry).filter((variable) => !listVariables(entry).includes(variable));
+  return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced', removedVariables };
+}
+
+function listVariables(entry: Fields): readonly string[] {
+  return [...Object.keys(asRecord(entry['env']) ?? {}), ...asList(entry['env_vars']).filter((name) => typeof name === 'string')];
 }
 
 /** @throws SyntaxError */
@@ -88,10 +100,12 @@ function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields):
   return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
 }
 
-/** Lists the variables of both connections. The backup server's timeout stays for as long as the entry names such a server. */
+/** Lists the variables of the connections that the entry defines. A settings file or the demo defines both. */
 function listReplacedVariables(entry: ClientSnippet['entry']): readonly string[] {
-  const names = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
-  return listVariableNames(entry).includes('PBS_URL') ? names.filter((name) => name !== 'PBS_TIMEOUT') : names;
+  const newNames = listVariableNames(entry);
+  const allNames = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
+  if (newNames.includes('PBS_URL')) return allNames.filter((name) => name !== 'PBS_TIMEOUT');
+  return newNames.includes('PROXMOX_URL') ? CONNECTION_VARIABLES : allNames;
 }
 
 /** @throws SyntaxError with the line number; the parser's own message quotes the file, which may hold secrets */

@@ -1,4 +1,5 @@
 import { detectEncoding } from '../../config/decode-text.ts';
+import { cleanText } from '../../redact/plain-text.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { backupAndWrite, readIfExists } from './backup-and-write.ts';
 import type { ClientDefinition } from './clients.ts';
@@ -15,6 +16,8 @@ export type ClientChange =
       readonly what: 'new file' | 'added' | 'replaced';
       /** This server's section of the new file. The rest isn't shown, because it may contain other servers' secrets. */
       readonly lines: readonly string[];
+      /** Says which variables a replaced entry loses. */
+      readonly warning: string | undefined;
       /** Writes the change. If the file already existed, returns the path of its backup. */
       readonly write: () => Promise<string | undefined>;
     };
@@ -24,10 +27,14 @@ export async function planChange(client: ClientDefinition, snippet: ClientSnippe
   const merged = await readAndMerge(client, snippet, file);
   if (!merged.ok) return { kind: 'refused', why: merged.why };
   if (merged.change === 'none') return { kind: 'none' };
+  const removedNames = merged.removedVariables?.join(', ');
   return {
     kind: 'change',
     what: merged.change,
     lines: renderFile(client, snippet).trimEnd().split('\n'),
+    warning: removedNames
+      ? `This removes ${cleanText(removedNames)} from the entry. The file's backup keeps the old entry.`
+      : undefined,
     write: async () => {
       // Merge again, because a running client may have saved its own state in the file while the user was deciding.
       const latest = await readAndMerge(client, snippet, file);

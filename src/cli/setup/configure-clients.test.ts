@@ -32,7 +32,7 @@ async function takeDefaults(whileAsked?: () => void): Promise<string> {
     whileAsked?.();
     return true;
   };
-  await configureClients({ show, success: show, error: show, choose, confirm }, '~/lab.env');
+  await configureClients({ show, success: show, warn: show, error: show, choose, confirm }, '~/lab.env');
   return JSON.stringify(show.mock.calls);
 }
 
@@ -65,7 +65,8 @@ test('what the client saves during the question is kept', async () => {
 test('an entry of the same name that appears during the question is not replaced', async () => {
   const theirs = { mcpServers: { proxmox: { command: 'other' } } };
   save('.claude.json', {});
-  await expect(takeDefaults(() => save('.claude.json', theirs))).rejects.toMatchObject({ name: 'UnusableFile' });
+  vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  expect(await takeDefaults(() => save('.claude.json', theirs))).toContain('by hand');
   expect(read('.claude.json')).toEqual(theirs);
 });
 
@@ -74,4 +75,9 @@ test.each(['', 'work'])("VS Code gets the server in Copilot's file (COPILOT_HOME
   mkdirSync(join(home, folder || '.copilot'));
   expect(await takeDefaults()).toContain('mcp-config.json');
   expect(read(`${folder || '.copilot'}/mcp-config.json`)).toEqual(OURS);
+});
+
+test('the variables that a replaced entry loses are named', async () => {
+  save('.claude.json', { mcpServers: { proxmox: { env: { PBS_URL: 'https://old' } } } });
+  expect(await takeDefaults()).toContain('PBS_URL');
 });

@@ -6,6 +6,7 @@ import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
 import { findOnPath, ownLaunch } from '../installation.ts';
+import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
 
 /**
@@ -31,7 +32,7 @@ export async function configureClients(
   // The choice `none` matches no client, which ends the loop.
   for (let client = findClient(id); client !== undefined; client = findClient(id)) {
     const userWideClient = { ...client, ...client.userScope };
-    const destination = await chooseDestination(userWideClient, buildSnippet(client, envFile), host);
+    const destination = await chooseDestination(userWideClient, buildSnippet(client, envFile), host, ui.warn);
     const step = await configureClient(ui, destination, destination.file(host), envFile);
     if (step !== undefined) remainingSteps.set(client, `${client.title}: ${step}`);
     id = await ui.choose('Another one?', [...choices, { value: 'none', label: 'No, done' }], 'none');
@@ -87,8 +88,15 @@ async function configureClient(ui: Dialog, client: ClientDefinition, file: strin
     return client.after;
   }
   ui.show(`${file} (${change.what}):`, change.lines);
+  if (change.warning !== undefined) ui.warn(change.warning);
   if (!(await ui.confirm('Write it?'))) return undefined;
-  const backup = await change.write();
-  ui.success(`Written.${backup === undefined ? '' : ` Backup: ${backup}`}`);
-  return client.after;
+  try {
+    const backup = await change.write();
+    ui.success(`Written.${backup === undefined ? '' : ` Backup: ${backup}`}`);
+    return client.after;
+  } catch (thrown) {
+    if (!(thrown instanceof UnusableFile)) throw thrown;
+    ui.error(`${thrown.message}. You can add this by hand:`);
+    return printForManualEdit();
+  }
 }
