@@ -81,3 +81,9 @@ it.runIf(process.getuid?.() === 0).each([{}, { mode: 0o600 }])(
     for (const each of [path, backup]) expect(await stat(each)).toMatchObject({ uid: 1234, gid: 4321 });
   },
 );
+
+it.skipIf(process.platform === 'win32')('a new file gets the enforced mode', async () => {
+  const path = join(folder, 'x.env');
+  await backupAndWrite(path, 'new', { mode: 0o600 });
+  expect((await stat(path)).mode & 0o777).toBe(0o600);
+});

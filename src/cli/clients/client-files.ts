@@ -15,9 +15,12 @@ export interface ClientFile {
   readonly problem?: string;
 }
 
-export async function readClientFiles(): Promise<readonly ClientFile[]> {
+/** Reads each file only when the caller reaches it, because it may be a link to one that the caller has just changed. */
+export async function* readClientFiles(): AsyncGenerator<ClientFile> {
   const host = hostEnvironment();
-  return Promise.all(CLIENTS.flatMap((client) => findFiles(client, host).map((file) => readClientFile(client, file))));
+  for (const client of CLIENTS) {
+    for (const file of findFiles(client, host)) yield await readClientFile(client, file);
+  }
 }
 
 /** Returns each of the client's existing files once, even if several paths lead to it. */

@@ -74,7 +74,9 @@ test.each(['', 'work'])("VS Code gets the server in Copilot's file (COPILOT_HOME
   vi.stubEnv('COPILOT_HOME', folder && join(home, folder));
   mkdirSync(join(home, folder || '.copilot'));
   expect(await takeDefaults()).toContain('mcp-config.json');
-  expect(read(`${folder || '.copilot'}/mcp-config.json`)).toEqual(OURS);
+  const file = `${folder || '.copilot'}/mcp-config.json`;
+  expect(read(file)).toEqual(OURS);
+  if (process.platform !== 'win32') expect(statSync(join(home, file)).mode & 0o777).toBe(0o600);
 });
 
 test('the variables that a replaced entry loses are named', async () => {

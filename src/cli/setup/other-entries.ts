@@ -12,11 +12,12 @@ export interface OtherEntry {
 }
 
 export async function findOtherEntries(settingsFile: string): Promise<readonly OtherEntry[]> {
-  const clientFiles = await readClientFiles();
-  return clientFiles.flatMap((clientFile) => {
+  const otherEntries: OtherEntry[] = [];
+  for await (const clientFile of readClientFiles()) {
     const entries = clientFile.entries.filter((entry) => entry.settingsFile !== realPath(settingsFile));
-    return entries.map((entry) => describeEntry(clientFile, entry));
-  });
+    otherEntries.push(...entries.map((entry) => describeEntry(clientFile, entry)));
+  }
+  return otherEntries;
 }
 
 function describeEntry({ client, file }: ClientFile, entry: OwnEntry): OtherEntry {

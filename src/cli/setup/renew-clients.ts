@@ -20,7 +20,7 @@ export interface ConfiguredClient {
 /** Finds the clients that use this settings file, and offers to renew their paths of Node.js and the program. */
 export async function renewClients(ui: Dialog, settingsFile: string): Promise<readonly ConfiguredClient[]> {
   const configuredClients: ConfiguredClient[] = [];
-  for (const clientFile of await readClientFiles()) {
+  for await (const clientFile of readClientFiles()) {
     const { client, file } = clientFile;
     const paths = await renewFile(ui, clientFile, settingsFile).catch((thrown: unknown) =>
       reportProblem(ui, describeFileProblem(file, thrown)),

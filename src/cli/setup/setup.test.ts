@@ -1,6 +1,6 @@
 /** Setup on a second visit. */
 
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
@@ -204,6 +204,20 @@ test('an entry with other settings and working paths is named, but needs no repa
   save('.cursor/mcp.json', JSON.stringify({ mcpServers: serverList({ ...CURRENT, script }, ['--demo']) }));
   const { steps, printed } = await visit(UNTESTED);
   expect([printed, steps.join()].map((text) => text.includes('"lab"'))).toEqual([true, false]);
+});
+
+test.skipIf(process.platform === 'win32')('a file that two clients share through a link is renewed once', async () => {
+  save('.cursor/mcp.json', JSON.stringify({ mcpServers: serverList(OLD) }));
+  symlinkSync('.cursor/mcp.json', join(home, '.mcp.json'));
+  const confirm = vi.fn(() => true);
+  await visit(UNTESTED, { 'Update them?': confirm });
+  expect(confirm).toHaveBeenCalledOnce();
+});
+
+test('an entry that forwards its own connection and has lost its command is left to do', async () => {
+  const command = join(home, 'gone', 'mcp-proxmox');
+  save('.codex/config.toml', `[mcp_servers.lab]\ncommand = '${command}'\nenv_vars = ["PROXMOX_URL"]\n`);
+  expect((await visit(UNTESTED)).steps.join()).toContain(command);
 });
 
 test("a folder of profiles that can't be listed doesn't stop setup", async () => {
