@@ -4,7 +4,7 @@
 # HTTP also needs flags, a published port, and a file that lists the allowed callers (docs/http.md):
 #   docker run --rm -p 127.0.0.1:8765:8765 --env-file proxmox.env -v /etc/mcp-proxmox:/etc/mcp-proxmox:ro \
 #     mcp-proxmox serve --http 0.0.0.0:8765 --auth-file /etc/mcp-proxmox/callers.json \
-#     --allowed-host localhost
+#     --allowed-host 127.0.0.1 --allowed-host localhost
 # Docker's own --env-file reads plain NAME=value lines: no quotes.
 
 FROM node:24-alpine AS build
