@@ -48,6 +48,15 @@ it('the report compares with the page that it last wrote to the state folder', (
   expect(pages).toEqual(['%S/mcp-proxmox/proxmox.html', '%S/mcp-proxmox/proxmox.html']);
 });
 
+it("the manual's test reaches the report, and keeps the flags of a drop-in", () => {
+  const manual = readFileSync('docs/service.md', 'utf8');
+  const [, testVariable, file] = /^echo (\w+)=--test > (\S+)$/m.exec(manual) ?? [];
+  const [, flagsVariable] = /Environment=(\w+)=--json/.exec(manual) ?? [];
+  expect(report['EnvironmentFile']).toEqual([`-${file}`]);
+  expect(testVariable).not.toBe(flagsVariable);
+  expect(report['ExecStart']?.[0]?.match(/(?<= \$)\w+/g)).toEqual([flagsVariable, testVariable]);
+});
+
 it('the timer runs daily, and makes up for a missed run', () => {
   const timer = readUnit('mcp-proxmox-report.timer');
   expect(timer).toMatchObject({ OnCalendar: ['06:00'], Persistent: ['true'], WantedBy: ['timers.target'] });
