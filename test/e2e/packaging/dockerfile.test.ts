@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
-import { load, VALID_ENV } from '../../support/settings.ts';
 import { authFile, bearer, openHttp, post } from '../../support/http.ts';
+import { load, VALID_ENV } from '../../support/settings.ts';
 
 it("the Dockerfile's HTTP example answers at the address that it publishes, and refuses other names", async () => {
   const allowedHost = readFileSync('Dockerfile', 'utf8').match(/(?<=--allowed-host )\S+/g) ?? [];
