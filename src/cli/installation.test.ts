@@ -1,9 +1,17 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { ANYWHERE } from '../util/words/own-command.ts';
-import { commandLine, type Installation, invocationOf, isVersionedPath, lastingNodePath } from './installation.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { unblockCommand } from '../api/workers/unblocking.ts';
+import { ANYWHERE, setInvocation } from '../util/words/own-command.ts';
+import {
+  commandLine,
+  type Installation,
+  invocationOf,
+  isVersionedPath,
+  lastingNodePath,
+  thisInstallation,
+} from './installation.ts';
 
 const onPath = (...names: string[]) => ({ runs: (name: string) => names.includes(name) });
 const CLONE: Installation = {
@@ -52,6 +60,23 @@ it.skipIf(process.platform === 'win32').each([
   [['accept', 'B13', '--', '--demo'], []],
 ])('a run with %j passes on %j', (argv, flags) => {
   expect(invocationOf(CLONE, argv).settingsFlags).toEqual(flags);
+});
+
+it.each<[string, string[], Partial<Installation>, string]>([
+  ['/var/lib/mcp-proxmox', ['report'], {}, 'env STATE_DIRECTORY=/var/lib/mcp-proxmox mcp-proxmox'],
+  ['/my state', ['unblock'], {}, "env STATE_DIRECTORY='/my state' mcp-proxmox"],
+  ['', ['report'], {}, 'mcp-proxmox'],
+  ['/state', ['serve', '--http'], {}, 'mcp-proxmox'],
+  ['/state', [], { isContainer: true, script: '/app/mcp-proxmox.mjs' }, 'docker run -it --rm OPTIONS mcp-proxmox'],
+  ['C:/state', [], { platform: 'win32', script: 'C:/my code.mjs' }, 'node "C:/my code.mjs"'],
+])('words the unblock command for STATE_DIRECTORY=%s and %j', (folder, argv, differences, start) => {
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    setInvocation(ANYWHERE);
+  });
+  vi.stubEnv('STATE_DIRECTORY', folder);
+  setInvocation(invocationOf({ ...thisInstallation(), ...CLONE, ...onPath('mcp-proxmox'), ...differences }, argv));
+  expect(unblockCommand('pve1')).toBe(`${start} unblock pve1`);
 });
 
 it.each([['--http'], ['--http=8765'], ['--http', '--demo']])('serve %s shows nothing of this machine', (...flags) => {

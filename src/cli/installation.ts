@@ -21,12 +21,19 @@ export interface Installation {
   /** The real path of this program's main file. */
   readonly script: string;
   readonly isContainer: boolean;
+  /** The value of `STATE_DIRECTORY`, which systemd sets for a unit. */
+  readonly stateDirectory?: string | undefined;
   /** Whether typing this name in a shell runs this file. */
   readonly runs: (name: string, file: string) => boolean;
 }
 
 /** Where the Dockerfile puts the program. */
 const SCRIPT_IN_IMAGE = '/app/mcp-proxmox.mjs';
+
+/** Maps the copy of the settings that systemd gives our report's unit to its original. The copy is gone once the run ends. */
+const ORIGINAL_FILES: ReadonlyMap<string, string> = new Map([
+  ['/run/credentials/mcp-proxmox-report.service/proxmox.env', '/etc/mcp-proxmox/proxmox.env'],
+]);
 
 /** Folders that last only as long as one shell or one npm command. */
 const SHORT_LIVED_FOLDER = /fnm_multishells|[\\/]node_modules[\\/]/;
@@ -38,6 +45,7 @@ export function thisInstallation(): Installation {
     node: process.versions['electron'] === undefined ? process.execPath : undefined,
     script: ownScript(),
     isContainer: existsSync('/.dockerenv') || existsSync('/run/.containerenv'),
+    stateDirectory: process.env['STATE_DIRECTORY'],
     runs: (name, file) => isSameFile(findOnPath(name, process.env['PATH'] ?? '').at(0), file),
   };
 }
@@ -55,11 +63,12 @@ export function invocationOf(installation: Installation, argv: readonly string[]
   if (values['http'] !== undefined) return { ...ANYWHERE, isRemote: true };
   const files = Object.entries({ '--settings': values.settings ?? values['env-file'], '--config': values.config });
   const fileFlags = files.flatMap(([flag, path]) =>
-    typeof path === 'string' ? [flag, formatPathForShell(installation, path)] : [],
+    typeof path === 'string' ? [flag, formatPathForShell(installation, ORIGINAL_FILES.get(path) ?? path)] : [],
   );
   return {
     program: formatProgramCommand(installation),
     settingsFlags: values['demo'] === undefined ? fileFlags : ['--demo'],
+    statePrefix: formatStatePrefix(installation),
     platform: installation.platform,
   };
 }
@@ -79,6 +88,15 @@ function formatProgramCommand(installation: Installation): string {
   if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
   const runtime = node === undefined || runs('node', node) ? 'node' : formatPathForShell(installation, node);
   return `${runtime} ${formatPathForShell(installation, script)}`;
+}
+
+/** Returns the words that pass this run's `STATE_DIRECTORY` to a command, because the user's shell doesn't have a unit's. */
+function formatStatePrefix(installation: Installation): readonly string[] {
+  const { platform, stateDirectory } = installation;
+  if (!stateDirectory) return [];
+  // Windows has no `env`, and the image gets its variables from Docker's options.
+  if (platform === 'win32' || isOwnDockerImage(installation)) return [];
+  return ['env', `STATE_DIRECTORY=${shellWord(stateDirectory)}`];
 }
 
 /** Returns a quoted path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */

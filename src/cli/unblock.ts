@@ -32,7 +32,8 @@ export function runUnblock(name: string | undefined): ExitCode {
 export function unblock(folder: string, name: string | undefined, clock: Clock): { code: ExitCode; lines: readonly string[] } {
   const lostRequests = withFolderErrors(folder, () => readLostRequests(folder, clock));
   if (lostRequests.length === 0) {
-    const hint = 'If mcp-proxmox runs as another user or as a service, set STATE_DIRECTORY to its state folder.';
+    const hint =
+      'If mcp-proxmox runs as another user or as a service, set STATE_DIRECTORY to its state folder, such as /var/lib/mcp-proxmox.';
     return { code: EXIT.ok, lines: [`Nothing is blocked: ${folder} records no lost request.`, hint] };
   }
   const requestsByServer = groupBy(lostRequests, (request) => uniqueServerName(request, lostRequests));

@@ -2,7 +2,7 @@
  * Words the advice for lifting a block. After a request has hung, further ones to that server are held back (see
  * limiter.ts). The administrator runs the `unblock` command to say that nothing hangs any more.
  */
-import { ownCommand, ownWord } from '../../util/words/own-command.ts';
+import { ownWord, stateCommand } from '../../util/words/own-command.ts';
 import { textOf } from '../lenient.ts';
 import type { RecordedRequest, RequestFiles } from './request-files.ts';
 
@@ -13,7 +13,7 @@ export function blockedName({ name, detail }: RecordedRequest): string {
 }
 
 export function unblockCommand(name: string): string {
-  return ownCommand(`unblock ${ownWord(name)}`);
+  return stateCommand(`unblock ${ownWord(name)}`);
 }
 
 /**

@@ -6,13 +6,15 @@ export interface Invocation {
   readonly program: string;
   /** The flags that chose this run's settings, already quoted. */
   readonly settingsFlags: readonly string[];
+  /** The words before the program that choose this run's state folder, already quoted. */
+  readonly statePrefix: readonly string[];
   readonly platform: string;
   /** True if the callers connect over HTTP, and so can't change this machine's settings. */
   readonly isRemote?: boolean;
 }
 
 /** Reveals nothing about this machine. It is what remote callers, generated docs and tests see. */
-export const ANYWHERE: Invocation = { program: 'mcp-proxmox', settingsFlags: [], platform: 'linux' };
+export const ANYWHERE: Invocation = { program: 'mcp-proxmox', settingsFlags: [], statePrefix: [], platform: 'linux' };
 
 let invocation = ANYWHERE;
 
@@ -36,6 +38,11 @@ export function ownCommand(rest: string): string {
 /** Like `ownCommand`, for a command that must reach the same cluster as this run. */
 export function clusterCommand(rest: string): string {
   return [ownCommand(rest), ...invocation.settingsFlags].join(' ');
+}
+
+/** Like `ownCommand`, for a command that must use the same state folder as this run. */
+export function stateCommand(rest: string): string {
+  return [...invocation.statePrefix, ownCommand(rest)].join(' ');
 }
 
 /** Quotes a value for the user's own shell, if it needs that. */

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { invocationOf, thisInstallation } from '../../../src/cli/installation.ts';
 
 /** Returns each key's values, in the order of the file. */
 function readUnit(name: string): Record<string, string[]> {
@@ -55,6 +56,18 @@ it("the manual's test reaches the report, and keeps the flags of a drop-in", () 
   expect(report['EnvironmentFile']).toEqual([`-${file}`]);
   expect(testVariable).not.toBe(flagsVariable);
   expect(report['ExecStart']?.[0]?.match(/(?<= \$)\w+/g)).toEqual([flagsVariable, testVariable]);
+});
+
+it.skipIf(process.platform === 'win32')("the report's commands name the settings file, not systemd's short-lived copy", () => {
+  const [name, original] = report['LoadCredential']?.[0]?.split(':') ?? [];
+  const argv = ['report', '--settings', `/run/credentials/mcp-proxmox-report.service/${name}`];
+  expect(invocationOf(thisInstallation(), argv).settingsFlags).toEqual(['--settings', original]);
+});
+
+it('the report sends with the private curl file, and ends if it is stuck', () => {
+  expect(report['LoadCredential']).toContain('curl:/etc/mcp-proxmox/mcp-proxmox.curl');
+  expect(report['Environment']).toContainEqual(expect.stringMatching(/^'SEND=curl -fsS -K %d\/curl /));
+  expect(report).toMatchObject({ ExecStart: [expect.stringMatching(/ --send \$\{SEND\}/)], TimeoutStartSec: ['2h'] });
 });
 
 it('the timer runs daily, and makes up for a missed run', () => {
