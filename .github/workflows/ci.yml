@@ -48,7 +48,7 @@ jobs:
           cache: npm
       - run: npm ci --no-audit --no-fund
       - run: npm run mcpb
-      - run: systemd-analyze verify packaging/systemd/mcp-proxmox.service
+      - run: systemd-analyze verify packaging/systemd/*
       - run: docker build --tag mcp-proxmox .
       - name: The image answers
         run: |

@@ -12,7 +12,9 @@ const windows = process.platform === 'win32';
 const npm = (args: readonly string[], cwd: string) => run('npm', [...args], { cwd, shell: windows });
 
 /** Paths to whichever supported Node versions are installed. CI installs them all with `npm ci --prefix dev/nodes`. */
-const NODES = ['20', '22', '24', '26'].map((line) => join('dev/nodes/node_modules', `node-${line}`, 'bin/node')).filter(existsSync);
+const NODES = ['20', '22', '24', '26']
+  .map((line) => join('dev/nodes/node_modules', `node-${line}`, 'bin/node'))
+  .filter(existsSync);
 
 let folder: string;
 let files: readonly string[];

@@ -50,7 +50,9 @@ const Server = z.strictObject({
 });
 
 it('a release gets a valid registry entry named after its repository', () => {
-  const printed = execFileSync(process.execPath, ['dev/build/server-json.mjs', 'Some-Owner/a-name', 'LICENSE'], { encoding: 'utf8' });
+  const printed = execFileSync(process.execPath, ['dev/build/server-json.mjs', 'Some-Owner/a-name', 'LICENSE'], {
+    encoding: 'utf8',
+  });
   const { name, packages } = Server.parse(JSON.parse(printed));
   expect(name).toBe('io.github.Some-Owner/a-name');
   const [{ environmentVariables: variables }] = packages;

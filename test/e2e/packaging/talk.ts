@@ -1,7 +1,7 @@
 import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
-import { onlineNodesIn } from '../../support/read-answer.ts';
 import manifest from '../../../package.json' with { type: 'json' };
+import { onlineNodesIn } from '../../support/read-answer.ts';
 
 /** Starts a server as a client would, and asks it which nodes are online. */
 export async function talkTo(command: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<string[]> {
