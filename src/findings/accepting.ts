@@ -115,15 +115,38 @@ export function applyEntries(
     const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
     lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
   }
+  for (const result of findings.filter((candidate) => !acceptedBy.has(candidate))) {
+    const entry = findEntryForSummary(result, entries, objects, now);
+    if (entry !== undefined) acceptedBy.set(result, entry);
+  }
+  const usedEntries = new Set(acceptedBy.values());
   return {
     open: findings.filter((result) => !acceptedBy.has(result)),
     accepted: findings.flatMap((result) => {
       const entry = acceptedBy.get(result);
       return entry === undefined ? [] : [{ ...result, entry, reason: entry.reason }];
     }),
-    lapsed,
+    lapsed: lapsed.filter(({ entry, lapse }) => lapse !== 'unmatched' || !usedEntries.has(entry)),
     covered,
   };
+}
+
+/** Finds an entry that accepts a failure which this finding sums up. Neither that failure nor its cause need be there today. */
+function findEntryForSummary(
+  { check, finding, severity }: CheckFinding,
+  entries: readonly Acceptance[],
+  objects: ClusterObjects,
+  now: number,
+): Acceptance | undefined {
+  if (check.sumsUp === undefined) return undefined;
+  const otherCheck = { ...check, id: check.sumsUp };
+  const failures = (finding.summedUp ?? []).map((failure) => ({
+    check: otherCheck,
+    finding: { ...finding, ...failure },
+    severity,
+  }));
+  const failuresFor = createMatcher(failures, objects);
+  return entries.find((entry) => failuresFor(entry).some((failure) => lapseOf(entry, failure, objects, now) === undefined));
 }
 
 type EntryTarget = Pick<Acceptance, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;

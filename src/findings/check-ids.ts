@@ -63,6 +63,7 @@ export type CheckId =
   | 'PVE-B14'
   | 'PVE-B15'
   | 'PVE-B16'
+  | 'PVE-B17'
   | 'PVE-C01'
   | 'PVE-C02'
   | 'PVE-C03'

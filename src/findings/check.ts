@@ -79,6 +79,13 @@ export interface CheckInfo extends Advice {
    */
   readonly isTransient?: true;
   /**
+   * Set if its faults end by themselves, as those of jobs, replication, space, memory, load and heat do. A report holds such a
+   * warning open once it has returned. A fault that waits for a person, such as a crashed VM, is news every time.
+   */
+  readonly comesAndGoes?: true;
+  /** The check whose repeated findings this one sums up. Accepting those accepts it, and a report ends both in one message. */
+  readonly sumsUp?: CheckId;
+  /**
    * Set for a state that often ends within minutes, as during a reboot. A report checks again before it announces the
    * finding.
    */

@@ -181,6 +181,8 @@ export interface Finding extends Advice {
   readonly formerFault?: string | undefined;
   /** Another check that may have reported this problem before, so that a report treats the two findings as one. */
   readonly formerCheck?: CheckId | undefined;
+  /** If its check `sumsUp` another: the findings that the other check may have made of the same failures. */
+  readonly summedUp?: readonly Pick<Finding, 'on' | 'fault'>[] | undefined;
   /** A display name for the fault, if `fault` holds a generated id, a time or an internal term. */
   readonly faultTitle?: string | undefined;
   /** A more specific title than the check's, which people see instead. It neither quotes a log nor names the object. */

@@ -64,6 +64,7 @@ export const backupChecks: readonly ServerCheck[] = [
     hasSeveralFaults: true,
     isTransient: true,
     stake: 'copy',
+    comesAndGoes: true,
     what: 'Last backup did not finish',
     headline: 'The last backup of <label> did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",

@@ -54,6 +54,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     severity: 'critical',
     gauge: 'space',
     stake: 'copy',
+    comesAndGoes: true,
     what: 'Datastore filling up',
     headline: 'Datastore <name> is filling up',
     why: 'once it is full, backups fail, and so does the garbage collection that would free space',

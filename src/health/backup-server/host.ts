@@ -36,6 +36,7 @@ export const hostChecks: readonly ServerCheck[] = [
     id: 'PBS-H02',
     severity: 'critical',
     stake: 'service',
+    comesAndGoes: true,
     what: "Backup server's root file system is filling up",
     headline: 'The root file system of backup server <label> is filling up',
     why: "once it is full, tasks can't write their logs and jobs don't start",

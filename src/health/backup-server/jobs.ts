@@ -60,6 +60,7 @@ export const jobChecks: readonly ServerCheck[] = [
     hasSeveralFaults: true,
     isTransient: true,
     stake: 'copy',
+    comesAndGoes: true,
     what: 'Backup server job failed or warned',
     why: 'its backups were not all verified, copied, pruned or collected',
     remark: 'read its log, remove the cause, and run the job again',
@@ -101,6 +102,7 @@ export const jobChecks: readonly ServerCheck[] = [
     hasSeveralFaults: true,
     isTransient: true,
     stake: 'redundancy',
+    comesAndGoes: true,
     what: 'Copy is behind although its sync job reports no error',
     why: 'backups that are older than its schedule allows have not arrived',
     remark:

@@ -83,6 +83,7 @@ export const backupCopyChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
+    comesAndGoes: true,
     what: 'Synced copy lacks recent backups',
     why: "if the first datastore is lost, so are the guests' recent backups",
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",

@@ -18,6 +18,7 @@ export const backupErrorsCheck = defineCheck({
   severity: 'warning',
   hasSeveralFaults: true,
   isTransient: true,
+  comesAndGoes: true,
   what: 'Last backup logged errors',
   why: "whatever the task's result, the guest may hang or its backup may be inconsistent",
   remark: "read the errors in the backup's log, make sure that the guest still responds, and back it up again",

@@ -14,6 +14,7 @@ import { unavailableTargetCheck } from './backup-targets.ts';
 import { failingJobCheck } from './failing-jobs.ts';
 import { coverageByVmid, OPTIONAL_COVERAGE_FACTS, onJob } from './judged-backups.ts';
 import { lostCopiesInUse } from './left-jobs.ts';
+import { oftenFailingJobCheck } from './often-failing-jobs.ts';
 
 /** The health checks that cover backup jobs. */
 export const backupJobChecks: readonly Check[] = [
@@ -150,6 +151,7 @@ export const backupJobChecks: readonly Check[] = [
         })),
   }),
   failingJobCheck,
+  oftenFailingJobCheck,
 ];
 
 /** Whether a guest misses a backup because the job's node is offline or doesn't exist. */

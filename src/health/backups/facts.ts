@@ -4,8 +4,9 @@
  */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { findRecentFailures } from '../../models/backups/history/frequent-failures.ts';
 import type { BackupHistory } from '../../models/backups/history/history.ts';
-import { type FailedRuns, findFailingJobs, findWorkingJobIds } from '../../models/backups/history/job-results.ts';
+import { findFailingJobs, findWorkingJobIds } from '../../models/backups/history/job-results.ts';
 import { searchLastJobRun } from '../../models/backups/history/logs-for-jobs.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { ClusterBackups } from '../../models/backups/read-coverage.ts';
@@ -65,7 +66,9 @@ export const backupHistory = onlineOnly(
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: { dependsOn: [backupHistory], ...LIST_FACT_OPTIONS, read: readFailedRuns },
+  failedRuns: { dependsOn: [backupHistory], ...LIST_FACT_OPTIONS, read: createJobResultReader(findFailingJobs) },
+  /** Backup jobs with a failure among their last runs. */
+  recentFailures: { dependsOn: [backupHistory], ...LIST_FACT_OPTIONS, read: createJobResultReader(findRecentFailures) },
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while all the jobs' storages are available. */
   workingJobs: sysAuditFact('last runs of backup jobs', { requestsPerCluster: 0 }, readWorkingJobs, {
     dependsOn: [jobs],
@@ -152,10 +155,12 @@ function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {
   return readBackupHistory(context.call, context.base.inventory, { guests, nodes, vmid: context.vmid });
 }
 
-async function readFailedRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
-  const [jobsFact, { data, factGaps }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
-  const failed = jobsFact.data && data && findFailingJobs(data);
-  return { data: failed, factGaps: [...jobsFact.factGaps, ...factGaps] };
+/** Returns the reader of a fact that follows from the jobs and the history of their runs. */
+function createJobResultReader<T>(find: (history: BackupHistory) => T): (context: ReadContext) => Promise<Fact<T>> {
+  return async ({ once }) => {
+    const [jobsFact, { data, factGaps }] = await Promise.all([once(jobs.read), once(backupHistory.read)]);
+    return { data: jobsFact.data && data && find(data), factGaps: [...jobsFact.factGaps, ...factGaps] };
+  };
 }
 
 async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext): Promise<Reading<ReadonlySet<string>>> {

@@ -46,6 +46,7 @@ export const failingJobCheck = defineCheck({
   severity: 'critical',
   hasSeveralFaults: true,
   isTransient: true,
+  comesAndGoes: true,
   what: 'Backup job failing',
   headline: 'Backup job <label> is failing',
   why: 'its guests may get no new backups, and a job that always fails hides new failures',

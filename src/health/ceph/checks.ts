@@ -200,6 +200,7 @@ export const cephChecks: readonly Check[] = [
     id: 'PVE-E07',
     area: 'ceph',
     severity: 'critical',
+    comesAndGoes: true,
     what: 'Ceph filling up',
     headline: '<label> is filling up',
     why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',

@@ -111,6 +111,7 @@ export const diskChecks: readonly Check[] = [
     area: 'disks',
     severity: 'warning',
     isTransient: true,
+    comesAndGoes: true,
     what: 'Disk too hot',
     headline: 'Disk <name> on <node> is too hot',
     why: 'it reports a temperature outside its limits, at which it slows down and ages faster',

@@ -59,6 +59,7 @@ export const zfsChecks: readonly Check[] = [
     id: 'PVE-D04',
     area: 'disks',
     severity: 'critical',
+    comesAndGoes: true,
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",

@@ -136,6 +136,7 @@ export const guestChecks: readonly Check[] = [
     isTransient: true,
     gauge: 'memory',
     recheckBeforeAlert: true,
+    comesAndGoes: true,
     what: 'Guest near its memory limit',
     headline: 'Guest <label> is near its memory limit',
     why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",

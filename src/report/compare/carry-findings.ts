@@ -8,6 +8,7 @@ import { DAY } from '../../util/time/durations.ts';
 import type { CarriedFinding, CurrentRun } from '../runs.ts';
 import type { StatusLookup } from './finding-status.ts';
 import { isOpenCritical, isWorse, type PairedRuns } from './paired-runs.ts';
+import { selectHeldOpen } from './recurring.ts';
 
 /** How long a finding that can't be checked is remembered, in seconds. */
 const MAX_CARRIED_AGE_S = 30 * DAY;
@@ -17,7 +18,7 @@ const MAX_CARRIED = 10_000;
 export function selectFindingsToCarry(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
   const expiring = [...selectNotChecked(runs, statusOf), ...selectLikelyToReturn(runs, statusOf)];
   const unexpired = expiring.filter((old) => isWorthCarrying(old, runs.now));
-  const carried = [...new Set([...unexpired, ...selectMilderByTaskLogs(runs, statusOf)])];
+  const carried = [...new Set([...unexpired, ...selectMilderByTaskLogs(runs, statusOf), ...selectHeldOpen(runs, statusOf)])];
   return carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED);
 }
 

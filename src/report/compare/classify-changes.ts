@@ -6,7 +6,7 @@
 import { type CurrentFinding, type SavedEntry, UNREAD_CHECK } from '../../findings/health-run.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { CarriedFinding } from '../runs.ts';
-import { isAwayLongerThanUsual, isKnownAbsence } from './absences.ts';
+import { isKnownAbsence } from './absences.ts';
 import type { StatusLookup } from './finding-status.ts';
 import { unreadKey } from './lasting-gaps.ts';
 import { announcedSeverity, isEvent, isWorse, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
@@ -39,6 +39,8 @@ export interface FindingChange {
   readonly finding: CurrentFinding;
   /** The earlier severity, if it was another. */
   readonly was?: Severity | undefined;
+  /** True for the return of a warning that is held open from now on. */
+  readonly isRecurring?: boolean | undefined;
 }
 
 /** The two runs, with what is worked out once for all their findings. */
@@ -103,7 +105,7 @@ function classifyPair(old: CarriedFinding, finding: CurrentFinding, context: Con
 /** Classifies a finding that both runs have, and that is open today. */
 function classifyOpenPair(old: CarriedFinding, finding: CurrentFinding, context: Context): ChangeKind | undefined {
   if (isWorse(finding, old)) return context.isSameRelease ? 'worse' : 'regraded';
-  if (old.accepted === true || hasRecurred(old, finding) || isAwayLongerThanUsual(finding, context.before)) return 'new';
+  if (old.accepted === true || hasRecurred(old, finding)) return 'new';
   return isMilder(finding, old) ? classifyMilder(old, context) : NO_CHANGE;
 }
 
@@ -132,13 +134,14 @@ function isAcceptedByNewEntry({ acceptedBy = '' }: CurrentFinding, { newEntryKey
   return newEntryKeys.has(acceptedBy);
 }
 
-/** Drops `better` for the findings that can't be fully checked, because they may only have lost some of their evidence. */
+/** Drops `better` for the findings that come and go, and for those that may only have lost some of their evidence. */
 export function withoutUnprovenImprovements(
   changes: readonly FindingChange[],
   { kept }: PairedRuns,
   statusOf: StatusLookup,
 ): readonly FindingChange[] {
-  const unprovenPairs = kept.filter(([old, finding]) => isMilder(finding, old) && statusOf(old).state === 'not checked');
+  const isUnproven = (old: CarriedFinding): boolean => statusOf(old).state === 'not checked' || statusOf(old).why === 'recurring';
+  const unprovenPairs = kept.filter(([old, finding]) => isMilder(finding, old) && isUnproven(old));
   const unproven = new Set(unprovenPairs.map(([, finding]) => finding));
   return changes.filter(({ kind, finding }) => kind !== 'better' || !unproven.has(finding));
 }

@@ -25,6 +25,7 @@ export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
   readonly now: CurrentRun;
   readonly isSameRelease: boolean;
   readonly checkById: ReadonlyMap<string, CheckInfo>;
+  readonly keyOf: KeyOf;
   readonly visibleBefore: Visibility;
   /** The findings that the earlier run found, and those that it carried over from runs before it. */
   readonly earlier: readonly CarriedFinding[];
@@ -41,7 +42,7 @@ export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: 
   const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
   const pairing = pairFindings(earlier, now.findings, earlierReleaseOf(before, now), keyOf);
   const isSameRelease = before.release === now.release;
-  return { ...pairing, before, now, isSameRelease, checkById, nodeOf, visibleBefore, earlier, carriedBefore };
+  return { ...pairing, before, now, isSameRelease, checkById, keyOf, nodeOf, visibleBefore, earlier, carriedBefore };
 }
 
 /**

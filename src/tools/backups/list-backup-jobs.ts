@@ -5,6 +5,7 @@ import { attemptReading, type Gaps, gather, hiddenAs, mergeGaps, type Reading, w
 import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-targets.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
+import { describeRecentFailures } from '../../models/backups/history/frequent-failures.ts';
 import { isOftenAway, readAbsences } from '../../models/metrics/read-absences.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
@@ -21,7 +22,13 @@ import { suggestCall } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
-import { describeFailures, describeUnproven, type JobResults, readJobResults } from './read-job-results.ts';
+import {
+  describeFailures,
+  describeFrequentFailures,
+  describeUnproven,
+  type JobResults,
+  readJobResults,
+} from './read-job-results.ts';
 
 const MAX_NAMED_GUESTS = 30;
 
@@ -42,6 +49,7 @@ const output = {
     options: list('its other settings'),
     last_run: time(),
     last_result: text('ok, warning, failed, unknown or no recent run'),
+    recent_failures: list(),
   }),
   uncovered: record({ count: int('guests not in any enabled job, not counting templates'), guests: text(), templates: text() }),
 };
@@ -108,7 +116,8 @@ function buildAnswer(
   nowMs: number,
 ): Answer<typeof output> {
   const { inventory, guestGaps, jobs, notifications, definitions = [] } = settings.data;
-  const { byJob, failures } = results.data;
+  const { byJob, failures, recentFailures } = results.data;
+  const failedTask = failures[0]?.last ?? recentFailures.find(({ failsOften }) => failsOften)?.failedRuns[0].task;
   const { uncovered, templates, missing: unknownVmidsByJob } = jobCoverage(jobs, inventory.guests);
   const jobSelectionGaps = selectionGaps(jobs, inventory.guests);
   const enabled = jobs.filter((job) => job.enabled);
@@ -120,6 +129,7 @@ function buildAnswer(
         describeFailures(failures),
         ...misconfigured,
         ...outages.data,
+        describeFrequentFailures(results.data),
         withoutJobText(uncovered, total, guestGaps, jobSelectionGaps),
         ...describeUnproven(jobs, results.data),
       ],
@@ -133,6 +143,7 @@ function buildAnswer(
           retention: retentionOf(job, definitions),
           notified_on_failure: recipientsOf(job, notifications),
           ...byJob.get(job.id),
+          recent_failures: nonEmpty(recentFailures.filter((entry) => entry.job.id === job.id).map(describeRecentFailures)),
         })),
         key: (row) => [row.id ?? ''],
       },
@@ -146,7 +157,7 @@ function buildAnswer(
         `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
     ),
     next: [
-      ...failures.slice(0, 1).map(({ last }) => suggestCall('get_task', `upid=${last.upid} shows the log of a failed run.`)),
+      ...(failedTask === undefined ? [] : [suggestCall('get_task', `upid=${failedTask.upid} shows the log of a failed run.`)]),
       ...(uncovered.length === 0 ? [] : [suggestCall('check_backup_coverage', "shows the age of each guest's latest backup")]),
     ],
   };

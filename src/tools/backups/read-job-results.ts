@@ -3,6 +3,11 @@
 import { shortList } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { awaitsFirstRun } from '../../models/backups/history/first-run.ts';
+import {
+  describeRecentFailures,
+  findRecentFailures,
+  type RecentFailures,
+} from '../../models/backups/history/frequent-failures.ts';
 import { type BackupHistory, runsOn } from '../../models/backups/history/history.ts';
 import { type FailedRuns, findFailingJobs, lastRunsOf } from '../../models/backups/history/job-results.ts';
 import { searchLastJobRun } from '../../models/backups/history/logs-for-jobs.ts';
@@ -25,11 +30,12 @@ export interface JobResults {
   /** By id, for the enabled jobs. */
   readonly byJob: ReadonlyMap<string, LastResult>;
   readonly failures: readonly FailedRuns[];
+  readonly recentFailures: readonly RecentFailures[];
 }
 
 export async function readJobResults(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<JobResults>> {
   const enabled = jobs.filter((job) => job.enabled);
-  if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [] });
+  if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [], recentFailures: [] });
   const lastRunSearches = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => searchLastJobRun(job, node)));
   const nodes = unique([...onlineNodes(inventory), ...enabled.flatMap((job) => nodesWithGuestsOf(job, inventory))]);
   const { data: history, ...gaps } = await readBackupHistory(call, inventory, {
@@ -39,7 +45,7 @@ export async function readJobResults(call: Call, inventory: Inventory, jobs: rea
   });
   const failures = findFailingJobs(history);
   const results = history.jobs.filter((job) => job.enabled).map((job) => [job.id, judgeJob(job, history, failures)] as const);
-  return withGaps({ byJob: new Map(results), failures }, gaps);
+  return withGaps({ byJob: new Map(results), failures, recentFailures: findRecentFailures(history) }, gaps);
 }
 
 function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>): readonly string[] {
@@ -79,6 +85,15 @@ export function describeFailures(failures: readonly FailedRuns[]): string | fals
   if (titles.length === 0) return false;
   const nodes = unique(failures.map(({ last }) => last.node)).toSorted();
   return `${titles.length === 1 ? 'Job' : 'Jobs'} ${namesWithVerb(titles, 'is', 'are')} failing on ${shortList(nodes)}`;
+}
+
+/** Names the jobs that fail often, unless they are failing now: `Job nightly fails often: 6 of the last 14 runs failed on pve1`. */
+export function describeFrequentFailures({ failures, recentFailures }: JobResults): string | false {
+  const frequent = recentFailures.filter(({ job, failsOften }) => failsOften && failures.every((failure) => failure.job !== job));
+  const titles = unique(frequent.map(({ job }) => backupJobTitle(job)));
+  if (titles.length === 0) return false;
+  if (titles.length > 1) return `Jobs ${shortList(titles)} fail often`;
+  return `Job ${titles.join()} fails often: ${shortList(frequent.map(describeRecentFailures), 2)}`;
 }
 
 /** Names the jobs that aren't failing, but aren't known to work either. */

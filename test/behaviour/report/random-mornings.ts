@@ -7,6 +7,7 @@ import { rankOf } from '../../../src/findings/severity.ts';
 import { BAD_NEWS } from '../../../src/report/compare/compare-findings.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
+const FAILS_OFTEN = 'PVE-B17';
 const pick = (items, number) => items[number % items.length];
 
 /** What can happen by day. Each gets a guest, and a number with which to choose anything else. */
@@ -15,7 +16,9 @@ const EVENTS = {
   'break another backup instead'(world, guest) {
     for (const each of world.guests) each.fails = each === guest;
   },
-  'fix all guests': (world) => world.guests.map((guest) => Object.assign(guest, { fails: false, lock: undefined })),
+  'fix all guests': (world) =>
+    world.guests.map((guest) => Object.assign(guest, { fails: false, alternates: false, lock: undefined })),
+  'make a backup fail every other night': (_, guest) => Object.assign(guest, { alternates: true }),
   'leave a lock': (_, guest) => Object.assign(guest, { lock: 'snapshot' }),
   'switch a volume': (_, guest) => Object.assign(guest, { savesData: !guest.savesData }),
   'switch a storage': (world, _, n) => Object.assign(pick(world.storages, n), { state: pick(['on', 'on', 'dead', 'asleep'], n) }),
@@ -42,26 +45,75 @@ async function play(days) {
   const world = new ReportWorld();
   // What the owner takes to be open. The first message names or counts every alarm.
   const told = new Map();
+  // The recurring warnings that are back without a message, each with the day of its return.
+  const silentReturns = new Map();
+  let away = [];
   let yesterday = listAlarms(await world.morning());
   for (const finding of yesterday) told.set(identify(finding), finding);
 
   for (const [day, events] of days.entries()) {
     for (const [name, guest, number] of events) await EVENTS[name](world, world.guests[guest], number);
+    for (const guest of world.guests.filter(({ alternates }) => alternates)) guest.fails = !guest.fails;
     const report = await world.morning();
     const isUnchanged = (finding) => yesterday.some((old) => identify(old) === identify(finding) && isAsSevere(old, finding));
     const sent = report.isNews ? report.comparison.changes : [];
     for (const { finding } of sent.filter(({ kind, finding }) => BAD_NEWS.includes(kind) && finding.severity !== 'info')) {
-      const isRepeated = isUnchanged(finding) && told.get(identify(finding))?.severity === finding.severity;
+      const isRepeated =
+        !silentReturns.has(identify(finding)) &&
+        isUnchanged(finding) &&
+        told.get(identify(finding))?.severity === finding.severity;
       expect(isRepeated, `day ${day}: ${identify(finding)} is announced twice`).toBe(false);
       expect(report.text.includes(finding.title ?? finding.what) || report.text.includes('more in the report')).toBe(true);
       told.set(identify(finding), finding);
+      silentReturns.delete(identify(finding));
     }
     const alarms = listAlarms(report);
+    trackSilentReturns(silentReturns, alarms, away, sent, day);
+    away = report.comparison.heldOpen.map(identify);
     const untold = alarms.filter((finding) => isUnchanged(finding) && !isKnown(finding, [...told.values()]));
     expect(untold.map(identify), `day ${day}: never announced`).toEqual([]);
     forgetEnded(told, report);
     yesterday = alarms;
   }
+}
+
+/** A return that was held in silence must be announced once it has lasted two days. */
+function trackSilentReturns(silentReturns, alarms, awayYesterday, sent, day) {
+  const isSent = (finding) => sent.some((change) => identify(change.finding) === identify(finding));
+  const silent = alarms
+    .filter((finding) => finding.severity === 'warning' && finding.check !== FAILS_OFTEN && !isSent(finding))
+    .map(identify);
+  for (const identity of silent.filter((one) => awayYesterday.includes(one))) silentReturns.set(identity, day);
+  for (const [identity, since] of silentReturns) {
+    if (silent.includes(identity)) expect(day - since, `day ${day}: ${identity} lasts in silence`).toBeLessThan(2);
+    else silentReturns.delete(identity);
+  }
+}
+
+/** Spells of one or two bad nights, with up to six good ones after each. */
+const spells = fc.array(fc.tuple(fc.integer({ min: 1, max: 2 }), fc.integer({ min: 1, max: 6 })), { minLength: 2, maxLength: 4 });
+
+export function playFaultsThatComeAndGo(seed, numRuns) {
+  return fc.assert(fc.asyncProperty(spells, playSpells), { seed, numRuns, endOnFailure: true, unbiased: true });
+}
+
+/** Lets a guest's backup fail in spells, and then work for good. Counts the messages from the first alarm to the all-clear. */
+async function playSpells(spells) {
+  const world = new ReportWorld();
+  world.jobs.pop();
+  await world.morning();
+  const diary = spells.map(([bad, good]) => 'F'.repeat(bad) + '.'.repeat(good)).join('');
+  const sent = [];
+  for (const sign of diary.replace(/\.+$/, '.'.repeat(9))) {
+    world.guest(100).fails = sign === 'F';
+    const report = await world.morning();
+    if (report.isNews) sent.push(report);
+    if (sign === 'F') expect(sent.at(-1).isBadNews, `${diary}: the last message is an all-clear`).toBe(true);
+  }
+  const failsOften = sent.some(({ changes }) => changes.includes(`new ${FAILS_OFTEN} all`));
+  const endings = failsOften ? ['PVE-B14', FAILS_OFTEN] : ['PVE-B14'];
+  expect(sent.length, diary).toBe(failsOften ? 5 : 4);
+  expect(sent.at(-1).changes).toEqual(expect.arrayContaining(endings.map((check) => `resolved ${check} all`)));
 }
 
 /** Unread data is announced as lost on the day before it becomes a finding. */

@@ -27,6 +27,12 @@ const stranded = {
   nodes: [node('n1'), node('n2', { status: 'offline' })],
   guests: [guest(100, { node: 'n2' }), guest(101)],
 };
+const failedLately = (node: string) => ({
+  job: job('a'),
+  failedRuns: [{ task: task('vzdump', { node, id: undefined, state: 'failed', status: 'storage is not online' }) }],
+  runCount: 14,
+  failsOften: true,
+});
 const failing = (id: string, count: number, ...reasons: string[]): FailedRuns => ({
   job: job(id),
   last: task('vzdump'),
@@ -66,6 +72,12 @@ export const cases: Cases = {
     second: { ...stranded, jobs: [...stranded.jobs, job('c', { node: 'n2' })] },
     on: ['a', 'b'],
     near: [{ jobs: [job('a', { node: 'n1' }), job('b'), job('c', { node: 'n9', enabled: false })], nodes: [node('n1')] }],
+  },
+  'PVE-B17': {
+    fires: { recentFailures: [failedLately('n1')], guests: [guest(100)] },
+    second: { recentFailures: [failedLately('n1'), failedLately('n2')], guests: [guest(100)] },
+    on: ['a'],
+    near: [{ recentFailures: [{ ...failedLately('n1'), failsOften: false }] }],
   },
   'PVE-B14': {
     fires: { failedRuns: [failing('a', 9), failing('b', 1, 'full', 'VM is locked (backup)')] },

@@ -1,0 +1,99 @@
+/** How often a backup job has failed lately. A *spell* is one failed run, or several in a row. */
+
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { DAY } from '../../../util/time/durations.ts';
+import { findDueJobs, groupByStart, wasDue } from './due-jobs.ts';
+import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
+import { findFailureStreak, jobRunsByNode } from './job-results.ts';
+
+const COUNTED_RUNS = 14;
+const MIN_SPELLS = 3;
+/** A day more than a week, so that a weekly rhythm counts. */
+const RECENT_S = 8 * DAY;
+
+/** The failures among a job's last runs on one node. */
+export interface RecentFailures {
+  readonly job: BackupJob;
+  /** Newest first. */
+  readonly failedRuns: readonly [BackupRun, ...BackupRun[]];
+  readonly runCount: number;
+  readonly failsOften: boolean;
+}
+
+/** Returns one entry for each enabled job and node on which any of that job's last runs failed. */
+export function findRecentFailures(history: BackupHistory): readonly RecentFailures[] {
+  const enabled = history.jobs.filter((job) => job.enabled);
+  return enabled.flatMap((job) =>
+    [...jobRunsByNode(history, job)].flatMap(([node, possibleRuns]) => countFailures(history, job, node, possibleRuns) ?? []),
+  );
+}
+
+function countFailures(
+  history: BackupHistory,
+  job: BackupJob,
+  node: string,
+  possibleRuns: readonly BackupRun[],
+): RecentFailures | undefined {
+  if (!possibleRuns.some(hasFailed)) return undefined;
+  const runs = selectOwnRuns(history, job, node, possibleRuns);
+  const countedRuns = runs.slice(0, COUNTED_RUNS);
+  const [lastFailure, ...earlierFailures] = countedRuns.filter(hasFailed);
+  if (lastFailure === undefined) return undefined;
+
+  // A spell that is still going on counts as one run, or it would push the earlier spells out, and look like an improvement.
+  const ongoingFailures = runs.findIndex((run) => !hasFailed(run));
+  const judgedRuns = runs.slice(Math.max(0, ongoingFailures - 1)).slice(0, COUNTED_RUNS);
+  const spells = judgedRuns.filter((run, index) => hasFailed(run) && !hasFailed(judgedRuns[index - 1]));
+  const isFailing = findFailureStreak(history, job, possibleRuns) !== undefined;
+  const isRecent = isFailing || wasActiveAfter(lastFailure.task, history.now - RECENT_S);
+  const failsOften = isRecent && spells.length >= MIN_SPELLS;
+  return { job, failedRuns: [lastFailure, ...earlierFailures], runCount: countedRuns.length, failsOften };
+}
+
+/**
+ * Returns the runs that have a result, and can't be another job's. One without a logged command can also be that of a job which
+ * is now disabled or removed. So if this job keeps to its schedule, the schedule must account for the run.
+ */
+function selectOwnRuns(
+  history: BackupHistory,
+  job: BackupJob,
+  node: string,
+  possibleRuns: readonly BackupRun[],
+): readonly BackupRun[] {
+  const certainRuns = possibleRuns.filter(isCertain);
+  const keepsToSchedule = certainRuns.some((run) => hasCommand(run) && wasDue(job, run.task));
+  if (!keepsToSchedule) return certainRuns;
+  const tasks = runsOn(history, node).map(({ task }) => task);
+  const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
+  const dueJobs = findDueJobs(tasks, enabledJobs);
+  const plausibleRuns = possibleRuns.filter((run) => hasCommand(run) || dueJobs.get(run.task)?.includes(job));
+  const runByTask = new Map(plausibleRuns.map((run) => [run.task, run]));
+  return groupByStart([...runByTask.keys()]).flatMap((together) =>
+    pickOwnRun(together.flatMap((task) => runByTask.get(task) ?? [])),
+  );
+}
+
+/** Picks the job's run among those that started together. If they all succeeded, it doesn't matter which it is. */
+function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
+  const haveAllSucceeded = together.length > 1 && together.every(({ task }) => hasSucceeded(task));
+  return (haveAllSucceeded ? together : together.filter(isCertain)).slice(0, 1);
+}
+
+function isCertain(run: BackupRun): boolean {
+  return run.jobs.length === 1 && (hasFailed(run) || hasSucceeded(run.task));
+}
+
+function hasCommand({ log }: BackupRun): boolean {
+  return log?.command !== undefined;
+}
+
+function hasFailed(run: BackupRun | undefined): boolean {
+  return run?.task.state === 'failed';
+}
+
+/** Such as `6 of the last 14 runs failed on pve1`. */
+export function describeRecentFailures({ failedRuns, runCount }: RecentFailures): string {
+  const count = runCount === 1 ? 'the last run' : `${failedRuns.length} of the last ${runCount} runs`;
+  return `${count} failed on ${failedRuns[0].task.node}`;
+}

@@ -1,0 +1,33 @@
+/** Words the warnings that come and go, for the mail and the page alike. */
+
+import { isoTime, shortList } from '../../answer/units.ts';
+import type { SavedFinding } from '../../findings/health-run.ts';
+import { titleWithObjects } from '../../findings/titles.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { News } from '../compare/news.ts';
+
+export const RECURRING_HEADING = 'Recurring';
+
+export const WHAT_FOLLOWS =
+  "This warning comes and goes, so it now stays open. You'll hear again if it gets worse or comes back to stay, " +
+  'and get the all-clear once it has been away for eight days.';
+
+const MAX_NAMED = 5;
+
+export function lastSeenText(seenAt: number): string {
+  return `last seen ${isoTime(seenAt)}`;
+}
+
+/** Names the recurring warnings, and when each was last seen. Empty if there are none. */
+export function describeRecurring({ comparison, saved }: News): string {
+  const present = saved.findings.filter(({ recurrence, severity }) => recurrence !== undefined && severity !== 'info');
+  const warnings: readonly (SavedFinding & { readonly seenAt: number })[] = [
+    ...present.map((finding) => ({ ...finding, seenAt: saved.asOf })),
+    ...(comparison?.heldOpen ?? []),
+  ];
+  const groups = [...groupBy(warnings, ({ check, seenAt }) => `${check} ${seenAt}`).values()];
+  return shortList(
+    groups.map((group) => `${titleWithObjects(group)}, ${lastSeenText(group[0].seenAt)}`),
+    MAX_NAMED,
+  );
+}

@@ -1,0 +1,137 @@
+/**
+ * Holds a warning that comes and goes open, so that it costs a few messages, and not one a day.
+ *
+ * - A warning that returns within eight days of its all-clear is announced once more, as recurring.
+ * - It then stays open in silence, until it has been away for eight days.
+ * - A return that lasts two days, or turns critical, is an ordinary fault again. It is announced unless it was already.
+ * - An unused storage gets no all-clear, so it counts as recurring from its first absence.
+ */
+
+import type { CurrentFinding, Recurrence, SavedFinding } from '../../findings/health-run.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { hasPassed } from '../../util/time/has-passed.ts';
+import type { CarriedFinding, EndedAlarm } from '../runs.ts';
+import { isHarmlessAbsence } from './absences.ts';
+import type { FindingChange } from './classify-changes.ts';
+import { RESOLVED, type StatusLookup } from './finding-status.ts';
+import { isEvent, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+
+/** A day more than a week, so that a weekly rhythm counts. */
+const QUIET_S = 8 * DAY;
+const LASTING_S = 2 * DAY;
+
+export interface Returns {
+  /** Today's recurring findings, each with its state to save. */
+  readonly recurrences: ReadonlyMap<CurrentFinding, Recurrence>;
+  /** The findings that returned in silence, and have now lasted long enough to be announced. */
+  readonly lasting: readonly FindingChange[];
+}
+
+/** Works out which of today's findings are returns of an earlier one. */
+export function trackReturns(runs: PairedRuns, earlierFindings: ReadonlyMap<CurrentFinding, CarriedFinding>): Returns {
+  const endedKeys = new Set(selectRecentlyEnded(runs).map(({ key }) => key));
+  const recurrences = new Map<CurrentFinding, Recurrence>();
+  const lasting: FindingChange[] = [];
+  for (const finding of runs.now.findings.filter(({ accepted }) => accepted !== true)) {
+    const recurrence = findRecurrence(finding, earlierFindings.get(finding), endedKeys, runs);
+    if (recurrence === undefined) continue;
+    if (!hasLasted(finding, recurrence, runs)) {
+      recurrences.set(finding, recurrence);
+      continue;
+    }
+    if (!recurrence.isAnnounced) lasting.push({ kind: 'new', finding });
+    if (isUnusedStorageAway(finding)) recurrences.set(finding, { ...recurrence, isAnnounced: true });
+  }
+  return { recurrences, lasting };
+}
+
+/** Returns undefined for an ordinary finding. */
+function findRecurrence(
+  finding: CurrentFinding,
+  old: CarriedFinding | undefined,
+  endedKeys: ReadonlySet<string>,
+  runs: PairedRuns,
+): Recurrence | undefined {
+  const { asOf } = runs.now;
+  const isKnown = old !== undefined && !wasNeverAnnounced(old);
+  if (isKnown && old.severity === finding.severity)
+    return old.recurrence && { ...old.recurrence, returnedAt: Math.min(old.recurrence.returnedAt ?? asOf, asOf) };
+  if (isKnown && old.severity !== 'info') return undefined;
+  if (isUnusedStorageAway(finding)) return { returnedAt: asOf, isAnnounced: finding.isUnexpectedAbsence === true };
+  const hasReturned = finding.severity === 'warning' && endedKeys.has(keyOf(finding, runs));
+  return hasReturned ? { returnedAt: asOf, isAnnounced: true } : undefined;
+}
+
+function hasLasted(finding: CurrentFinding, { returnedAt }: Recurrence, { now, checkById }: PairedRuns): boolean {
+  const isAwayAsUsual = finding.isUnexpectedAbsence === false;
+  // A summary of many days, such as "fails often", lasts for days whenever it returns.
+  const isSummary = checkById.get(finding.check)?.sumsUp !== undefined;
+  return !isAwayAsUsual && !isSummary && hasPassed(LASTING_S, now.asOf - (returnedAt ?? now.asOf));
+}
+
+function isUnusedStorageAway(finding: CurrentFinding): boolean {
+  return finding.severity === 'info' && finding.isUnexpectedAbsence !== undefined && !isHarmlessAbsence(finding);
+}
+
+/** Wraps `statusOf`, so that a recurring finding which is away today stays open until its all-clear is due. */
+export function holdRecurring(runs: PairedRuns, statusOf: StatusLookup): StatusLookup {
+  const away = selectAway(runs, statusOf);
+  const recurring = new Set(away.filter(({ recurrence, toldAs }) => recurrence !== undefined && toldAs === undefined));
+  const recent = [...recurring].filter(({ seenAt }) => !hasPassed(QUIET_S, Math.abs(runs.now.asOf - seenAt)));
+  const held = new Set([...recent, ...selectCompanions(away, recurring, recent, runs)]);
+  return (old) => {
+    if (held.has(old)) return { state: 'open', why: 'recurring' };
+    return recurring.has(old) ? RESOLVED : statusOf(old);
+  };
+}
+
+/** Returns the findings that wait for another, so that a summary and the recurring fault that it sums up end in one message. */
+function selectCompanions(
+  away: readonly CarriedFinding[],
+  recurring: ReadonlySet<CarriedFinding>,
+  recent: readonly CarriedFinding[],
+  { now, checkById }: PairedRuns,
+): readonly CarriedFinding[] {
+  const sumsUp = (summary: SavedFinding, fault: SavedFinding): boolean =>
+    checkById.get(summary.check)?.sumsUp === fault.check && summary.on === fault.on && summary.node === fault.node;
+  const isSummary = ({ check, accepted }: SavedFinding): boolean => checkById.get(check)?.sumsUp !== undefined && !accepted;
+  const waitingSummaries = away.filter((old) => isSummary(old) && recent.some((fault) => sumsUp(old, fault)));
+  const openSummaries = [...now.findings, ...recent, ...waitingSummaries].filter(isSummary);
+  const waitingFaults = [...recurring].filter((old) => openSummaries.some((summary) => sumsUp(summary, old)));
+  return [...waitingSummaries, ...waitingFaults];
+}
+
+/** Returns the announced findings that were checked today, and have gone or are no longer an alarm. */
+function selectAway({ gone, kept }: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
+  const nowInfo = kept.flatMap(([old, finding]) => (old.severity !== 'info' && finding.severity === 'info' ? old : []));
+  const announced = [...gone, ...nowInfo].filter((old) => old.accepted !== true && !wasNeverAnnounced(old));
+  return announced.filter((old) => ['resolved', 'open'].includes(statusOf(old).state));
+}
+
+/** Returns the findings that are held open although they are away, as the next report must know them. */
+export function selectHeldOpen(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
+  const held = selectAway(runs, statusOf).filter((old) => statusOf(old).why === 'recurring');
+  return held.map((old) => ({ ...old, recurrence: old.recurrence && { returnedAt: undefined, isAnnounced: false } }));
+}
+
+/** Returns the alarms whose return would count as recurring: those that have ended today, or in the last eight days. */
+export function listEndedAlarms(runs: PairedRuns, statusOf: StatusLookup): readonly EndedAlarm[] {
+  const ended = selectAway(runs, statusOf).filter((old) => statusOf(old).why !== 'recurring' && endsByItself(old, runs));
+  const endedToday = ended.map((old) => ({ key: keyOf(old, runs), endedAt: runs.now.asOf }));
+  return [...new Map([...selectRecentlyEnded(runs), ...endedToday].map((alarm) => [alarm.key, alarm])).values()];
+}
+
+/** A side effect comes and goes with the problem that it is listed `under`. */
+function endsByItself(old: CarriedFinding, runs: PairedRuns): boolean {
+  if (old.severity === 'info' || isEvent(old, runs)) return false;
+  return [old.check, old.under].some((id) => runs.checkById.get(id ?? '')?.comesAndGoes);
+}
+
+function selectRecentlyEnded({ before: { endedAlarms = [] }, now }: PairedRuns): readonly EndedAlarm[] {
+  // The report of the eighth day still counts, even if it runs a little later than that of the all-clear.
+  return endedAlarms.filter(({ endedAt }) => Math.abs(now.asOf - endedAt) < QUIET_S + HOUR);
+}
+
+function keyOf({ check, on, fault }: SavedFinding, runs: PairedRuns): string {
+  return runs.keyOf(check, on, fault);
+}
