@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
 import { DOUBT, innocentLab, SERVER_ERROR } from '../../../test/behaviour/health/innocent-labs.ts';
 import { alarmsOf } from '../../../test/behaviour/health/slow-lab.ts';
+import { HOUR } from '../../../test/support/home-lab.ts';
 import { currentFindingsOf } from '../../findings/current-findings.ts';
+import { CLUSTER } from '../../findings/finding.ts';
 import { createCall } from '../../pve/api/call.ts';
+import { FACT_NAMES } from '../all-facts.ts';
 import { readHealthBase } from '../engine/read-facts.ts';
+import { addDoubts } from './doubts.ts';
 import { examine } from './examine.ts';
 import { checkOf } from './select-checks.ts';
 
@@ -112,4 +116,45 @@ test("without a job, the alarm says so if the settings keep the guests' backups 
   expect(alarmsOf(await lab.ask('check_health'))).toMatchObject([
     { check: 'PVE-B02', severity: 'critical', evidence: expect.stringContaining("weren't read") },
   ]);
+});
+
+test("where only logs show backups, another node's unread log puts a guest's alarm in doubt", async () => {
+  const lab = innocentLab('a script that backs up one guest');
+  lab.nodes = ['pve1', 'pve2', 'pve3'];
+  lab.guests[1].row = { node: 'pve2' };
+  lab.addTask('vzdump', '', 10 * HOUR);
+  lab.fails = ({ path }) => {
+    if (path.endsWith('/prunebackups')) return { status: 403, reason: 'Permission check failed (/vms/100, VM.Backup)' };
+    return path.endsWith('/log') ? SERVER_ERROR : undefined;
+  };
+  expect(await alarmsIn(lab)).toEqual(['PVE-B01 101 warning in doubt']);
+});
+
+/** Returns the doubts of alarms on these objects, if the backups have these gaps. */
+function doubtsOf(targets, factGaps) {
+  const facts = Object.fromEntries(FACT_NAMES.map((name) => [name, { data: [], factGaps: name === 'backups' ? factGaps : [] }]));
+  const findings = targets.map((on) => ({ on, evidence: '' }));
+  return addDoubts(checkOf('B01'), findings, facts).map(({ doubt }) => doubt);
+}
+
+test('data that time ran out for adds a doubt, and data beyond the budget adds none', () => {
+  const gaps = [
+    { why: 'time ran out', skipped: 'budget', vmids: [100], isLate: true },
+    { why: 'too many guests', skipped: 'budget', vmids: [101] },
+  ];
+  expect(doubtsOf([{ vmid: 100 }, { vmid: 101 }], gaps)).toEqual([expect.stringMatching(DOUBT), undefined]);
+});
+
+test('the work grows with the number of guests, and not with its square', () => {
+  const guests = Array.from({ length: 200 }, (_, index) => ({ vmid: 100 + index }));
+  let lookups = 0;
+  const countingPlace = (vmid: number) => ({
+    get vmid() {
+      lookups += 1;
+      return vmid;
+    },
+  });
+  const gaps = guests.map(({ vmid }) => ({ why: 'got timeout', kind: 'timeout', places: [countingPlace(vmid)] }));
+  expect(doubtsOf([...guests, ...guests.map(() => CLUSTER)], gaps)).not.toContain(undefined);
+  expect(lookups).toBeLessThan(10 * guests.length);
 });

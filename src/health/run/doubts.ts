@@ -44,13 +44,29 @@ export function addDoubts(check: Check, findings: readonly Finding[], facts: Hea
     severity !== 'info' && !isBeyondExcuse;
   if (!findings.some(canBeExcused)) return findings;
   const excusingFacts = check.excusedBy ?? check.uses.filter((name) => !NO_EXCUSE.has(name));
-  const failedReads = gapsInFacts(check, excusingFacts, facts).filter(hasFailedToArrive);
+  const gapsAbout = indexGaps(excusingFacts.flatMap((name) => listFailedReads(check, name, facts)));
+  const consequence = check.excuse === undefined ? 'which may change this' : `so ${check.excuse}`;
+  const describeDoubt = (on: FindingTarget): string | undefined => {
+    const gaps = gapsAbout(on);
+    return gaps.length === 0 ? undefined : `couldn't read ${describeGaps(gaps, on)}, ${consequence}`;
+  };
+  const targets = unique(findings.map(({ on }) => on));
+  const doubts = new Map(targets.map((on) => [on, describeDoubt(on)]));
   return findings.map((finding) => {
-    const gaps = canBeExcused(finding) ? failedReads.filter((gap) => concerns(gap, finding.on)) : [];
-    if (gaps.length === 0) return finding;
-    const consequence = check.excuse === undefined ? 'which may change this' : `so ${check.excuse}`;
-    return { ...finding, doubt: `couldn't read ${describeGaps(gaps, finding.on)}, ${consequence}` };
+    const doubt = doubts.get(finding.on);
+    return doubt !== undefined && canBeExcused(finding) ? { ...finding, doubt } : finding;
   });
+}
+
+/**
+ * Lists a fact's failed reads. Those of backups and storages concern all nodes, whichever was asked: a storage can be shared,
+ * and a guest that moves leaves the logs of its backups behind.
+ */
+function listFailedReads(check: Check, name: FactName, facts: HealthFacts): readonly FactGap[] {
+  const concernsAllNodes = ({ problem: storageProblem }: FactGap): boolean => name === 'backups' || storageProblem !== undefined;
+  return gapsInFacts(check, [name], facts)
+    .filter(hasFailedToArrive)
+    .map((gap) => (concernsAllNodes(gap) ? { ...gap, nodes: undefined } : gap));
 }
 
 /**
@@ -67,12 +83,20 @@ function guestsOf({ vmids, places = [] }: FactGap): readonly number[] {
   return vmids ?? places.flatMap(({ vmid }) => vmid ?? []);
 }
 
-/** Whether the missing data can be about the finding's object: it isn't known to be of other guests or nodes. */
-function concerns(gap: FactGap, on: FindingTarget): boolean {
-  // A storage can be shared, so the node that was asked says nothing about who uses it.
-  const gapNodes = gap.problem === undefined ? gap.nodes : undefined;
-  const findingNodes = on.node === undefined ? on.nodes : [on.node];
-  return mayOverlap(guestsOf(gap), vmidsOf(on)) && mayOverlap(gapNodes, findingNodes);
+/**
+ * Returns a function that finds the gaps which can be about an object: those not known to be of other guests or nodes. It looks
+ * them up by guest, because each of thousands of guests can have both an alarm and a gap.
+ */
+function indexGaps(gaps: readonly FactGap[]): (on: FindingTarget) => readonly FactGap[] {
+  const generalGaps = gaps.filter((gap) => guestsOf(gap).length === 0);
+  const guestGaps = gaps.flatMap((gap) => guestsOf(gap).map((vmid) => ({ vmid, gap })));
+  const byGuest = groupBy(guestGaps, ({ vmid }) => vmid);
+  return (on) => {
+    const vmids = vmidsOf(on);
+    const ownGaps = vmids.length === 0 ? guestGaps : vmids.flatMap((vmid) => byGuest.get(vmid) ?? []);
+    const candidates = unique([...ownGaps.map(({ gap }) => gap), ...generalGaps]);
+    return candidates.filter(({ nodes }) => mayOverlap(nodes, on.node === undefined ? on.nodes : [on.node]));
+  };
 }
 
 /** An empty list stands for all. */

@@ -56,3 +56,14 @@ test('a VM that uses up the call keeps its own findings, and the answer is marke
   expect(checksOf(answer)).toEqual(['PVE-G30']);
   expect(answer.viewData.problems).toContainEqual(expect.objectContaining({ kind: 'timeout' }));
 });
+
+// Vitest fails the run if a read that nobody awaits any more is rejected.
+test.each(['/pending', '/agent/info'])('a call that is cancelled during %s leaves no unhandled rejection', async (ending) => {
+  const lab = slowLab();
+  const controller = new AbortController();
+  lab.takes = ({ path }) => {
+    if (path.endsWith(`110${ending}`)) controller.abort();
+    return 30;
+  };
+  expect((await lab.ask('check_health', {}, { signal: controller.signal })).isError).toBe(true);
+});
