@@ -67,3 +67,10 @@ test.each(['/pending', '/agent/info'])('a call that is cancelled during %s leave
   };
   expect((await lab.ask('check_health', {}, { signal: controller.signal })).isError).toBe(true);
 });
+
+test("a read that waits behind stuck VMs doesn't put off giving up on them", async () => {
+  const lab = slowLab();
+  slowDown(lab, STATUS, 8_000, 6);
+  const { ms: simulatedMs } = await lab.ask('get_cluster_overview');
+  expect(simulatedMs).toBeLessThan(10_000);
+});
