@@ -14,8 +14,9 @@ export const WHAT_FOLLOWS =
 
 const MAX_NAMED = 5;
 
+/** The time has no seconds, because that is the form which the mail and the page convert to local time. */
 export function lastSeenText(seenAt: number): string {
-  return `last seen ${isoTime(seenAt)}`;
+  return `last seen ${isoTime(seenAt)?.slice(0, 16)}Z`;
 }
 
 /** Names the recurring warnings, and when each was last seen. Empty if there are none. */

@@ -102,6 +102,7 @@ test('a recurring warning says what follows, and the page and the heartbeat show
   expect(second.json.changes.new).toContainEqual(expect.objectContaining({ id: 'PVE-B14', recurring: true }));
   expect(second.briefText(() => true)).toContain('eight days');
   expect(heartbeat.json.troubles).toContainEqual(expect.objectContaining({ id: 'PVE-B14' }));
+  expect(heartbeat.text).toContain('last seen 7 June 2026');
   expect(heartbeat.occasion).toBe('heartbeat');
   for (const text of [heartbeat.text, heartbeat.html]) expect(text).toMatch(/Recurring.*Backup job failing \(all\), last seen/);
 });
