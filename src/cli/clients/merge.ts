@@ -1,15 +1,21 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parse, TomlError } from 'smol-toml';
-import { CONNECTION_VARIABLES } from '../../config/variables.ts';
+import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES } from '../../config/variables.ts';
 import type { ClientDefinition } from './clients.ts';
-import type { ClientSnippet } from './entry.ts';
+import { type ClientSnippet, listVariableNames } from './entry.ts';
 import { appendJsonc, parseJsonc, setJsonc } from './jsonc-edit.ts';
 import { renderFile, renderToml } from './render.ts';
 import { setToml } from './toml-edit.ts';
 
 /** The new text of a client's file, or why it can't be changed. */
 export type Merged =
-  | { readonly ok: true; readonly text: string; readonly change: 'new file' | 'added' | 'replaced' | 'none' }
+  | {
+      readonly ok: true;
+      readonly text: string;
+      readonly change: 'new file' | 'added' | 'replaced' | 'none';
+      /** The names of the variables that a replaced entry loses. */
+      readonly removedVariables?: readonly string[];
+    }
   | { readonly ok: false; readonly why: string };
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -40,7 +46,8 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   const oldDocument = asRecord(parseFile(text));
   if (oldDocument === undefined) throw new TypeError('the file is not an object');
   const servers = asRecord(oldDocument[root]);
-  const entry = withUsersSettings(snippet.entry, asRecord(servers?.[name]) ?? {});
+  const earlierEntry = asRecord(servers?.[name]) ?? {};
+  const entry = withUsersSettings(snippet.entry, earlierEntry);
   // `inputs` is VS Code's list of the values that it prompts for.
   const existingInputs = asList(oldDocument['inputs']);
   const missingInputs = inputs.filter((input) => !existingInputs.some((other) => asRecord(other)?.['id'] === input.id));
@@ -60,7 +67,12 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
   };
   if (!parsesTo(parseFile, mergedText, expectedDocument))
     throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
-  return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced' };
+  const removedVariables = listVariables(earlierEntry).filter((variable) => !listVariables(entry).includes(variable));
+  return { ok: true, text: mergedText, change: servers?.[name] === undefined ? 'added' : 'replaced', removedVariables };
+}
+
+function listVariables(entry: Fields): readonly string[] {
+  return [...Object.keys(asRecord(entry['env']) ?? {}), ...asList(entry['env_vars']).filter((name) => typeof name === 'string')];
 }
 
 /** @throws SyntaxError */
@@ -84,8 +96,16 @@ function parsesTo(parseFile: (text: string) => unknown, text: string, expectedDo
 function withUsersSettings(entry: ClientSnippet['entry'], earlierEntry: Fields): Fields {
   const without = (from: Fields, keys: readonly string[]): Fields =>
     Object.fromEntries(Object.entries(from).filter(([key]) => !keys.includes(key)));
-  const env = { ...without(asRecord(earlierEntry['env']) ?? {}, CONNECTION_VARIABLES), ...entry.env };
+  const env = { ...without(asRecord(earlierEntry['env']) ?? {}, listReplacedVariables(entry)), ...entry.env };
   return { ...entry, ...without(earlierEntry, LAUNCH_KEYS), ...(Object.keys(env).length === 0 ? {} : { env }) };
+}
+
+/** Lists the variables of the connections that the entry defines. A settings file or the demo defines both. */
+function listReplacedVariables(entry: ClientSnippet['entry']): readonly string[] {
+  const newNames = listVariableNames(entry);
+  const allNames = [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
+  if (newNames.includes('PBS_URL')) return allNames.filter((name) => name !== 'PBS_TIMEOUT');
+  return newNames.includes('PROXMOX_URL') ? CONNECTION_VARIABLES : allNames;
 }
 
 /** @throws SyntaxError with the line number; the parser's own message quotes the file, which may hold secrets */
