@@ -61,7 +61,7 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly notes?: readonly string[] | undefined;
   /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */
   readonly output?: OutputSpec | undefined;
-  /** Columns to show before those that the caller chose with `fields=`, because the rows mean nothing without them. */
+  /** Columns that programs expect before those chosen with `fields=`. The text goes by the table's `namedBy` instead. */
   readonly leadingFields?: readonly string[] | undefined;
   /** True if `fields=` decided what was read. The cursor then stores the fields, so that the next page has the same columns. */
   readonly keepsFields?: boolean | undefined;

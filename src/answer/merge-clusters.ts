@@ -8,7 +8,7 @@ import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';
 import { isPaged, isRow, type Row } from './sections.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
-import { type Cell, detail, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
+import { type Cell, detail, namePartsOf, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
 import { sentences, summaryOf } from './summary.ts';
 import { inSentence } from './units.ts';
 import { weighGaps } from './weigh-gaps.ts';
@@ -48,7 +48,8 @@ export function multiClusterOutput(output: OutputSpec): OutputSpec {
       const about = section.about === undefined ? {} : { about: section.about };
       // A table whose columns are all hidden would otherwise show nothing but the clusters' names.
       const isHidden = Object.values(columns).every((column) => column.extra || column.detail || column.deprecated);
-      return [name, { form: 'table', columns: { cluster: isHidden ? detail(text()) : text(), ...columns }, ...about }];
+      const namedBy = ['cluster', ...namePartsOf(section)];
+      return [name, { form: 'table', columns: { cluster: isHidden ? detail(text()) : text(), ...columns }, namedBy, ...about }];
     }),
   );
 }

@@ -8,7 +8,16 @@ import { ApiError } from '../api/errors.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { type Page, pageOf } from './page.ts';
 import { compareNatural } from './sort-key.ts';
-import type { Cell, Column, Columns, OutputSpec, Paged, SectionSpec } from './spec.ts';
+import {
+  type Cell,
+  type Column,
+  type Columns,
+  namePartsOf,
+  type OutputSpec,
+  type Paged,
+  type SectionSpec,
+  type TableSpec,
+} from './spec.ts';
 
 export type Row = Readonly<Record<string, Cell>>;
 export type NamedColumn = readonly [key: string, column: Column];
@@ -93,28 +102,32 @@ function pickColumns(columns: Columns, fields: readonly string[]): NamedColumn[]
   });
 }
 
+/** Returns the columns that a reader needs besides the picked ones, to tell what each row is about. */
+function missingNameColumns(spec: TableSpec, picked: readonly NamedColumn[], rows: readonly Row[]): NamedColumn[] {
+  const shown = new Set(picked.map(([name, { from }]) => from ?? name));
+  const parts = namePartsOf(spec).map((part) => [part].flat());
+  const missing = parts.filter((names) => !names.some((name) => shown.has(name))).flat();
+  const hasValues = (column: NamedColumn): boolean => rows.some((row) => cellOf(row, column) !== undefined);
+  return pickColumns(spec.columns, missing).filter(hasValues);
+}
+
 function tableSection(
   name: string,
-  columns: Columns,
+  spec: TableSpec,
   data: unknown,
   options: SectionOptions,
   leading: readonly string[] = [],
 ): TableSection {
-  const all = shownColumns(columns, options);
-  if (isPaged(data)) {
-    const page = pageOf(data, options);
-    const { fields = [] } = options;
-    const picked = fields.length === 0 ? undefined : pickColumns(columns, [...leading, ...fields]);
-    return {
-      form: 'table',
-      name,
-      columns: picked ?? all,
-      asked: picked !== undefined,
-      rows: page.rows.map(({ row }) => row),
-      page,
-    };
-  }
-  return { form: 'table', name, columns: all, asked: false, rows: Array.isArray(data) ? data.filter(isRow) : [] };
+  const section = { form: 'table', name, columns: shownColumns(spec.columns, options), asked: false } as const;
+  if (!isPaged(data)) return { ...section, rows: Array.isArray(data) ? data.filter(isRow) : [] };
+  const page = pageOf(data, options);
+  const rows = page.rows.map(({ row }) => row);
+  const { fields = [] } = options;
+  if (fields.length === 0) return { ...section, rows, page };
+  const isText = options.form === 'text';
+  const picked = pickColumns(spec.columns, isText ? fields : [...leading, ...fields]);
+  const nameColumns = isText ? missingNameColumns(spec, picked, data.rows) : [];
+  return { ...section, columns: [...nameColumns, ...picked], asked: true, rows, page };
 }
 
 /** Returns what earlier pages haven't shown of a `continued` table: nothing, if the cursor holds no position for it. */
@@ -167,7 +180,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
       sections.push(underOldName(successor, name));
     } else if (spec.form === 'table') {
       // Only one table per answer can be paged; any others are sorted and shown as plain tables.
-      const section = tableSection(name, spec.columns, hasPagedTable ? withoutPaging(data) : data, options, answer.leadingFields);
+      const section = tableSection(name, spec, hasPagedTable ? withoutPaging(data) : data, options, answer.leadingFields);
       if (section.columns.length === 0) continue;
       hasPagedTable ||= section.page !== undefined;
       sections.push(...(spec.continued ? remainingRows(section, options) : [section]));

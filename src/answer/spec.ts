@@ -112,7 +112,11 @@ export interface TableSpec<C extends Columns = Columns> extends Named {
   readonly columns: C;
   readonly about?: string;
   readonly continued?: true;
+  /** What says which object a row is about, if the first column isn't enough. */
+  readonly namedBy?: readonly NamePart[];
 }
+/** A column that helps to name a row, or several of which a reader needs only one, such as `vmid` and `name`. */
+type NamePart<Name = string> = Name | readonly Name[];
 /** A single object with fixed fields. */
 export interface RecordSpec<C extends Columns = Columns> extends Named {
   readonly form: 'record';
@@ -138,6 +142,16 @@ export function table<const C extends Columns>(columns: C, about?: string): Tabl
 /** Marks a table beside the paged one. In structured output, its rows that don't fit follow on the next pages too. */
 export function continued<C extends Columns>(spec: TableSpec<C>): TableSpec<C> {
   return { ...spec, continued: true };
+}
+/** Declares the columns that name a paged table's rows. The text shows them even if `fields` leaves them out. */
+export function namedBy<C extends Columns>(
+  parts: readonly NamePart<NoInfer<keyof C & string>>[],
+  spec: TableSpec<C>,
+): TableSpec<C> {
+  return { ...spec, namedBy: parts };
+}
+export function namePartsOf(spec: Pick<TableSpec, 'columns' | 'namedBy'>): readonly NamePart[] {
+  return spec.namedBy ?? Object.keys(spec.columns).slice(0, 1);
 }
 export function record<const C extends Columns>(columns: C, about?: string): RecordSpec<C> {
   return about === undefined ? { form: 'record', columns } : { form: 'record', columns, about };

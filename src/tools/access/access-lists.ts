@@ -1,4 +1,4 @@
-import { bool, int, list, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
+import { bool, int, list, namedBy, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
 import { counted, isoTime } from '../../answer/units.ts';
 import type { Activity } from '../../models/access/last-activity.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
@@ -34,13 +34,16 @@ export const ACCESS_TABLES = {
   }),
   groups: table({ group: text(), members: list(), permissions: list('role on path') }),
   roles: table({ role: text(), built_in: bool(), privileges: whole(list()) }),
-  acl: table({
-    path: text(),
-    kind: text('user, group or token'),
-    who: text(),
-    role: text(),
-    propagates: bool('also applies below the path'),
-  }),
+  acl: namedBy(
+    ['path', 'who', 'role'],
+    table({
+      path: text(),
+      kind: text('user, group or token'),
+      who: text(),
+      role: text(),
+      propagates: bool('also applies below the path'),
+    }),
+  ),
 } as const satisfies OutputSpec;
 
 /** Returns the requested list with its headline, or undefined if the token can't read it. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { bytes, int, list, namedBy, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
 import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../models/guests/guest-memory.ts';
@@ -65,18 +65,21 @@ export const listPools = defineTool({
       boot_disks: bytes('including root file systems; other disks are not counted'),
       vmids: list('its direct members'),
     }),
-    guests: table({
-      vmid: int(),
-      type: text(),
-      name: text(),
-      node: text(),
-      status: text(),
-      cpu: percent('usage as a share of its CPUs'),
-      cpus: number('CPU count, or the CPU limit'),
-      mem: percent('share of its configured memory'),
-      memory: bytes(),
-      boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
-    }),
+    guests: namedBy(
+      [['vmid', 'name']],
+      table({
+        vmid: int(),
+        type: text(),
+        name: text(),
+        node: text(),
+        status: text(),
+        cpu: percent('usage as a share of its CPUs'),
+        cpus: number('CPU count, or the CPU limit'),
+        mem: percent('share of its configured memory'),
+        memory: bytes(),
+        boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
+      }),
+    ),
     storages: table({ storage: text(), state: text(), nodes: list(), used: percent(), total: bytes(), content: list() }),
   },
   async run(args, call) {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
-import { bool, extra, int, list, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
+import { bool, extra, int, list, namedBy, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -82,14 +82,17 @@ const output = {
     propagates: bool('also applies below the object'),
     blocked: text("why the privileges can't be used now"),
   }),
-  findings: table({
-    severity: text('warning or info'),
-    code: text(),
-    subject: text(),
-    what: text(),
-    command: extra(whole(text('only looks'))),
-    change: extra(whole(text('what a fix risks, then its commands'))),
-  }),
+  findings: namedBy(
+    [['code', 'what'], 'subject'],
+    table({
+      severity: text('warning or info'),
+      code: text(),
+      subject: text(),
+      what: text(),
+      command: extra(whole(text('only looks'))),
+      change: extra(whole(text('what a fix risks, then its commands'))),
+    }),
+  ),
   ...ACCESS_TABLES,
 };
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
+import { duration, int, namedBy, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatTime, inSentence, sum } from '../../answer/units.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
@@ -59,12 +59,15 @@ const columns = {
 };
 
 const output = {
-  tasks: table({
-    ...columns,
-    times: int('how often it ended like this; the row is the latest'),
-    later_ok: time('a later run that was OK'),
-    upid: text(),
-  }),
+  tasks: namedBy(
+    ['server', 'start', 'type', 'on'],
+    table({
+      ...columns,
+      times: int('how often it ended like this; the row is the latest'),
+      later_ok: time('a later run that was OK'),
+      upid: text(),
+    }),
+  ),
   task: record(columns, 'with upid='),
   log_excerpt: prose('of the newest task that failed, warned or hangs'),
   log: prose(),

@@ -6,7 +6,7 @@
  * - A *claim* says that a configured cluster backs up into a group.
  */
 
-import { bool, bytes, duration, extra, int, list, type RowOf, table, text, time } from '../../answer/spec.ts';
+import { bool, bytes, duration, extra, int, list, namedBy, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { type ClaimsOn, claimText } from '../../models/backup-server/claims.ts';
 import { endText, type SyncedCopy, secondCopyOf } from '../../models/backup-server/copies.ts';
@@ -37,43 +37,49 @@ const verified = text(
 );
 const encryption = text('encrypted, signed (not encrypted) or none');
 
-export const groupsTable = table({
-  ...identity,
-  guest: list('the configured clusters that back up here as its owner, each with its guest of that id; ids get reused'),
-  state: text(
-    'ok; failed or older-failed (verification); damaged (its newest manifest); doubtful (a chunk is missing); unfinished; running; empty; stale; dormant (for over 30 days); kept (old, but protected or read-only); unread',
-  ),
-  last_usable: time('the newest snapshot that is finished and has not failed verification'),
-  usable_verified: verified,
-  snapshots: int(),
-  restorable_days: int('the age of its oldest usable snapshot'),
-  size,
-  encryption,
-  second_copy: text('yes, behind, unseen, or none that a job on the configured servers makes'),
-  copies: list(),
-  owner: text(),
-  remark: text(),
-  last_verified: extra(time('the newest snapshot that was verified on this datastore')),
-  oldest: extra(time()),
-  protected: extra(int()),
-  retention: extra(list('its prune jobs; a client can prune too')),
-});
+export const groupsTable = namedBy(
+  ['server', 'datastore', 'namespace', 'group'],
+  table({
+    ...identity,
+    guest: list('the configured clusters that back up here as its owner, each with its guest of that id; ids get reused'),
+    state: text(
+      'ok; failed or older-failed (verification); damaged (its newest manifest); doubtful (a chunk is missing); unfinished; running; empty; stale; dormant (for over 30 days); kept (old, but protected or read-only); unread',
+    ),
+    last_usable: time('the newest snapshot that is finished and has not failed verification'),
+    usable_verified: verified,
+    snapshots: int(),
+    restorable_days: int('the age of its oldest usable snapshot'),
+    size,
+    encryption,
+    second_copy: text('yes, behind, unseen, or none that a job on the configured servers makes'),
+    copies: list(),
+    owner: text(),
+    remark: text(),
+    last_verified: extra(time('the newest snapshot that was verified on this datastore')),
+    oldest: extra(time()),
+    protected: extra(int()),
+    retention: extra(list('its prune jobs; a client can prune too')),
+  }),
+);
 
-export const snapshotsTable = table({
-  ...identity,
-  time: time(),
-  state: text('finished, unfinished, running or damaged'),
-  verified,
-  verified_at: time(),
-  encryption,
-  protected: bool(),
-  size,
-  duration: duration('of its backup task; only for one guest, and while the server has the task'),
-  copies: list('where the same snapshot lies too'),
-  retention: text('the rule that keeps it, or removed if the next prune would remove it'),
-  archives: extra(list()),
-  owner: extra(text()),
-});
+export const snapshotsTable = namedBy(
+  ['server', 'datastore', 'namespace', 'group', 'time'],
+  table({
+    ...identity,
+    time: time(),
+    state: text('finished, unfinished, running or damaged'),
+    verified,
+    verified_at: time(),
+    encryption,
+    protected: bool(),
+    size,
+    duration: duration('of its backup task; only for one guest, and while the server has the task'),
+    copies: list('where the same snapshot lies too'),
+    retention: text('the rule that keeps it, or removed if the next prune would remove it'),
+    archives: extra(list()),
+    owner: extra(text()),
+  }),
+);
 
 export interface RowContext extends SnapshotDetails {
   readonly survey: Survey;

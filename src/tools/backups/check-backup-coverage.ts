@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
+import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
@@ -47,7 +47,7 @@ const params = {
 };
 
 const output = {
-  guests: table(guestColumns),
+  guests: namedBy([['vmid', 'name']], table(guestColumns)),
   orphans: table(
     {
       vmid: int(),

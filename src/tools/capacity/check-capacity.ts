@@ -1,5 +1,18 @@
 import { z } from 'zod';
-import { bytes, extra, forecast, int, list, number, percent, type RowOf, record, table, text } from '../../answer/spec.ts';
+import {
+  bytes,
+  extra,
+  forecast,
+  int,
+  list,
+  namedBy,
+  number,
+  percent,
+  type RowOf,
+  record,
+  table,
+  text,
+} from '../../answer/spec.ts';
 import { counted, FORECAST_REACH, shareOf, wholePercent } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, visiblePrefix } from '../../api/reading.ts';
@@ -104,7 +117,7 @@ export const checkCapacity = defineTool({
       mem_allocated: percent('for active guests'),
     }),
     nodes: table(nodeColumns),
-    storages: table(storageColumns),
+    storages: namedBy(['storage', 'node'], table(storageColumns)),
     thin_pools: table({
       pool: text(),
       node: text(),
@@ -115,7 +128,10 @@ export const checkCapacity = defineTool({
       provisioned: bytes('total size of its volumes, which take up space only as they fill'),
       overcommit: number('provisioned, compared with its size'),
     }),
-    sizing: table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
+    sizing: namedBy(
+      [['vmid', 'name']],
+      table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
+    ),
     ...newGuestOutput,
   },
   async run(args, call, page) {

@@ -4,7 +4,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
 import type { Row } from '../../answer/sections.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
-import { list, type Paged, type SortKey, table, text } from '../../answer/spec.ts';
+import { list, namedBy, type Paged, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, unreadGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -38,15 +38,18 @@ import { type ListScan, MAX_GUESTS, MAX_LIVE_QUERIED_GUESTS, readCount, scanGues
 /** The table below redefines or reorders the columns that are taken out here. */
 const { name: _name, ip: _ip, ip6: _ip6, gateway, gateway6, ...cardColumns } = nicColumns;
 
-export const nicTable = table({
-  ...ownerColumns,
-  ...cardColumns,
-  interface: text('its name inside a container'),
-  ip: list('as configured; if named in fields=, also as reported'),
-  gateway,
-  gateway6,
-  ...moreOwnerColumns,
-});
+export const nicTable = namedBy(
+  [['vmid', 'name'], 'nic'],
+  table({
+    ...ownerColumns,
+    ...cardColumns,
+    interface: text('its name inside a container'),
+    ip: list('as configured; if named in fields=, also as reported'),
+    gateway,
+    gateway6,
+    ...moreOwnerColumns,
+  }),
+);
 
 const OWNER_ALIASES = { vmid: 'id', name: 'guest', type: 'guest_type' };
 const DISK_OPTIONS = 'aio discard iothread ssd replicate ro serial wwn acl quota mountoptions efitype'.split(' ');

@@ -1,6 +1,6 @@
 /** A row for each disk in the guests' configurations, and their totals by storage. */
 
-import { bool, bytes, detail, extra, int, list, type RowOf, table, text } from '../../answer/spec.ts';
+import { bool, bytes, detail, extra, int, list, namedBy, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, totalSize } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
@@ -23,23 +23,26 @@ export function ownerCells(guest: Guest) {
   return { vmid, name, node, type, pool, tags, status: statusOf(guest) };
 }
 
-export const diskTable = table({
-  ...ownerColumns,
-  key: text(),
-  kind: text(),
-  storage: text(),
-  volume: text(),
-  size: bytes('as configured'),
-  mount: text(),
-  backup: bool('included in backups of the guest'),
-  clone_of: int("the template of a linked clone; LVM-thin and btrfs don't show it"),
-  format: text(),
-  cache: text("of a VM's disks"),
-  controller: text('of SCSI disks'),
-  shared: bool('on shared storage, or marked as shared'),
-  options: detail(list()),
-  ...moreOwnerColumns,
-});
+export const diskTable = namedBy(
+  [['vmid', 'name'], 'key'],
+  table({
+    ...ownerColumns,
+    key: text(),
+    kind: text(),
+    storage: text(),
+    volume: text(),
+    size: bytes('as configured'),
+    mount: text(),
+    backup: bool('included in backups of the guest'),
+    clone_of: int("the template of a linked clone; LVM-thin and btrfs don't show it"),
+    format: text(),
+    cache: text("of a VM's disks"),
+    controller: text('of SCSI disks'),
+    shared: bool('on shared storage, or marked as shared'),
+    options: detail(list()),
+    ...moreOwnerColumns,
+  }),
+);
 
 export const totalsTable = table(
   {

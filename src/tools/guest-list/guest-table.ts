@@ -11,6 +11,7 @@ import {
   extra,
   int,
   list,
+  namedBy,
   number,
   percent,
   type SortKey,
@@ -60,9 +61,12 @@ const usageColumns = {
   ...counterColumns,
 };
 
-export const guestTable = table(
-  { ...inventoryColumns, ...readColumns, ...usageColumns },
-  'cpus and memory are what a guest runs with; other settings include pending changes',
+export const guestTable = namedBy(
+  [['vmid', 'name']],
+  table(
+    { ...inventoryColumns, ...readColumns, ...usageColumns },
+    'cpus and memory are what a guest runs with; other settings include pending changes',
+  ),
 );
 
 export const GUEST_FIELDS: FieldRules = {

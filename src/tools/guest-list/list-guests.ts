@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
+import { bytes, int, namedBy, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
@@ -83,9 +83,9 @@ export const listGuests = defineTool({
     'Columns; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
   output: {
     guests: guestTable,
-    filesystems: table(
-      fileSystemColumns,
-      'the fullest of each guest, and others from 80% on; for containers the root file system',
+    filesystems: namedBy(
+      [['vmid', 'name'], 'mount'],
+      table(fileSystemColumns, 'the fullest of each guest, and others from 80% on; for containers the root file system'),
     ),
     passthrough: passthroughTable,
     disks: diskTable,

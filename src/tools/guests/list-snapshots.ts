@@ -1,4 +1,4 @@
-import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { bool, int, namedBy, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -49,7 +49,7 @@ export const listSnapshots = defineTool({
   severalGuests: true,
   paged: true,
   output: {
-    snapshots: table(snapshotColumns),
+    snapshots: namedBy([['vmid', 'guest'], 'name'], table(snapshotColumns)),
   },
   async run(args, call) {
     const namesGuest = args.vmid !== undefined || args.name !== undefined;

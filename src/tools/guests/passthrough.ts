@@ -1,6 +1,6 @@
 /** The answer of `list_guests passthrough=true`: what each guest uses of its node's devices and folders. */
 
-import { int, list, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
+import { int, list, namedBy, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -11,13 +11,16 @@ import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { firstLines } from '../common/first-lines.ts';
 
-export const passthroughTable = table({
-  vmid: int(),
-  name: text(),
-  node: text(),
-  devices: list('PCI, USB and other devices and disks of the node'),
-  folders: list('bind mounts and virtiofs'),
-});
+export const passthroughTable = namedBy(
+  [['vmid', 'name']],
+  table({
+    vmid: int(),
+    name: text(),
+    node: text(),
+    devices: list('PCI, USB and other devices and disks of the node'),
+    folders: list('bind mounts and virtiofs'),
+  }),
+);
 
 /** A cursor is a stage and a vmid. This scan has only one stage. */
 const STAGE = 0;

@@ -4,7 +4,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { outageSteps } from '../../answer/headline-gaps.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
-import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
+import { extra, list, namedBy, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
 import { adviceFor } from '../../findings/advice.ts';
@@ -43,7 +43,7 @@ import { checkGapRows, viewSections, viewTables } from './view-tables.ts';
 export const healthOutput = {
   verdict: record(verdictColumns),
   counts: record(countsColumns),
-  findings: table(findingColumns),
+  findings: namedBy([['id', 'what'], 'on'], table(findingColumns)),
   incomplete_checks: table({ checks: text(), nodes: list(), run: text('no or partly'), why: text() }),
   log_excerpt: prose("with vmid=, of the guest's newest task that failed or warned"),
   ongoing_errors: prose('errors that keep coming in the journal; not findings'),
@@ -66,15 +66,18 @@ export type HealthAnswer = Answer<typeof healthOutput>;
 /** Explicitly requested checks are shown in full. Otherwise details are omitted to keep a long list readable. */
 const detailedOutput = {
   ...healthOutput,
-  findings: table({
-    ...findingColumns,
-    why: text(),
-    command: whole(text()),
-    next: text(),
-    remark: whole(text()),
-    change: whole(text('what a fix risks, then its commands')),
-    accept: whole(text('for the administrator to run, if the finding is deliberate')),
-  }),
+  findings: namedBy(
+    [['id', 'what'], 'on'],
+    table({
+      ...findingColumns,
+      why: text(),
+      command: whole(text()),
+      next: text(),
+      remark: whole(text()),
+      change: whole(text('what a fix risks, then its commands')),
+      accept: whole(text('for the administrator to run, if the finding is deliberate')),
+    }),
+  ),
 };
 
 export interface HealthResult extends Outcome {

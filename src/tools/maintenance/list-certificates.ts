@@ -1,4 +1,4 @@
-import { int, list, table, text, time } from '../../answer/spec.ts';
+import { int, list, namedBy, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
 import { namesOrCount } from '../../answer/unread-words.ts';
 import { eachNode } from '../../api/fan-out.ts';
@@ -31,18 +31,21 @@ export const listCertificates = defineTool({
   params: { node: node.optional() },
   paged: true,
   output: {
-    certificates: table({
-      nodes: list(),
-      file: text(),
-      use: text(),
-      days_left: int('negative: expired'),
-      expires: time(),
-      subject: text(),
-      issuer: text(),
-      names: list(),
-      key: text(),
-      fingerprint: text('SHA-256'),
-    }),
+    certificates: namedBy(
+      ['nodes', 'file'],
+      table({
+        nodes: list(),
+        file: text(),
+        use: text(),
+        days_left: int('negative: expired'),
+        expires: time(),
+        subject: text(),
+        issuer: text(),
+        names: list(),
+        key: text(),
+        fingerprint: text('SHA-256'),
+      }),
+    ),
   },
   nodeOf: (args) => args.node,
   async run(args, call) {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { bool, extra, int, list, number, table, text } from '../../answer/spec.ts';
+import { bool, extra, int, list, namedBy, number, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
@@ -76,17 +76,20 @@ export const listHardware = defineTool({
   },
   paged: true,
   output: {
-    pci: table({
-      node: text(),
-      address: text(),
-      kind: text(),
-      vendor: text(),
-      device: text(),
-      ids: extra(text()),
-      iommu_group: int('devices in the same group can only be passed through together'),
-      mapping: list('resource mappings that contain it'),
-      mediated: bool('can be split'),
-    }),
+    pci: namedBy(
+      ['node', ['address', 'device']],
+      table({
+        node: text(),
+        address: text(),
+        kind: text(),
+        vendor: text(),
+        device: text(),
+        ids: extra(text()),
+        iommu_group: int('devices in the same group can only be passed through together'),
+        mapping: list('resource mappings that contain it'),
+        mediated: bool('can be split'),
+      }),
+    ),
     usb: table({ node: text(), port: text(), ids: text(), vendor: text(), product: text(), serial: text(), mbits: number() }),
     mappings: table({
       kind: text(),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { list, table, text } from '../../answer/spec.ts';
+import { list, namedBy, table, text } from '../../answer/spec.ts';
 import { ApiError } from '../../api/errors.ts';
 import { TARGET_KINDS } from '../../models/placement/read-impact-facts.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -26,25 +26,31 @@ export const searchInventoryTool = defineTool({
   },
   paged: true,
   output: {
-    found: table({
-      kind: text(),
-      id: text(),
-      name: text(),
-      node: text(),
-      status: text(),
-      pool: text(),
-      tags: list(),
-      match: list('what matched; for addresses, with their source'),
-    }),
-    dependents: table({
-      status: text(),
-      kind: text(),
-      id: text(),
-      name: text(),
-      node: text(),
-      why: list('how it depends on the object'),
-      effect: text('what happens without it'),
-    }),
+    found: namedBy(
+      ['kind', ['id', 'name']],
+      table({
+        kind: text(),
+        id: text(),
+        name: text(),
+        node: text(),
+        status: text(),
+        pool: text(),
+        tags: list(),
+        match: list('what matched; for addresses, with their source'),
+      }),
+    ),
+    dependents: namedBy(
+      ['kind', ['id', 'name']],
+      table({
+        status: text(),
+        kind: text(),
+        id: text(),
+        name: text(),
+        node: text(),
+        why: list('how it depends on the object'),
+        effect: text('what happens without it'),
+      }),
+    ),
   },
   async run(args, call, page) {
     const questions = [args.query, args.depends_on].filter((question) => question !== undefined);

@@ -3,7 +3,7 @@
  * instead.
  */
 
-import { bytes, int, type RowOf, table, text } from '../../answer/spec.ts';
+import { bytes, int, namedBy, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -20,17 +20,20 @@ import {
 } from '../guest-list/disk-rows.ts';
 import { MAX_GUESTS, readCount, scanGuests, withoutProgress } from '../guest-list/scan-guests.ts';
 
-export const configuredDiskTable = table(
-  {
-    ...ownerColumns,
-    key: text(),
-    storage: text(),
-    volume: text(),
-    size: bytes('as configured'),
-    clone_of: int(),
-    snapshot: text('the latest that the guest is based on'),
-  },
-  "from the guests' configurations, if the token can't list disks; largest first",
+export const configuredDiskTable = namedBy(
+  [['vmid', 'name'], 'key'],
+  table(
+    {
+      ...ownerColumns,
+      key: text(),
+      storage: text(),
+      volume: text(),
+      size: bytes('as configured'),
+      clone_of: int(),
+      snapshot: text('the latest that the guest is based on'),
+    },
+    "from the guests' configurations, if the token can't list disks; largest first",
+  ),
 );
 
 export interface ContentQuery {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts';
+import { bytes, int, namedBy, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -46,7 +46,7 @@ const kindColumns = {
 const output = {
   kinds: table(kindColumns, 'amount of each kind, for all storages'),
   backups: table(backupColumns, 'by guest, for all storages; limit= lists each'),
-  volumes: table(volumeColumns),
+  volumes: namedBy(['volid', 'node'], table(volumeColumns)),
   configured_totals: totalsTable,
   configured_disks: configuredDiskTable,
 };

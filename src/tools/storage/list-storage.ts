@@ -7,7 +7,7 @@
 
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
+import { bytes, extra, list, namedBy, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
@@ -71,20 +71,23 @@ const params = {
 };
 
 const output = {
-  storages: table({
-    storage: text(),
-    type: text(),
-    nodes: list('its nodes; "shared" means all'),
-    state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
-    used: percent(),
-    free: bytes('some of the unused space may be reserved'),
-    total: bytes(),
-    content: list(),
-    options: list('settings for mounting and writing'),
-    retention: extra(text('backup retention')),
-    unreachable_from: list("online nodes that can't reach it"),
-    location: text('server, path or pool'),
-  }),
+  storages: namedBy(
+    ['storage', 'nodes'],
+    table({
+      storage: text(),
+      type: text(),
+      nodes: list('its nodes; "shared" means all'),
+      state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
+      used: percent(),
+      free: bytes('some of the unused space may be reserved'),
+      total: bytes(),
+      content: list(),
+      options: list('settings for mounting and writing'),
+      retention: extra(text('backup retention')),
+      unreachable_from: list("online nodes that can't reach it"),
+      location: text('server, path or pool'),
+    }),
+  ),
   findings: findingsTable,
   depends_on: table(dependencyColumns, 'what the storages with a finding lie on'),
   journal: prose('lines of the last day about the storages that are away'),

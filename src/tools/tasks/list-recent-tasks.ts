@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
-import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { duration, int, namedBy, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, isoTime } from '../../answer/units.ts';
 import { capGaps, type Gaps, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -61,22 +61,25 @@ const MAX_LOGS = 10;
 const MAX_LOG_AGE_S = 7 * DAY;
 
 const output = {
-  tasks: table({
-    start: time(),
-    took: duration(),
-    node: text(),
-    type: text(),
-    id: text("the task's subject: a vmid for guest tasks"),
-    guest: text(),
-    user: text(),
-    state: text(),
-    status: text('only when it is not OK'),
-    why: text('from the log of the newest run'),
-    times: int('consecutive failures, or successful runs of a recurring task'),
-    since: time('when the first of them began'),
-    succeeded_later: time('the next run of a failed task, if it succeeded'),
-    upid: text(),
-  }),
+  tasks: namedBy(
+    ['start', 'node', 'type', ['id', 'guest']],
+    table({
+      start: time(),
+      took: duration(),
+      node: text(),
+      type: text(),
+      id: text("the task's subject: a vmid for guest tasks"),
+      guest: text(),
+      user: text(),
+      state: text(),
+      status: text('only when it is not OK'),
+      why: text('from the log of the newest run'),
+      times: int('consecutive failures, or successful runs of a recurring task'),
+      since: time('when the first of them began'),
+      succeeded_later: time('the next run of a failed task, if it succeeded'),
+      upid: text(),
+    }),
+  ),
   depends_on: table(dependencyColumns, 'what the newest failed task needed, if that has a problem now'),
   log_excerpt: prose('of the newest task that failed or warned'),
 };

@@ -1,7 +1,21 @@
 /** Declares a timeline's output, and fills its tables of events and incidents. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { bool, continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
+import {
+  bool,
+  continued,
+  detail,
+  extra,
+  int,
+  list,
+  namedBy,
+  prose,
+  type RowOf,
+  table,
+  text,
+  time,
+  whole,
+} from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
 import { type Incident, incidentByEvent, isSerious } from '../../models/incidents/incidents.ts';
 import { EVENT_SOURCES, GRADES, type Grade, orderWithinMoment, type TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -13,16 +27,19 @@ import { causeName, devicesIn, guestsIn, incidentName, incidentReason, incidentT
 import { whatWasReadOutput } from './what-was-read.ts';
 
 export const output = {
-  events: table({
-    time: time(),
-    severity: text(GRADES.join(', ')),
-    source: text(EVENT_SOURCES.join(', ')),
-    node: text(),
-    vmid: int(),
-    what: whole(text()),
-    upid: extra(text()),
-    incident: detail(int()),
-  }),
+  events: namedBy(
+    ['time', 'node', 'what'],
+    table({
+      time: time(),
+      severity: text(GRADES.join(', ')),
+      source: text(EVENT_SOURCES.join(', ')),
+      node: text(),
+      vmid: int(),
+      what: whole(text()),
+      upid: extra(text()),
+      incident: detail(int()),
+    }),
+  ),
   log_excerpt: prose("with vmid=, of the guest's newest task that failed or warned"),
   incidents: continued(
     table(
