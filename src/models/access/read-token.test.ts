@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { ApiError } from '../../api/errors.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { parsePermissions } from '../../pve/api/rights.ts';
-import { parseOwner, reachFrom } from './read-token.ts';
+import { parseOwner, reachFrom, readTokenAccess } from './read-token.ts';
 import type { Read } from './token-areas.ts';
 
 describe('parseOwner', () => {
@@ -62,5 +64,35 @@ describe('reachFrom', () => {
       held: 'none',
       paths: [],
     });
+  });
+});
+
+describe('a role without Propagate', () => {
+  const audit = { 'VM.Audit': 1 };
+  const readBelow = (parent: string, inherited: object) =>
+    readTokenAccess(
+      stubCall((endpoint, _params, { path }) => {
+        if (endpoint !== '/access/permissions') return [];
+        if (path === undefined) return { '/': audit, [parent]: { 'VM.Audit': 0 }, '/vms/100': audit };
+        if (!String(path).startsWith(`${parent}/`)) return { [String(path)]: audit };
+        return inherited instanceof ApiError ? inherited : { [String(path)]: inherited };
+      }),
+    );
+
+  it.each(['/vms', '/storage', '/pool/lab', '/sdn/zones/lan'])(
+    "on %s doesn't hide what is inherited below it",
+    async (parent) => {
+      expect((await readBelow(parent, { 'VM.PowerMgmt': 1 })).data).toMatchObject({
+        canWrite: true,
+        excess: [{ paths: [`${parent}/*`] }],
+      });
+      expect((await readBelow(parent, audit)).data.canWrite).toBe(false);
+    },
+  );
+
+  it("gives no verdict if that can't be read, and asks nothing below a guest", async () => {
+    const failure = new ApiError('upstream', 'failed');
+    await expect(readBelow('/vms', failure)).rejects.toThrow('failed');
+    expect((await readBelow('/vms/101', failure)).data.canWrite).toBe(false);
   });
 });

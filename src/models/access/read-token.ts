@@ -9,6 +9,7 @@ import { attempt, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '
 import type { Call } from '../../pve/api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { awaitAll } from '../../util/await-all.ts';
 import { readIsListRefused } from './read-backup-access.ts';
 import { assessToken, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
@@ -26,12 +27,13 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
   const release = await call.release();
   const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
   const reads = areasOf(release).flatMap((area) => area.reads);
-  const [reaches, roles, seesAcl, owner, refusal] = await Promise.all([
+  const [reaches, roles, seesAcl, owner, refusal, inherited] = await Promise.all([
     Promise.all(reads.map(async (read) => [read, await readWidestReach(call, read, permissions)] as const)),
     attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
     call.rights.has('Sys.Audit', '/access'),
     readOwner(call, user, name),
     readIsListRefused(call),
+    readInheritedPermissions(call, permissions),
   ]);
   // Without Sys.Audit on /access, the API returns an empty ACL and refuses to show the user's permissions.
   const [acl, ownerPermissions] = seesAcl
@@ -45,7 +47,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
   const access = assessToken({
     identity,
     release,
-    permissions,
+    permissions: new Map([...permissions, ...inherited]),
     reach: (read) => reachByRead.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
     owner: owner.data,
     isBackupListRefused: refusal.data,
@@ -54,6 +56,24 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
     roles: roles.data ?? new Map(),
   });
   return withGaps(access, roles, acl, ownerPermissions, owner, refusal);
+}
+
+/** The ACL paths with nothing below them. They can be many, because no privilege propagates on a pool's members. */
+const LEAF_PATH = /^\/(?:vms|storage|nodes|access\/(?:groups|realm)|mapping\/[^/]+)\/[^/]+$/;
+/** A name that is unlikely to be in use. A real object could have roles of its own, which replace those that it inherits. */
+const UNUSED_NAME = '999999999';
+
+/**
+ * Reads what objects inherit below each path where a privilege doesn't propagate. A user's role there hides their groups'
+ * roles from the list of permissions, but those still apply below it. Each key is that path, with `*` for its objects.
+ */
+function readInheritedPermissions(
+  call: Call,
+  permissions: ReadonlyMap<string, HeldPrivileges>,
+): Promise<readonly (readonly [string, HeldPrivileges])[]> {
+  const parents = [...permissions].filter(([path, held]) => !LEAF_PATH.test(path) && [...held.values()].includes(false));
+  const prefixes = parents.map(([path]) => (path === '/' ? path : `${path}/`));
+  return awaitAll(prefixes.map(async (prefix) => [`${prefix}*`, await call.rights.at(prefix + UNUSED_NAME)] as const));
 }
 
 function keyOf(read: Read): string {
