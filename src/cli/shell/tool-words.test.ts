@@ -29,6 +29,22 @@ describe('parseCallArgs', () => {
     expect(read('get_node_status', 'pve1').params).toEqual({ node: 'pve1' });
   });
 
+  it.each([
+    ['vmid', '502'],
+    ['vmid', 'web'],
+    ['node', 'pve1'],
+    ['upid', 'UPID:pve1:1'],
+    ['query', 'web'],
+  ])('every tool with %s takes a bare %s for it', (name, word) => {
+    for (const tool of catalog.filter(({ schema }) => name in schema.shape))
+      expect(read(tool.name, word).subjectNames, tool.name).toContain(name);
+  });
+
+  it('tries a number as a guest first, and leaves named arguments alone', () => {
+    expect(read('check_backup_coverage', '502').params).toEqual({ vmid: '502' });
+    expect(read('list_recent_tasks', 'web', 'node=pve1').params).toEqual({ vmid: 'web', node: 'pve1' });
+  });
+
   it('accepts a list as a single argument or as repeated flags', () => {
     expect(read('list_guests', '--fields', 'vmid, name', '--fields=node').params).toEqual({ fields: ['vmid', 'name', 'node'] });
   });
