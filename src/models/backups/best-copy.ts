@@ -43,7 +43,7 @@ const VERIFICATION_TEXT: Readonly<Record<Verification, string>> = {
 };
 
 /**
- * For example, `the best copy is 3 h old, on second/office on pbs, verified`.
+ * For example, `the best copy is 3 h old, in second/office on pbs, verified`.
  *
  * @param now seconds since the epoch
  */
@@ -51,7 +51,9 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   const age = best.time === undefined ? 'of unknown age' : `${formatDuration(Math.max(0, now - best.time))} old`;
   if (best.source === 'log') return `the last logged backup is ${age}, on ${storageText(best)}`;
   const verification = verificationOf(best);
-  const place = `the best copy is ${age}, on ${best.storage}`;
+  // A storage's id is one word. A synced copy's place has an "on" of its own.
+  const preposition = best.storage.includes(' ') ? 'in' : 'on';
+  const place = `the best copy is ${age}, ${preposition} ${best.storage}`;
   // Only a backup server verifies, so a backup that has no verification state at all isn't called "not verified".
   if (verification === 'no' && best.verification === undefined) return place;
   const hasPassedSomewhere = verification === 'unseen' && best.verification === 'ok';

@@ -28,9 +28,10 @@ test('no retention is named unless a job is known to write there', async () => {
   expect(await retentionWith({}, 'Datastore.Audit')).toEqual([]);
 });
 
+const backups = (vmid: number, length: number, size: number) =>
+  parseVolumes(Array.from({ length }, (_, at) => ({ volid: `nas:${vmid}-${at}`, content: 'backup', vmid, size })));
+
 test('many backups are summed by guest, largest first', () => {
-  const backups = (vmid: number, length: number, size: number) =>
-    parseVolumes(Array.from({ length }, (_, at) => ({ volid: `nas:${vmid}-${at}`, content: 'backup', vmid, size })));
   expect(backupsByGuestNote([...backups(100, 2, 1), ...backups(101, 2, 1)])).toEqual([]);
   expect(backupsByGuestNote([...backups(100, 30, 2 ** 20), ...backups(101, 2, 2 ** 30)])).toMatchInlineSnapshot(`
     [
@@ -43,4 +44,9 @@ test('guests with as many backups, of unknown size, are counted together', () =>
   const vmids = [100, 101, 102, 103, 103].flatMap((vmid) => Array.from({ length: 7 }, () => vmid));
   const volumes = parseVolumes(vmids.map((vmid, at) => ({ volid: `nas:${at}`, content: 'backup', vmid })));
   expect(backupsByGuestNote(volumes)).toEqual(['Backups by guest: 103 has 14, 3 guests have 7 each.']);
+});
+
+test('counts the guests that are left out, and not their groups', () => {
+  const volumes = [9, 8, 7, 6, 2, 2, 2, 1].flatMap((count, index) => backups(100 + index, count, 0));
+  expect(backupsByGuestNote(volumes)[0]).toContain('4 more guests');
 });

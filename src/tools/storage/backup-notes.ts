@@ -1,6 +1,6 @@
 /** Notes that explain the space that backups take on a storage: whose they are, and how long they are kept. */
 
-import { formatBytes, shortList, sum } from '../../answer/units.ts';
+import { counted, formatBytes, shortList, sum } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { backupJobTitle, readVisibleJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
@@ -11,6 +11,7 @@ import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 const MIN_BACKUPS_TO_SUMMARISE = 20;
+const MAX_AMOUNTS = 4;
 
 /** Sums up a long list of backups, largest first: `Backups by guest: 100 has 14 (80 GiB), …`. */
 export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[] {
@@ -25,10 +26,13 @@ export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[
   const byAmount = groupBy(largestFirst, ({ count, size }) => (size === 0 ? `${count}` : `${count} (${formatBytes(size)})`));
   const amounts = [...byAmount].flatMap(([amount, sameAmount]) =>
     sameAmount.length > 2
-      ? `${sameAmount.length} guests have ${amount} each`
-      : sameAmount.map(({ vmid }) => `${vmid} has ${amount}`),
+      ? { text: `${sameAmount.length} guests have ${amount} each`, guestCount: sameAmount.length }
+      : sameAmount.map(({ vmid }) => ({ text: `${vmid} has ${amount}`, guestCount: 1 })),
   );
-  return [`Backups by guest: ${shortList(amounts)}.`];
+  const shown = amounts.slice(0, MAX_AMOUNTS).map(({ text }) => text);
+  const otherCount = sum(amounts.slice(MAX_AMOUNTS).map(({ guestCount }) => guestCount));
+  const others = otherCount === 0 ? '' : `; the rest belong to ${counted(otherCount, 'more guest')}`;
+  return [`Backups by guest: ${shown.join(', ')}${others}.`];
 }
 
 /**
