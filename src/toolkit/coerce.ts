@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { currentCheckId } from '../answer/earlier-releases.ts';
 import { ApiError } from '../api/errors.ts';
 import { guestInLabel } from '../util/words/guest-label.ts';
+import { isAll } from './all-value.ts';
 import { resolveParameter, resolveValue } from './synonyms.ts';
 
 /**
@@ -37,14 +38,23 @@ export function givenArguments(raw: unknown): unknown {
 /** Whether a 0 only fills an unused argument, as in `vmid=0` or `limit=0`. */
 function isFiller(schema: unknown, value: unknown): boolean {
   const isZero = value === 0 || (Array.isArray(value) && value.length === 1 && value[0] === 0);
-  return isZero && schema instanceof z.ZodType && !schema.safeParse(value).success;
+  return isZero && isRejected(schema, value);
+}
+
+function isRejected(schema: unknown, value: unknown): boolean {
+  return schema instanceof z.ZodType && !schema.safeParse(value).success;
 }
 
 /**
  * Corrects unambiguous mistakes before validation, so that the published schema can stay simple. Models write `"100"` for a number,
  * `"true"` for a boolean, a string for a list, `qemu/100` for a guest ID and `type` for `guest_type`.
  */
-export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefersVmid = false): unknown {
+export function coerceArguments(
+  { shape }: z.ZodObject,
+  written: unknown,
+  prefersVmid = false,
+  filters: readonly string[] = [],
+): unknown {
   const raw = givenArguments(written);
   if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) return raw;
   const given = Object.entries(raw);
@@ -60,7 +70,10 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefer
   }
   for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
   const takesName = isKnown('name') && isUnset('name');
-  return resolveGuestArgument(result, takesName, prefersVmid);
+  const args = resolveGuestArgument(result, takesName, prefersVmid);
+  // Where "all" is valid, it could be a name, which only the running call can tell.
+  for (const key of filters) if (isAll(args[key]) && isRejected(shape[key], args[key])) delete args[key];
+  return args;
 }
 
 /**
@@ -120,7 +133,8 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   if (type === 'array') {
     const items = itemsOf(value);
     if (items.length > MAX_ITEMS) throw new ApiError('bad-argument', `${key}: ${items.length} values were given, far too many.`);
-    return items.map((item) => coerce(key, element, item));
+    const coerced = items.map((item) => coerce(key, element, item));
+    return key === 'sections' ? expandAll(coerced, element) : coerced;
   }
   // Unwrap a single-item list.
   const scalar: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
@@ -137,6 +151,13 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   if (type === 'enum' && typeof scalar === 'string' && typeof entries === 'object' && entries !== null)
     return resolveValue(scalar, Object.keys(entries)) ?? scalar;
   return scalar;
+}
+
+/** Replaces "all" with every section, unless the tool gives the word a meaning of its own. */
+function expandAll(sections: readonly unknown[], schema: unknown): readonly unknown[] {
+  const known = Object.keys(innermost(schema).entries ?? {});
+  if (!isAll(sections) || isAll(known)) return sections;
+  return [...new Set([...known, ...sections.filter((section) => !isAll(section))])];
 }
 
 /** Converts a value to a list. Accepts an array, a string such as `a, b` or `["a", "b"]`, or a single item. */

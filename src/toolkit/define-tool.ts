@@ -8,6 +8,7 @@ import { deniedAsHidden } from '../api/reading.ts';
 import type { ToolChoice, ToolsetName } from '../config/toolsets.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { stepFor, switchedOffNote } from '../util/words/phrase.ts';
+import { type Arguments, dropAllFilters } from './all-value.ts';
 import { badArguments } from './bad-arguments.ts';
 import { coerceArguments } from './coerce.ts';
 
@@ -51,6 +52,10 @@ interface ToolLabels {
 export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec, C = CallContext, P = PageRequest>
   extends ToolLabels {
   readonly params: S;
+  /** The parameters without which the tool returns everything. For these, "all" is the same as leaving them out. */
+  readonly filters?: readonly NoInfer<keyof S & string>[];
+  /** Whether something that a filter selects is really named "all". The filter then stays. */
+  isAllAName?(filter: string, call: C, args: Arguments): Promise<boolean>;
   /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
   readonly paged?: boolean;
   /** Replaces the description of `fields`, if it accepts more than the default columns. */
@@ -98,6 +103,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
   definition: ToolDefinition<S, O>,
 ): Tool {
   const { name, title, toolset, description, searchHint, params, paged = false, filtersByVmid = false, output } = definition;
+  const { filters = [] } = definition;
   const ownSchema = z.strictObject(params);
   const fields = definition.aboutFields === undefined ? paging.fields : paging.fields.describe(definition.aboutFields);
   const unpagedParams = definition.resumable === true ? { cursor: paging.cursor } : {};
@@ -105,7 +111,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
   const schema = z.strictObject({ ...params, ...pageParams });
 
   function prepare(raw: unknown): PreparedCall {
-    const given = coerceArguments(schema, raw, filtersByVmid);
+    const given = coerceArguments(schema, raw, filtersByVmid, filters);
     const checked = schema.safeParse(given);
     if (!checked.success) throw badArguments(name, Object.keys(schema.shape), given, checked.error);
     const isToolParam = (key: string): boolean => !Object.hasOwn(pageParams, key);
@@ -113,7 +119,6 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       Object.entries(checked.data).filter(([key, value]) => value !== undefined && isToolParam(key)),
     );
     // Both parts are valid already. They are parsed again only to get their types.
-    const typedArgs = ownSchema.parse(args);
     const { limit, cursor, fields } = pagingSchema.parse(
       Object.fromEntries(Object.entries(checked.data).filter(([key]) => !isToolParam(key))),
     );
@@ -123,7 +128,8 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       cursor,
       fields,
       async run(context, position) {
-        const answer = await definition.run(typedArgs, context, { ...position, limit, fields });
+        const meantArgs = await dropAllFilters(args, filters, (filter, kept) => definition.isAllAName?.(filter, context, kept));
+        const answer = await definition.run(ownSchema.parse(meantArgs), context, { ...position, limit, fields });
         return finishAnswer(answer, product, context);
       },
     };

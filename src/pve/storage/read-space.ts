@@ -151,8 +151,10 @@ async function readStorageStates(call: Call, node: string) {
     listOf(data, 'storages of the node').flatMap((row) => {
       const storage = textOf(row['storage']);
       const isActive = boolOf(row['active']);
-      // An inactive storage reports meaningless zeros.
-      const free = isActive === true ? numberOf(row['avail']) : undefined;
+      // An inactive storage reports meaningless zeros. So does an active one that can't tell its size, such as a backup
+      // server whose user has privileges only on a namespace.
+      const hasSize = isActive === true && numberOf(row['total']) !== 0;
+      const free = hasSize ? numberOf(row['avail']) : undefined;
       // A storage that has just been disabled isn't active either, but that is no failure.
       const isInactive = isActive === false && boolOf(row['enabled']) !== false;
       return storage === undefined ? [] : [[storage, { free, isInactive }] as const];

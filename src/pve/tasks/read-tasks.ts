@@ -245,10 +245,12 @@ async function readNodeTasks(
   );
   const tasks = parseTasks(data);
   const hitsRowLimit = tasks.length >= query.maxPerNode;
+  const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
+  const isWholeList = !isFiltered && since === undefined && !onlyRunning && !hitsRowLimit;
+  if (isWholeList) return complete({ tasks, keptSince: keptSinceOf(data) });
   const mayLackDroppedTasks = !onlyRunning && !hitsRowLimit && !reachesBack(data, historyNeededFrom ?? 0);
   if (!mayLackDroppedTasks) return complete({ tasks, keptSince: undefined });
   // An unfiltered list shows by itself where the node's tasks begin. A filtered one needs further requests.
-  const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
   if (!isFiltered) return complete({ tasks, keptSince: keptSinceOf(data) });
   const needsPastTasks = historyNeededFrom !== undefined && historyNeededFrom < call.now() / 1000;
   const kept = needsPastTasks ? await readKeptSince(call, node, historyNeededFrom) : NOT_ASKED;

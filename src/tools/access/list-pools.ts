@@ -37,6 +37,7 @@ export const listPools = defineTool({
     'Resource pools: which VMs, containers and storages are in each pool, and how much they use. pool= shows the members of one pool.',
   searchHint: 'pool pools members resource group dev prod',
   params: { pool: z.string().min(1).max(200).optional() },
+  filters: ['pool'],
   paged: true,
   output: {
     pool: record({

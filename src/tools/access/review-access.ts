@@ -105,6 +105,7 @@ export const reviewAccess = defineTool({
   searchHint:
     'user users accounts permissions acl roles rights admin administrator root login log in api token tokens 2fa tfa two factor security who can delete allowed',
   params,
+  filters: ['user', 'privilege'],
   paged: true,
   output,
   async run(args, call) {

@@ -189,7 +189,7 @@ function selectByName(
   return comparisons.filter(({ isMentioned }) => isMentioned).map(({ verdict }) => verdict);
 }
 
-async function readGuestsNamed(context: CallContext, name: string): Promise<Reading<readonly Guest[]>> {
+export async function readGuestsNamed(context: CallContext, name: string): Promise<Reading<readonly Guest[]>> {
   const clusters = await Promise.all(clusterCallsIn(context).map((call) => attempt({}, () => readInventory(call))));
   const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : findMatchingGuests(data, { name })));
   return withGaps(guests, ...clusters);

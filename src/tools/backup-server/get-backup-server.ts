@@ -30,6 +30,7 @@ import {
   namespaceRows,
   namespacesTable,
 } from './briefing-tables.ts';
+import { isAllANameOnServers } from './named-all.ts';
 import { withoutInText } from './narrow-table.ts';
 import {
   chosenServers,
@@ -70,6 +71,8 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
     'Proxmox Backup Server (PBS): what is wrong and why? Datastore space, forecast and deduplication; garbage collection, verify, prune, sync and tape jobs; the host.',
   searchHint: 'pbs health status gc dedup full offsite',
   params: { server, datastore },
+  filters: ['server', 'datastore'],
+  isAllAName: isAllANameOnServers,
   output,
   async run(args, context) {
     const servers = chosenServers(context, args.server);

@@ -19,6 +19,7 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
 import { readIdsNamed } from './find-backups.ts';
+import { isAllANameOnServers } from './named-all.ts';
 import { type ListQuery, readTaskRows, type TaskRow, type TaskRows, taskText } from './read-task-rows.ts';
 import { chosenServers, datastore, ownerName, parseSelection, requireAnswer, server, vmid } from './selection.ts';
 import { answerWithTaskLog } from './task-log-answer.ts';
@@ -82,6 +83,8 @@ export const listBackupServerTasks = defineToolFor(pbs, {
   searchHint: 'pbs job error history',
   params,
   filtersByVmid: true,
+  filters: ['state', 'type', 'vmid', 'server', 'datastore', 'name'],
+  isAllAName: isAllANameOnServers,
   paged: true,
   output,
   async run(args, context, page) {

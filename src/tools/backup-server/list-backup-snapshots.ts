@@ -25,6 +25,7 @@ import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { type BackupFilters, type FoundBackups, findBackups, isOneGuest, STATES } from './find-backups.ts';
+import { isAllANameOnServers } from './named-all.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
 import {
@@ -74,6 +75,8 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     namespace: z.string().min(1).max(256).optional(),
     state: z.enum(STATES).describe('failed includes damaged; stale and uncopied list guests; any lists all').optional(),
   },
+  filters: ['vmid', 'server', 'datastore', 'namespace', 'name'],
+  isAllAName: isAllANameOnServers,
   paged: true,
   output: tablesFor({}, { hasOwnNotes: false }),
   async run(args, context, page) {

@@ -73,6 +73,7 @@ export const checkBackupCoverage = defineTool({
     'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup, and why: no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
   searchHint: 'backups backed up last recent missing not without restore unprotected failed old pbs vzdump vm vms guests job',
   params,
+  filters: ['state', 'node', 'pool', 'vmid'],
   paged: true,
   output,
   ifGuestElsewhere: 'follow the guest',

@@ -18,6 +18,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import type { Sentence } from '../common/first-lines.ts';
+import { unknownSizeText } from '../common/unknown-sizes.ts';
 
 /** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * DAY;
@@ -161,6 +162,8 @@ export function thinPoolMetadataSentences(pools: readonly ThinPoolUse[], warnAtP
 }
 
 function storageSentence({ storage, forecast }: StorageForecast, subject = `Storage ${placeName(storage)}`): string {
+  const unknownSize = unknownSizeText([storage]);
+  if (unknownSize !== undefined) return unknownSize;
   if (storage.total === undefined)
     return `${subject} ${storage.state === 'unknown' ? "can't be read right now" : `is ${storage.state}`}`;
   const used = shareOf(storage.used, storage.total);

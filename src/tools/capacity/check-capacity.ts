@@ -32,11 +32,18 @@ import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory 
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { withLiveState } from '../../pve/storage/read-space.ts';
-import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
+import {
+  mergeStorages,
+  readStorageDefinitions,
+  reportsNoSize,
+  type Storage,
+  storagesOf,
+} from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { node, storage } from '../common/params.ts';
+import { unknownSizeText } from '../common/unknown-sizes.ts';
 import {
   capacitySentences,
   overviewNotes,
@@ -107,6 +114,7 @@ export const checkCapacity = defineTool({
     memory: z.string().max(20).optional(),
     disk: z.string().max(20).optional(),
   },
+  filters: ['node', 'storage'],
   paged: true,
   output: {
     cluster: record({
@@ -223,7 +231,7 @@ async function readOverview(
   const outlooks =
     model === undefined ? [] : listNodeOutlooks(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const storageRows = forecasts
-    .filter((entry) => entry.storage.total !== undefined)
+    .filter((entry) => entry.storage.total !== undefined || reportsNoSize(entry.storage))
     .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, unresponsive) }, writeFailures.data));
   return {
     onNode,
@@ -256,6 +264,7 @@ function overviewAnswer(call: Call, inventory: Inventory, overview: Overview) {
       totals?.mem_allocated !== undefined &&
         `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visible}guests`,
       onlineCount < outlooks.length && `${onlineCount} of ${counted(outlooks.length, 'node')} online`,
+      includesNodes && unknownSizeText(storages),
       shortHistoryText(forecasts),
     ),
     sections: {

@@ -30,6 +30,7 @@ export const listCephOsds = defineTool({
     node: node.describe('Only OSDs on this host').optional(),
     osd: z.number().int().min(0).max(999_999).describe('Only this OSD, with its devices').optional(),
   },
+  filters: ['node', 'osd'],
   paged: true,
   output: {
     osds: table({

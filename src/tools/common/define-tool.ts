@@ -14,6 +14,7 @@ import { withGrantedSteps } from '../../pve/inventory/steps.ts';
 import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../toolkit/define-tool.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { type IfGuestElsewhere, runWithGuestLocated } from './guest-elsewhere.ts';
+import { isAllANameInCluster } from './named-all.ts';
 import { guestName, vmids } from './params.ts';
 import { withNameResolved, withNamesSpelt } from './spell-names.ts';
 
@@ -25,7 +26,8 @@ export interface PageRequest extends Page {
   readonly isMultiGuest: boolean;
 }
 
-interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> extends ToolDefinition<S, O, Call, PageRequest> {
+interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec>
+  extends Omit<ToolDefinition<S, O, Call, PageRequest>, 'isAllAName'> {
   /** True if `vmid` accepts several guests. The tool then runs once per guest and the answers are combined. */
   readonly severalGuests?: boolean;
   /** What to do if `vmid` is on another node than `node`. A tool whose first line names the guest's node needs no rule. */
@@ -38,12 +40,14 @@ interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> e
 export function defineTool<const S extends z.ZodRawShape, const O extends OutputSpec>(
   definition: ClusterToolDefinition<S, O>,
 ): Tool {
-  const { severalGuests = false, params } = definition;
+  const { severalGuests = false, params, filters = [] } = definition;
   const singleGuestArgsSchema = z.strictObject(params);
   const filtersByVmid = 'vmid' in params && !('name' in params);
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
     filtersByVmid,
+    filters: filters.flatMap((filter) => (filter === 'vmid' ? ['vmid', 'name'] : filter)),
+    isAllAName: (filter, context) => isAllANameInCluster(filter, clusterCallIn(context)),
     params: { ...params, ...(severalGuests && { vmid: vmids }), ...(filtersByVmid && { name: guestName.optional() }) },
     async run(givenArgs, context, page) {
       const call = clusterCallIn(context);

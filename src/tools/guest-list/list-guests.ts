@@ -78,6 +78,7 @@ export const listGuests = defineTool({
       .optional(),
     storage: storage.describe('Only disks on it').optional(),
   },
+  filters: ['node', 'guest_type', 'status', 'pool', 'tag', 'template', 'query', 'storage'],
   paged: true,
   aboutFields:
     'Columns; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
@@ -113,6 +114,7 @@ export const listGuests = defineTool({
   },
 });
 
+const GUEST_NOUNS = { qemu: 'VM', lxc: 'container' } as const;
 const MAX_NAMED = 3;
 const MAX_UNCONFIRMED_NAMED = 8;
 /** Characters that suggest that `query=` was meant as a pattern or a list. */
@@ -287,7 +289,7 @@ async function listFileSystems(call: Call, guests: readonly Guest[], inventory: 
 
 interface Filters {
   readonly node?: string | undefined;
-  readonly guest_type?: string | undefined;
+  readonly guest_type?: Guest['type'] | undefined;
   readonly status?: string | undefined;
   readonly pool?: string | undefined;
   readonly tag?: string | undefined;
@@ -359,8 +361,11 @@ function countSentence(matches: readonly Listed[], allGuests: string, args: Filt
   // Only these two fit "3 guests are …". The other values of status= cover several states, or aren't adjectives.
   const namesStatus = args.status === 'running' || args.status === 'stopped';
   if (!namesStatus) return `${matches.length} of ${allGuests} ${match}${states}`;
-  const verbs = filters.length === 1 ? be : `${match} and ${be}`;
-  return `${matches.length} of ${allGuests} ${verbs} ${args.status}`;
+  if (filters.length === 1) return `${matches.length} of ${allGuests} ${be} ${args.status}`;
+  const noun = args.guest_type === undefined ? 'guest' : GUEST_NOUNS[args.guest_type];
+  const amount = matches.length === 0 ? `no ${args.status} ${noun}s` : counted(matches.length, `${args.status} ${noun}`);
+  const hasOtherFilters = filters.some((key) => key !== 'status' && key !== 'guest_type');
+  return `Found ${amount}${hasOtherFilters ? ` that ${match},` : ''} among ${allGuests}`;
 }
 
 /** Summarises the guests' states, e.g. `17 running, 3 unknown (on pve3), 3 templates`. */

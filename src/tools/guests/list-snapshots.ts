@@ -47,6 +47,7 @@ export const listSnapshots = defineTool({
   searchHint: 'snapshot old forgotten rollback checkpoint vm',
   params: guest,
   severalGuests: true,
+  filters: ['vmid', 'node', 'guest_type'],
   paged: true,
   output: {
     snapshots: namedBy([['vmid', 'guest'], 'name'], table(snapshotColumns)),

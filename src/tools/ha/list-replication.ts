@@ -65,6 +65,7 @@ export const listReplication = defineTool({
     "Is a guest's copy (replica) on another node up to date? Last sync of each ZFS replication job, how far behind it is, errors, and the next run.",
   searchHint: 'replica replicated sync synced copy lag late zfs pvesr errors',
   params,
+  filters: ['node', 'job'],
   paged: true,
   output,
   async run(args, call) {

@@ -75,6 +75,7 @@ const checkCluster = defineTool({
     deep: z.boolean().optional(),
     ignored: z.boolean().describe('Also show accepted findings').optional(),
   },
+  filters: ['area', 'check', 'node', 'vmid'],
   paged: true,
   ifGuestElsewhere: 'follow the guest',
   output: healthOutput,

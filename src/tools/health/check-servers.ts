@@ -46,6 +46,7 @@ export const checkServers = defineToolFor(pbs, {
     deep: z.boolean().describe('No effect without a cluster').optional(),
     ignored: z.boolean().describe('Also show accepted findings').optional(),
   },
+  filters: ['check'],
   paged: true,
   output: { ...healthOutput, ...serverTables },
   async run(args, call, page) {

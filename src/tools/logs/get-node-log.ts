@@ -52,6 +52,7 @@ export const getNodeLog = defineTool({
     "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. Filter with grep= and service=; since= goes further back. Needs Sys.Syslog.",
   searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
   params,
+  filters: ['service'],
   output: OUTPUT,
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'follow the guest',

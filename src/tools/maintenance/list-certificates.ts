@@ -29,6 +29,7 @@ export const listCertificates = defineTool({
     'When does the SSL (TLS) certificate of each node expire? Shows its names, issuer, fingerprint and whether it is self-signed.',
   searchHint: 'certificate ssl tls https expire expires expiry acme letsencrypt self signed fingerprint',
   params: { node: node.optional() },
+  filters: ['node'],
   paged: true,
   output: {
     certificates: namedBy(

@@ -74,6 +74,7 @@ export const listHardware = defineTool({
     sections: z.array(z.enum(SECTIONS)).max(6).optional(),
     query: query.describe("Part of a PCI device's name or address").optional(),
   },
+  filters: ['node'],
   paged: true,
   output: {
     pci: namedBy(

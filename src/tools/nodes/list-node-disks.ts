@@ -54,6 +54,7 @@ export const listNodeDisks = defineTool({
     health: z.boolean().describe('Read SMART status; may wake disks').optional(),
     smart: z.string().min(1).max(80).describe('/dev/sda').optional(),
   },
+  filters: ['node'],
   output: {
     disks: table({
       node: text(),

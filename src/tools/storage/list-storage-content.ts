@@ -65,6 +65,7 @@ export const listStorageContent = defineTool({
     content: z.enum(CONTENT_KINDS).optional(),
     vmid: vmid.optional(),
   },
+  filters: ['node', 'storage', 'content', 'vmid'],
   paged: true,
   output,
   nodeOf: (args) => args.node,

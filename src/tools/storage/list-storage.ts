@@ -102,6 +102,7 @@ export const listStorage = defineTool({
   searchHint:
     'disk space free full usage datastore datastores storages nfs smb cifs ceph lvm local-lvm zfs local offline inactive mounted capacity',
   params,
+  filters: ['node', 'content', 'state'],
   paged: true,
   output,
   async run(args, call, page) {

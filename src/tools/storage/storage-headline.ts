@@ -11,6 +11,7 @@ import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { asSentences, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
+import { unknownSizeText } from '../common/unknown-sizes.ts';
 
 interface StorageFacts {
   /** The storages that match the filters. */
@@ -50,7 +51,12 @@ export function storageHeadline(facts: StorageFacts) {
   // The subline has the rest. Given the highlight, `asSentences` doesn't repeat it.
   const loggedError = error?.group.example && `node ${error.node} logged: ${error.group.example}`;
   const outageDetails = asSentences([loggedError, ...otherOutages, caveat], highlight);
-  const minorDetails = asSentences([...stateClauses('unknown', facts), ...stateClauses('disabled', facts), freeSpaceText(facts)]);
+  const minorDetails = asSentences([
+    ...stateClauses('unknown', facts),
+    ...stateClauses('disabled', facts),
+    unknownSizeText(facts.storages),
+    freeSpaceText(facts),
+  ]);
   return firstLines([opening, highlight], outageDetails, otherProblems(withoutOutages, [worst]), minorDetails);
 }
 
@@ -112,11 +118,12 @@ function freeSpaceText({ storages, free, definitions }: StorageFacts): string | 
     byFileSystem(group).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
   const freeBytes = sumFree(storages);
   if (freeBytes === 0) return undefined;
-  const forBackups = sumFree(storages.filter((storage) => storage.content.includes('backup')));
-  const qualifier = storages.some((storage) => storage.state === 'available' && free.get(storage) === undefined)
-    ? 'at least '
-    : '';
-  const backups = forBackups === freeBytes ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
+  const isUnknown = (storage: Storage): boolean => storage.state === 'available' && free.get(storage) === undefined;
+  const qualifier = storages.some(isUnknown) ? 'at least ' : '';
+  const backupStorages = storages.filter((storage) => storage.content.includes('backup'));
+  const forBackups = sumFree(backupStorages);
+  const showsBackups = forBackups !== freeBytes && !backupStorages.some(isUnknown);
+  const backups = showsBackups ? `, ${formatBytes(forBackups)} of it usable for backups` : '';
   const seesAllStorages = visiblePrefix(definitions) === '';
   const where = seesAllStorages ? 'in total' : 'on the visible storages';
   return `${qualifier}${formatBytes(freeBytes)} is free ${where}${backups}`;

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, namedBy, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration, isoTime } from '../../answer/units.ts';
+import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { capGaps, type Gaps, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
@@ -100,6 +100,7 @@ export const listRecentTasks = defineTool({
     since: since.optional(),
     until: until.optional(),
   },
+  filters: ['node', 'state', 'type', 'vmid', 'since', 'until'],
   paged: true,
   output,
   nodeOf: (args) => args.node,
@@ -118,7 +119,7 @@ export const listRecentTasks = defineTool({
         ...diagnosis.gaps,
         capGaps(reading.data.more, 'older tasks', `only the newest ${ALL_TASKS_LIMIT} tasks of each node were read`),
       ),
-      notes: buildNotes(call, selection, diagnosis, page),
+      notes: [...buildNotes(call, selection, diagnosis, page), ...cutStreakNotes(selection, grouping)],
       next: await suggestNextSteps(call, selection, grouping, diagnosis, page),
     };
   },
@@ -294,6 +295,23 @@ function buildNotes(call: Call, selection: TaskSelection, diagnosis: Diagnosis, 
   if (unreadLogCount > 0)
     notes.push(`The cause of failure was not looked up for ${counted(unreadLogCount, 'task')}; use get_task to see it.`);
   return notes;
+}
+
+/** Names the streaks of problems that may have begun among the tasks that their node has dropped. */
+function cutStreakNotes({ args, reading }: TaskSelection, { pageEntries }: Grouping): readonly string[] {
+  if (!asksForProblems(args.state)) return [];
+  const { tasks, keptSince } = reading.data;
+  const mayBeCut = ({ node, count, since = 0, start = 0 }: Entry): boolean => {
+    if (count === 1) return false;
+    const interval = (start - since) / (count - 1);
+    // Allow for uneven intervals: a daily task can start at a random hour.
+    return since - 2 * interval < (keptSince.get(node) ?? 0);
+  };
+  const hasEarlierRun = ({ node, type, id, since = 0 }: Entry): boolean =>
+    tasks.some((task) => task.node === node && task.type === type && task.id === id && hadStartedBy(task, since - 1));
+  const names = pageEntries.filter((entry) => mayBeCut(entry) && !hasEarlierRun(entry)).map(nameOfTask);
+  if (names.length === 0) return [];
+  return [`${shortList(names)} went wrong at least as often and as long as shown; older tasks are no longer listed.`];
 }
 
 /** Reports a type or user filter that matches no tasks at all, because it may be a typo. */

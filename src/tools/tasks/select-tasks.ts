@@ -17,12 +17,10 @@ import {
   taskVmid,
   wasActiveAfter,
 } from '../../pve/tasks/read-tasks.ts';
+import { isAll } from '../../toolkit/all-value.ts';
 import type { AskedPeriod } from '../../toolkit/time-param.ts';
-import { DAY } from '../../util/time/durations.ts';
 import { typesMeant } from './type-filter.ts';
 
-/** How far back to look for consecutive failures, in seconds. */
-const STREAK_LOOKBACK_S = 30 * DAY;
 export const STATE_FILTERS = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;
 
 export type StateFilter = (typeof STATE_FILTERS)[number];
@@ -55,14 +53,14 @@ export interface TaskSelection {
 }
 
 /** @param now when the first page was requested, in seconds since the epoch */
-export async function selectTasks(call: Call, args: TaskFilters, now: number): Promise<TaskSelection> {
-  const { node, state, vmid } = args;
+export async function selectTasks(call: Call, filters: TaskFilters, now: number): Promise<TaskSelection> {
+  const { node, state, vmid } = filters;
   const inventory = await readInventory(call);
   if (node !== undefined) requireOnlineNode(inventory, node);
-  const period = await readPeriod(call, args, now);
+  const period = await readPeriod(call, filters, now);
   const { from, to } = period;
-  // Look further back for problems, because a run of failures may have begun before the requested time span.
-  const since = from !== undefined && asksForProblems(state) ? from - STREAK_LOOKBACK_S : from;
+  // Read the whole list for problems, because a run of failures may have begun before the requested time span.
+  const since = asksForProblems(state) ? undefined : from;
   // The time from which the lists must be complete. Running tasks need no history at all, and without a period the answer is
   // about all that the nodes have kept.
   const completeSince = state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0);
@@ -70,6 +68,7 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
   const reading = await readTasks(call, inventory, { node, since, until: to, completeSince, maxPerNode: ALL_TASKS_LIMIT });
   if (reading.data.answered === 0) throw noResponseError(reading, inventory);
 
+  const args = { ...filters, user: userMeant(filters.user, reading.data.tasks) };
   const wantsBackups = ['vzdump', 'imgdel', 'prunebackups'].some((type) => matchesType(type, args.type));
   const backupEvents =
     vmid !== undefined && wantsBackups ? await readBackupEvents(call, inventory, { vmid, node, from, to }) : NOT_ASKED;
@@ -81,6 +80,12 @@ export async function selectTasks(call: Call, args: TaskFilters, now: number): P
   const tasks = candidates.filter(taskMatcher(args)).filter(isInPeriod);
   const isOverview = [state, args.type, vmid].every((filter) => filter === undefined);
   return { args, inventory, period, reading, backupEvents, candidates, tasks, isOverview, isInPeriod };
+}
+
+/** Takes "all" for no filter, unless a user or token of that name ran a task. Only the tasks show that: the user may be gone. */
+function userMeant(user: string | undefined, tasks: readonly Task[]): string | undefined {
+  if (!isAll(user)) return user;
+  return tasks.some((task) => isAll(task.user?.split(/[@!]/))) ? user : undefined;
 }
 
 /** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */

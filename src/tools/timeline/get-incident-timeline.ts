@@ -89,6 +89,7 @@ export const getIncidentTimeline = defineTool({
     service: service.optional(),
     severity: z.enum(GRADES).describe('Minimum severity').optional(),
   },
+  filters: ['node', 'vmid', 'service'],
   paged: true,
   output,
   nodeOf: (args) => args.node,
