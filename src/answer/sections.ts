@@ -102,13 +102,16 @@ function pickColumns(columns: Columns, fields: readonly string[]): NamedColumn[]
   });
 }
 
-/** Returns the columns that a reader needs besides the picked ones, to tell what each row is about. */
-function missingNameColumns(spec: TableSpec, picked: readonly NamedColumn[], rows: readonly Row[]): NamedColumn[] {
-  const shown = new Set(picked.map(([name, { from }]) => from ?? name));
-  const parts = namePartsOf(spec).map((part) => [part].flat());
-  const missing = parts.filter((names) => !names.some((name) => shown.has(name))).flat();
+/** Adds the columns that a reader needs to tell what each row is about. If any is missing, all that name the row come first. */
+function withNameColumns(spec: TableSpec, picked: readonly NamedColumn[], rows: readonly Row[]): readonly NamedColumn[] {
   const hasValues = (column: NamedColumn): boolean => rows.some((row) => cellOf(row, column) !== undefined);
-  return pickColumns(spec.columns, missing).filter(hasValues);
+  const nameColumns = namePartsOf(spec).flatMap((part) => {
+    const names = [part].flat();
+    const asked = picked.filter(([name, { from }]) => names.includes(from ?? name));
+    return asked.length > 0 ? asked : pickColumns(spec.columns, names).filter(hasValues);
+  });
+  if (nameColumns.every((column) => picked.includes(column))) return picked;
+  return [...new Map([...nameColumns, ...picked])];
 }
 
 function tableSection(
@@ -126,8 +129,8 @@ function tableSection(
   if (fields.length === 0) return { ...section, rows, page };
   const isText = options.form === 'text';
   const picked = pickColumns(spec.columns, isText ? fields : [...leading, ...fields]);
-  const nameColumns = isText ? missingNameColumns(spec, picked, data.rows) : [];
-  return { ...section, columns: [...nameColumns, ...picked], asked: true, rows, page };
+  const columns = isText ? withNameColumns(spec, picked, data.rows) : picked;
+  return { ...section, columns, asked: true, rows, page };
 }
 
 /** Returns what earlier pages haven't shown of a `continued` table: nothing, if the cursor holds no position for it. */

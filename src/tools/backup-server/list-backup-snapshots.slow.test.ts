@@ -104,7 +104,7 @@ test('the text shows the columns that answer the question, and fields= gets any 
       ?.split('\t');
   };
   expect(await headerOf({ state: 'unfinished' })).toEqual(['datastore', 'namespace', 'group', 'name', 'time', 'state']);
-  expect(await headerOf({ fields: ['datastore', 'owner'] })).toEqual(['datastore', 'owner']);
+  expect(await headerOf({ fields: ['datastore', 'owner'] })).toEqual(['datastore', 'namespace', 'group', 'owner']);
 });
 
 test.each(['get_backup_server', 'list_backup_snapshots'])('%s puts a token without privileges in the headline', async (tool) => {

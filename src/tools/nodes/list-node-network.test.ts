@@ -94,8 +94,8 @@ describe('list_node_network', () => {
     const first = await h.call('list_node_network', { node: 'pve1', limit: 3, fields: ['iface'] });
     const cursor = cursorOf(first.text);
     const second = await h.call('list_node_network', { node: 'pve1', fields: ['iface'], cursor });
-    expect(first.text).toContain('bond0\neno1\neno1.50');
-    expect(second.text).toContain('enp5s0\nenp6s0\nvmbr0\nvmbr1\nwlp7s0');
+    expect(first.text).toContain('pve1\tbond0\npve1\teno1\npve1\teno1.50');
+    expect(second.text).toContain('enp5s0\npve1\tenp6s0\npve1\tvmbr0\npve1\tvmbr1\npve1\twlp7s0');
   });
 
   test('asks an offline node only whether it responds', async () => {

@@ -198,7 +198,7 @@ describe('list=', () => {
 
   test.each([{}, { list: 'nics' }])("a card on a VNet has the VNet's VLAN: %j", async (args) => {
     const { text } = await smallCluster(0)({ ...args, fields: ['vmid', 'vlan'], limit: 1 });
-    expect(tableOf(text)).toEqual([{ vmid: '100', vlan: '20' }]);
+    expect(tableOf(text)).toEqual([{ vmid: '100', nic: 'list' in args ? 'net0' : undefined, vlan: '20' }]);
   });
 
   test.each([
@@ -229,8 +229,8 @@ describe('list=', () => {
   test('a network card has its own addresses', async () => {
     const { text } = await h.call('list_guests', { list: 'nics', query: '204', fields: ['nic', 'tag', 'ip'] });
     expect(tableOf(text)).toEqual([
-      { nic: 'net0', tag: '30', ip: '198.51.100.33/24 (reported)' },
-      { nic: 'net1', tag: '', ip: '10.30.0.14/24 (reported)' },
+      { vmid: '204', name: 'docker-host', nic: 'net0', tag: '30', ip: '198.51.100.33/24 (reported)' },
+      { vmid: '204', name: 'docker-host', nic: 'net1', tag: '', ip: '10.30.0.14/24 (reported)' },
     ]);
   });
 

@@ -97,7 +97,9 @@ test.each([{ list: 'nics' }, { list: 'disks' }, { list: 'disks', sort: 'disk' }]
       cursor = cursorOf(text);
     } while (cursor !== undefined);
     expect(rows.length).toBeGreaterThan(9);
-    expect(rows).toEqual(tableOf(plain, title(plain)).map(({ vmid }) => guests.find((guest) => guest['vmid'] === vmid)));
+    expect(rows).toEqual(
+      tableOf(plain, title(plain)).map(({ vmid, key, nic }) => ({ key, nic, ...guests.find((guest) => guest['vmid'] === vmid) })),
+    );
   },
 );
 
@@ -110,9 +112,10 @@ test.each([
   // Earlier releases had these columns, so they keep their places.
   ['list_guests', { list: 'nics', fields: ['mac', 'model'] }, []],
   ['list_nodes', { fields: ['status', 'cpus'] }, []],
-])('%s %j puts %j first, to say whose row it is', async (tool, args, leading) => {
-  const { text } = await h.call(tool, args);
-  expect(text.split('\n')).toContain([...leading, ...args.fields].join('\t'));
+])('%s %j puts %j first in CSV', async (tool, args, leading) => {
+  const { tables } = await h.call(tool, args, { tables: true });
+  const keys = tables?.tables.find(({ paged }) => paged)?.keys;
+  expect(keys?.map((key) => key.replace('_bytes', ''))).toEqual([...leading, ...args.fields]);
 });
 
 test('list_nodes has the version and kernel of the nodes that are online', async () => {

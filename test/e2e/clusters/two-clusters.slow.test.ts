@@ -195,7 +195,9 @@ describe('all clusters', () => {
           fields: ['start', 'upid'],
           ...(next === undefined ? {} : { cursor: next }),
         });
-        single.push(...text.split('\n').flatMap((line) => (line.includes('UPID:') ? [`${cluster} ${line.split('\t')[1]}`] : [])));
+        single.push(
+          ...text.split('\n').flatMap((line) => (line.includes('UPID:') ? [`${cluster} ${line.split('\t').at(-1)}`] : [])),
+        );
         next = cursorOf(text);
       } while (next !== undefined);
     }
