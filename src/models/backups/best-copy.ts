@@ -51,14 +51,17 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   const age = best.time === undefined ? 'of unknown age' : `${formatDuration(Math.max(0, now - best.time))} old`;
   if (best.source === 'log') return `the last logged backup is ${age}, on ${storageText(best)}`;
   const verification = verificationOf(best);
-  // A storage's id is one word. A synced copy's place has an "on" of its own.
-  const preposition = best.storage.includes(' ') ? 'in' : 'on';
-  const place = `the best copy is ${age}, ${preposition} ${best.storage}`;
+  const place = `the best copy is ${age}, ${whereText(best)}`;
   // Only a backup server verifies, so a backup that has no verification state at all isn't called "not verified".
   if (verification === 'no' && best.verification === undefined) return place;
   const hasPassedSomewhere = verification === 'unseen' && best.verification === 'ok';
   const verified = hasPassedSomewhere ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];
   return `${place}, ${verified}`;
+}
+
+/** Says where a copy lies. A storage's id is one word, while a synced copy's place has an "on" of its own. */
+export function whereText({ storage }: Pick<BackupCopy, 'storage'>): string {
+  return storage.includes(' ') ? `in ${storage}` : `on ${storage}`;
 }
 
 export function storageText({ storage, isOff }: BackupCopy): string {

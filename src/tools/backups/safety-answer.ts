@@ -2,6 +2,7 @@
 
 import { type RowOf, text, time } from '../../answer/spec.ts';
 import { formatDuration } from '../../answer/units.ts';
+import { whereText } from '../../models/backups/best-copy.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { Safety } from '../../models/backups/safety.ts';
 
@@ -32,7 +33,7 @@ export function safetyRow(safety: Safety, newest: BackupCopy | undefined): RowOf
 }
 
 /**
- * Sums up verification and second copy for a headline: `verified 3 h ago; second copy on second/office on pbs, 1 d old`.
+ * Sums up verification and second copy for a headline: `verified 3 h ago; second copy in second/office on pbs, 1 d old`.
  *
  * @param now seconds since the epoch
  */
@@ -49,7 +50,7 @@ export function describeSafety({ verified, hasSecond, second }: Safety, newest: 
     unseen:
       newest?.verification === 'ok' ? `verified${when}, but perhaps only another copy` : "can't see whether it was verified",
   };
-  const secondCopyText = `second copy on ${second?.storage}${second?.time === undefined ? '' : `, ${ageOf(second.time)} old`}`;
+  const secondCopyText = `second copy ${second && whereText(second)}${second?.time === undefined ? '' : `, ${ageOf(second.time)} old`}`;
   const copyTexts = {
     yes: secondCopyText,
     behind: `outdated ${secondCopyText}`,
