@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
+import { duration, int, namedBy, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatTime, inSentence, sum } from '../../answer/units.ts';
 import { type CallContext, withTimeout } from '../../api/call.ts';
@@ -19,6 +19,7 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import type { ArgsOf, PageRequest } from '../common/define-tool.ts';
 import { readIdsNamed } from './find-backups.ts';
+import { isAllANameOnServers } from './named-all.ts';
 import { type ListQuery, readTaskRows, type TaskRow, type TaskRows, taskText } from './read-task-rows.ts';
 import { chosenServers, datastore, ownerName, parseSelection, requireAnswer, server, vmid } from './selection.ts';
 import { answerWithTaskLog } from './task-log-answer.ts';
@@ -59,12 +60,15 @@ const columns = {
 };
 
 const output = {
-  tasks: table({
-    ...columns,
-    times: int('how often it ended like this; the row is the latest'),
-    later_ok: time('a later run that was OK'),
-    upid: text(),
-  }),
+  tasks: namedBy(
+    ['server', 'start', 'type', 'on'],
+    table({
+      ...columns,
+      times: int('how often it ended like this; the row is the latest'),
+      later_ok: time('a later run that was OK'),
+      upid: text(),
+    }),
+  ),
   task: record(columns, 'with upid='),
   log_excerpt: prose('of the newest task that failed, warned or hangs'),
   log: prose(),
@@ -79,6 +83,8 @@ export const listBackupServerTasks = defineToolFor(pbs, {
   searchHint: 'pbs job error history',
   params,
   filtersByVmid: true,
+  filters: ['state', 'type', 'vmid', 'server', 'datastore', 'name'],
+  isAllAName: isAllANameOnServers,
   paged: true,
   output,
   async run(args, context, page) {

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
+import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
@@ -47,7 +47,7 @@ const params = {
 };
 
 const output = {
-  guests: table(guestColumns),
+  guests: namedBy([['vmid', 'name']], table(guestColumns)),
   orphans: table(
     {
       vmid: int(),
@@ -73,6 +73,7 @@ export const checkBackupCoverage = defineTool({
     'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup, and why: no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
   searchHint: 'backups backed up last recent missing not without restore unprotected failed old pbs vzdump vm vms guests job',
   params,
+  filters: ['state', 'node', 'pool', 'vmid'],
   paged: true,
   output,
   ifGuestElsewhere: 'follow the guest',

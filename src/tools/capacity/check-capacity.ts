@@ -1,5 +1,18 @@
 import { z } from 'zod';
-import { bytes, extra, forecast, int, list, number, percent, type RowOf, record, table, text } from '../../answer/spec.ts';
+import {
+  bytes,
+  extra,
+  forecast,
+  int,
+  list,
+  namedBy,
+  number,
+  percent,
+  type RowOf,
+  record,
+  table,
+  text,
+} from '../../answer/spec.ts';
 import { counted, FORECAST_REACH, shareOf, wholePercent } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, visiblePrefix } from '../../api/reading.ts';
@@ -19,11 +32,18 @@ import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory 
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { withLiveState } from '../../pve/storage/read-space.ts';
-import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
+import {
+  mergeStorages,
+  readStorageDefinitions,
+  reportsNoSize,
+  type Storage,
+  storagesOf,
+} from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { node, storage } from '../common/params.ts';
+import { unknownSizeText } from '../common/unknown-sizes.ts';
 import {
   capacitySentences,
   overviewNotes,
@@ -94,6 +114,7 @@ export const checkCapacity = defineTool({
     memory: z.string().max(20).optional(),
     disk: z.string().max(20).optional(),
   },
+  filters: ['node', 'storage'],
   paged: true,
   output: {
     cluster: record({
@@ -104,7 +125,7 @@ export const checkCapacity = defineTool({
       mem_allocated: percent('for active guests'),
     }),
     nodes: table(nodeColumns),
-    storages: table(storageColumns),
+    storages: namedBy(['storage', 'node'], table(storageColumns)),
     thin_pools: table({
       pool: text(),
       node: text(),
@@ -115,7 +136,10 @@ export const checkCapacity = defineTool({
       provisioned: bytes('total size of its volumes, which take up space only as they fill'),
       overcommit: number('provisioned, compared with its size'),
     }),
-    sizing: table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
+    sizing: namedBy(
+      [['vmid', 'name']],
+      table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
+    ),
     ...newGuestOutput,
   },
   async run(args, call, page) {
@@ -207,7 +231,7 @@ async function readOverview(
   const outlooks =
     model === undefined ? [] : listNodeOutlooks(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const storageRows = forecasts
-    .filter((entry) => entry.storage.total !== undefined)
+    .filter((entry) => entry.storage.total !== undefined || reportsNoSize(entry.storage))
     .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, unresponsive) }, writeFailures.data));
   return {
     onNode,
@@ -240,6 +264,7 @@ function overviewAnswer(call: Call, inventory: Inventory, overview: Overview) {
       totals?.mem_allocated !== undefined &&
         `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visible}guests`,
       onlineCount < outlooks.length && `${onlineCount} of ${counted(outlooks.length, 'node')} online`,
+      includesNodes && unknownSizeText(storages),
       shortHistoryText(forecasts),
     ),
     sections: {

@@ -1,4 +1,4 @@
-import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { bool, int, namedBy, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -47,9 +47,10 @@ export const listSnapshots = defineTool({
   searchHint: 'snapshot old forgotten rollback checkpoint vm',
   params: guest,
   severalGuests: true,
+  filters: ['vmid', 'node', 'guest_type'],
   paged: true,
   output: {
-    snapshots: table(snapshotColumns),
+    snapshots: namedBy([['vmid', 'guest'], 'name'], table(snapshotColumns)),
   },
   async run(args, call) {
     const namesGuest = args.vmid !== undefined || args.name !== undefined;

@@ -1,4 +1,4 @@
-import { int, list, table, text, time } from '../../answer/spec.ts';
+import { int, list, namedBy, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
 import { namesOrCount } from '../../answer/unread-words.ts';
 import { eachNode } from '../../api/fan-out.ts';
@@ -29,20 +29,24 @@ export const listCertificates = defineTool({
     'When does the SSL (TLS) certificate of each node expire? Shows its names, issuer, fingerprint and whether it is self-signed.',
   searchHint: 'certificate ssl tls https expire expires expiry acme letsencrypt self signed fingerprint',
   params: { node: node.optional() },
+  filters: ['node'],
   paged: true,
   output: {
-    certificates: table({
-      nodes: list(),
-      file: text(),
-      use: text(),
-      days_left: int('negative: expired'),
-      expires: time(),
-      subject: text(),
-      issuer: text(),
-      names: list(),
-      key: text(),
-      fingerprint: text('SHA-256'),
-    }),
+    certificates: namedBy(
+      ['nodes', 'file'],
+      table({
+        nodes: list(),
+        file: text(),
+        use: text(),
+        days_left: int('negative: expired'),
+        expires: time(),
+        subject: text(),
+        issuer: text(),
+        names: list(),
+        key: text(),
+        fingerprint: text('SHA-256'),
+      }),
+    ),
   },
   nodeOf: (args) => args.node,
   async run(args, call) {
