@@ -45,3 +45,18 @@ test.each<[string, number[], boolean, boolean]>([
   expect(coverage).toMatchObject({ isRecent, restorable: isRecent ? 'unseen' : 'none' });
   expect(coverage.vanished !== undefined).toBe(!isOutside);
 });
+
+test.each<[string, Partial<BackupJob>, number[], number]>([
+  ['nightly, and missed some nights', {}, [3, 4, 5, 9, 10, 11], 1.5],
+  ['nightly, and missed some just before its last', {}, [3, 7, 8, 9], 1.5],
+  ['nightly, and its older backups are thinned', {}, [3, 4, 5, 12, 19, 26, 56], 1.5],
+  ['for weekdays', { schedule: 'mon..fri 02:00' }, [3, 4, 5, 8, 9], 4],
+  ['monthly', { schedule: 'monthly' }, [12, 42, 73], 32],
+  ['nightly, but only half of the pauses fit', {}, [3, 4, 7, 8, 11], 5],
+  ['weekly, but a script saved it nightly', { schedule: 'sun' }, [3, 4, 5, 6, 7, 8, 9], 2],
+  ['for another storage', { storage: 'usb' }, [3, 4, 5, 9, 10, 11], 6.5],
+  ['for other guests', { selection: listing(101) }, [3, 4, 5, 9, 10, 11], 6.5],
+])("a guest's maximum age if the disabled job is %s", (_, settings, days, maxDays) => {
+  const jobs = [job({ enabled: false, ...settings })];
+  expect(judge({ jobs, backups: days.map((ago) => backup(ago * D)) }).allowed).toBe(maxDays * D);
+});

@@ -5,10 +5,11 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { allowedAge, fitsSchedule, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
+import { findDisabledJobs } from './near-miss.ts';
 
 /** However often a guest was saved, a job that is disabled for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
@@ -25,6 +26,10 @@ const MIN_SCHEDULED_PAUSE = 0.75 * DAY;
 /** A pause of up to this many times the usual one still counts as usual. */
 const PAUSE_TOLERANCE = 1.5;
 
+const WEEKEND_PAUSE_DAYS = 3;
+/** The days between backups on weekdays, from a Friday back to the Friday before. */
+const WORKING_WEEK_PAUSES = [1, 1, 1, 1, WEEKEND_PAUSE_DAYS];
+
 /**
  * Returns the maximum age in seconds of the guest's newest backup. Each storage's backups give a deadline, and the latest
  * counts.
@@ -38,6 +43,8 @@ export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: re
   const deadlines = [...groupBy(good, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
     const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
+    const scheduledMaxAge = maxAgeBySchedule(times, findDisabledJobs(storageJobs, [guest]));
+    if (scheduledMaxAge !== undefined) return (times[0] ?? 0) + scheduledMaxAge;
     const maxAge = clampMaxAge(maxAgeByHistory(times) ?? maxAgeByJobs(guest, times, storageJobs));
     return (times[0] ?? 0) + maxAge;
   });
@@ -69,6 +76,27 @@ export function showsSchedule(times: readonly number[]): boolean {
   return maxAgeByHistory(times) !== undefined;
 }
 
+/**
+ * Returns the maximum age by the strictest of the jobs that most pauses fit, so that a few missed nights don't extend it.
+ * Undefined if something else seems to make the backups.
+ */
+function maxAgeBySchedule(times: readonly number[], disabledJobs: readonly BackupJob[]): number | undefined {
+  const pauses = listPauses(dropThinnedBackups(times));
+  const fitsMostPauses = (job: BackupJob): boolean =>
+    pauses.filter((pause) => fitsSchedule(pause, job)).length > pauses.length / 2;
+  const fittingJobs = disabledJobs.filter(fitsMostPauses);
+  if (fittingJobs.length === 0) return undefined;
+  const maxAge = Math.max(MIN_AGE_WITHOUT_JOB, Math.min(...fittingJobs.map(allowedAge)));
+  // A script that rests at weekends fits a nightly job on most days, but mustn't raise an alarm every Sunday.
+  const endsWorkingWeek = WORKING_WEEK_PAUSES.every((days, at) => Math.round((pauses[at] ?? 0) / DAY) === days);
+  const allowsWeekend = maxAge > WEEKEND_PAUSE_DAYS * DAY;
+  return endsWorkingWeek && !allowsWeekend ? undefined : maxAge;
+}
+
+function listPauses(times: readonly number[]): readonly number[] {
+  return times.slice(1).map((time, at) => (times[at] ?? time) - time);
+}
+
 /** Undefined if the backups are too few to show a schedule. */
 function maxAgeByHistory(times: readonly number[]): number | undefined {
   const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(dropThinnedBackups(times), offset));
@@ -81,7 +109,7 @@ function maxAgeByHistory(times: readonly number[]): number | undefined {
  * long pause stays in, because usual ones lie on both sides of it.
  */
 function dropThinnedBackups(times: readonly number[]): readonly number[] {
-  const pauses = times.slice(1).map((time, at) => (times[at] ?? time) - time);
+  const pauses = listPauses(times);
   const usualPause = Math.max(DAY, ...pauses.slice(0, 2));
   const lastUsualIndex = pauses.findLastIndex((pause) => pause <= PAUSE_TOLERANCE * usualPause);
   // Pause n lies between backups n and n + 1, and both are kept.

@@ -1,6 +1,6 @@
 /** Why no job selects a guest, if one nearly does. */
 
-import { shortList } from '../../answer/units.ts';
+import { inSentence, shortList } from '../../answer/units.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -26,13 +26,23 @@ export function findNearMiss(jobs: readonly BackupJob[], guest: Guest, newest: B
     job.selection.kind === 'pool' &&
     (job.node === undefined || job.node === guest.node) &&
     targetStoragesOf(job).some((storage) => storage === newest?.storage);
-  const selectsIfEnabled = (job: BackupJob) => !job.enabled && jobSelects(job, guest);
   return (
-    toNearMiss('disabled', jobs.filter(selectsIfEnabled)) ??
+    toNearMiss('disabled', findDisabledJobs(jobs, [guest])) ??
     toNearMiss('other-node', enabled.filter(selectsOnOtherNode)) ??
     toNearMiss('excluded', enabled.filter(excludes)) ??
     toNearMiss('other-pool', enabled.filter(mayHaveLeftPool))
   );
+}
+
+/** Returns the jobs that would back up any of these guests if they were enabled. */
+export function findDisabledJobs(jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupJob[] {
+  return jobs.filter((job) => !job.enabled && guests.some((guest) => jobSelects(job, guest)));
+}
+
+/** Such as `job nightly is disabled`. */
+export function disabledJobsText(jobs: readonly BackupJob[]): string {
+  const titles = inSentence(jobs.map(backupJobTitle), 'and', 2);
+  return jobs.length === 1 ? `job ${titles} is disabled` : `jobs ${titles} are disabled`;
 }
 
 function toNearMiss(why: NearMiss['why'], [job, ...others]: readonly BackupJob[]): NearMiss | undefined {

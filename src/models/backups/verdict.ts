@@ -172,7 +172,7 @@ export function mayHaveUnseen({ hasUnreadStorage, isByLogs, source }: BackupEvid
 function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
   const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
   // `UNKNOWN_SCHEDULE` (eight days) is only the fallback, so it isn't reported as the guest's limit.
-  const ageLimit = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
+  const ageLimit = formerMaxAge === UNKNOWN_SCHEDULE ? undefined : formerMaxAge;
   if (judged === undefined || age === undefined || age > formerMaxAge) {
     // The API can't show whether the file that a run wrote outside the storages is still there.
     return dump === undefined
