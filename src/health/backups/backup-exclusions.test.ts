@@ -69,3 +69,23 @@ test('each volume is a fault of its own, with its own change', () => {
     ['mp2', 'critical', undefined],
   ]);
 });
+
+const PASSED = '/dev/disk/by-id/ata-A,size=500G,backup=0';
+
+test.each<[string, Raw, string[]]>([
+  ['is the only one', { scsi0: PASSED }, ['critical']],
+  ['boots, beside a saved one', { scsi1: PASSED, boot: 'order=ide2;scsi1;scsi0' }, ['critical']],
+  ['boots by the legacy setting', { scsi1: PASSED, bootdisk: 'scsi1' }, ['critical']],
+  ['is one of two, with no boot order and none saved', { scsi0: PASSED, scsi1: PASSED }, ['critical']],
+  ['holds data', { scsi1: PASSED, boot: 'order=scsi0;scsi1' }, ['info']],
+  ['lies beside a saved one, with no boot order', { sata0: PASSED }, ['info']],
+  ['is the only one of a VM that boots from USB', { scsi0: PASSED, boot: 'order=usb0' }, ['info']],
+  ['is read-only', { scsi0: `${PASSED},ro=1` }, ['info']],
+])('backups without a passed-through disk that %s', (_, volumes, severities) => {
+  expect(excluding('qemu', volumes).map(({ severity }) => severity)).toEqual(severities);
+});
+
+test('a passed-through boot disk can be included', () => {
+  const [found] = excluding('qemu', { scsi0: PASSED });
+  expect(found?.change?.steps).toEqual(['ssh n1 qm set 100 --scsi0 /dev/disk/by-id/ata-A,size=500G,backup=1']);
+});

@@ -71,13 +71,14 @@ function exclusionFindings(
   return forgotten.map((disk) => {
     const volume = [volumesText([disk]), knownDataPathOn(disk)].filter(Boolean).join(' at ');
     const isPending = pending.some(({ key }) => key === disk.key);
-    const canBeSaved = disk.storage !== undefined;
+    const isSystem = isSystemDisk(disk, config);
+    const canBeSaved = disk.storage !== undefined || isSystem;
     return {
       on: onGuest(guest),
       fault: disk.key,
       evidence: [volume, ...extraEvidence].filter(Boolean).join('; '),
       severity: isOff ? 'info' : severity,
-      isBeyondExcuse: isSystemDisk(disk, config) || knownDataPathOn(disk) !== undefined,
+      isBeyondExcuse: isSystem || knownDataPathOn(disk) !== undefined,
       change: canBeSaved && !isPending && !disk.isSkipped ? includeDiskAdvice(excluding, disk) : undefined,
       remark: canBeSaved ? undefined : OTHER_MEANS,
     };

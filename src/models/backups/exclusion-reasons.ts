@@ -8,7 +8,7 @@ import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { GuestAddresses } from '../storage-map/storage-map.ts';
 import { servedStorages } from '../storage-map/storage-servers.ts';
-import { bootDiskOf, hasBackupFlag } from './left-out.ts';
+import { bootDiskOf, hasBackupFlag, listBackedUpDisks, parseBootOrder } from './left-out.ts';
 
 export interface ExcludingGuest {
   readonly guest: Guest;
@@ -28,10 +28,10 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   const owner = ownerOf(volume) ?? guest.vmid;
   if (disk.isSkipped) return `its jobs skip ${disk.mount}`;
   if (kind === 'bind') return 'no backup can include a bind mount';
-  if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';
   // None of the reasons below excuses the disk that the guest boots from.
   if (isSystemDisk(disk, config)) return undefined;
+  if (storage === undefined) return 'passed through from the node';
   if (LUN_PLUGINS.has(definitions.find((definition) => definition.storage === storage)?.plugin)) return 'a whole SAN disk';
   const isExcludedByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
   // Another VMID's volume is left out on purpose, except for a mount point that is only excluded by default and whose owner
@@ -44,9 +44,15 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   return undefined;
 }
 
+/** Whether a VM boots from this excluded disk, or must be assumed to. */
 export function isSystemDisk(disk: GuestDisk, config: GuestConfig): boolean {
+  const bootDisk = bootDiskOf(config);
+  if (bootDisk !== undefined) return disk === bootDisk;
   const disks = config.disks.filter(({ kind }) => kind === 'disk');
-  return disk === (disks.length === 1 ? disks[0] : bootDiskOf(config));
+  if (disk !== disks[0]) return false;
+  if (disk.storage !== undefined) return disks.length === 1;
+  // A passed-through disk holds data if the VM can boot from something else, as a NAS does from a USB stick.
+  return parseBootOrder(config) === undefined && listBackedUpDisks(config).length === 0;
 }
 
 /**

@@ -138,10 +138,14 @@ export function listBackedUpDisks({ disks }: GuestConfig): readonly GuestDisk[] 
   return disks.filter(({ backup, kind }) => backup === true && kind !== 'efi' && kind !== 'tpm');
 }
 
+export function parseBootOrder({ values }: GuestConfig): readonly string[] | undefined {
+  return propertiesOf(values.get('boot'), 'legacy').get('order')?.split(';');
+}
+
 /** The first writable disk that a VM is told to boot from. */
-export function bootDiskOf({ values, disks }: GuestConfig): GuestDisk | undefined {
-  const order = propertiesOf(values.get('boot'), 'legacy').get('order')?.split(';') ?? [values.get('bootdisk')];
-  const writable = disks.filter(({ kind, options }) => kind === 'disk' && !options.includes('ro=1'));
+export function bootDiskOf(config: GuestConfig): GuestDisk | undefined {
+  const order = parseBootOrder(config) ?? [config.values.get('bootdisk')];
+  const writable = config.disks.filter(({ kind, options }) => kind === 'disk' && !options.includes('ro=1'));
   return order.flatMap((wanted) => writable.filter(({ key }) => key === wanted))[0];
 }
 
