@@ -4,6 +4,9 @@ import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
+export const ENABLE_JOB_REMARK =
+  "if the job should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep";
+
 /** What each mode of backup does to a running guest. */
 const INTERRUPTION: Readonly<Record<string, string>> = {
   snapshot: 'may pause it briefly',

@@ -1,11 +1,11 @@
 /** Guests that no job backs up. One that is in use raises an alarm, unless it has a recent backup or is left out by choice. */
 
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
-import { CLUSTER, type Finding, onGuest } from '../../findings/finding.ts';
+import { CLUSTER, type Finding, onGuest, type StateAdvice } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
-import { findNearMiss, nearMissText } from '../../models/backups/near-miss.ts';
+import { disabledJobsText, findDisabledJobs, findNearMiss, nearMissText } from '../../models/backups/near-miss.ts';
 import type { ClusterBackups } from '../../models/backups/read-coverage.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -13,10 +13,12 @@ import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
+import { ENABLE_JOB_REMARK } from './backup-advice.ts';
 import { coverageByVmid } from './judged-backups.ts';
 
 export const withoutJobChecks: readonly Check[] = [
@@ -84,8 +86,10 @@ export const withoutJobChecks: readonly Check[] = [
       const found = [...coverage.values()].some(({ hasUnreadStorage }) => hasUnreadStorage) ? ' found' : '';
       const newest = hasOnlyOldBackups ? `; the newest backup${found} is ${formatDuration(Math.min(...ages))} old` : '';
       const unread = unsaved.length === guests.length ? describeUnreadStorages(facts.backups) : '';
+      const advice = adviseOnAllJobsDisabled(jobs, nonEmpty(unsavedInUse) ?? guests);
       return findingsWithoutAnyJob(jobsText + newest + unread, guests.length, unsaved, unsavedInUse, coverage).map((finding) => ({
         on: CLUSTER,
+        ...advice,
         ...finding,
       }));
     },
@@ -120,11 +124,34 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
     backups && lastBackupText(backups, now),
     isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
   ];
+  const advice = nearMiss?.why === 'disabled' ? adviseOnGuestsDisabledJobs(nearMiss.jobs) : {};
   return {
+    ...advice,
     on: onGuest(guest),
     evidence: clauses.filter(Boolean).join('; ') || 'not selected by any enabled job',
     severity: isExcused ? 'info' : 'warning',
-    remark: servesTargets ? 'a job could only back it up to itself, so give it one that writes to another storage' : undefined,
+    remark: servesTargets
+      ? 'a job could only back it up to itself, so give it one that writes to another storage'
+      : advice.remark,
+  };
+}
+
+function adviseOnGuestsDisabledJobs(disabledJobs: readonly BackupJob[]): StateAdvice {
+  return {
+    happened: 'Guest only in a disabled backup job',
+    headline: `Backup ${disabledJobsText(disabledJobs)}, so no job backs up <label>`,
+    remark: ENABLE_JOB_REMARK,
+  };
+}
+
+/** Rewords the finding on a cluster without an enabled job, if enabling one would help these guests. */
+function adviseOnAllJobsDisabled(jobs: readonly BackupJob[], guests: readonly Guest[]): StateAdvice {
+  const disabledJobs = findDisabledJobs(jobs, guests);
+  if (disabledJobs.length === 0) return {};
+  return {
+    happened: 'No backup job enabled',
+    headline: `There is no active backup job: ${disabledJobsText(disabledJobs)}`,
+    remark: ENABLE_JOB_REMARK,
   };
 }
 

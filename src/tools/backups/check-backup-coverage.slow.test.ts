@@ -227,7 +227,7 @@ describe('check_backup_coverage', () => {
         ).toBeLessThanOrEqual(120);
         seen.push(...guestsOf(text).map((r) => r['vmid'] ?? ''));
         cursor = cursorOf(text);
-        const [, all, withoutJob] = /^On this page.*\n.* (\d+) guests in all, (\d+) in no backup job/.exec(text) ?? [];
+        const [, all, withoutJob] = /^On this page.*\n.* (\d+) guests in all, (\d+) in no enabled backup job/.exec(text) ?? [];
         totals.add(`${all} ${withoutJob}`);
         states.push(...guestsOf(text).map((r) => r['state']));
         if (cursor !== undefined) expect(text).toContain('more to read');

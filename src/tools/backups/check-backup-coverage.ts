@@ -242,7 +242,7 @@ function parseMaxAge(given: string): number {
 
 /** What is known of all guests if a page judges only some of them. */
 function totalsText(guests: string, withoutJob: number | undefined): string {
-  return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
+  return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no enabled backup job`}`;
 }
 
 function buildNotes(

@@ -22,6 +22,7 @@ import {
   waitingText,
 } from '../../models/backups/coverage-issues.ts';
 import { comingLossText, lossText } from '../../models/backups/left-out.ts';
+import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import type { CoverageState } from '../../models/backups/verdict.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
@@ -129,11 +130,13 @@ function describeDamageToNewest({ copies, good, flaws }: GuestCoverage): string 
 }
 
 function concernsAboutJobs(coverage: GuestCoverage): readonly Sentence[] {
-  const { isRecent, state, lastRun } = coverage;
+  const { isRecent, state, lastRun, nearMiss } = coverage;
+  const whyNoJob =
+    nearMiss?.why === 'disabled' ? `its backup ${disabledJobsText(nearMiss.jobs)}` : 'it is in no enabled backup job';
   return [
     overdueText(coverage),
     !isRecent && waitingText(coverage),
-    state === 'no-job' && 'it is in no enabled backup job',
+    state === 'no-job' && whyNoJob,
     lastRun?.ok === false && `its last backup run failed${lastRun.why === undefined ? '' : ` (${lastRun.why})`}`,
   ];
 }
@@ -151,11 +154,12 @@ export function coverageSentences(
   if (requestedState === 'template') return templateSentences(verdicts.filter(({ state }) => state === 'template'));
   const nonTemplates = verdicts.filter(({ state }) => state !== 'template');
   if (nonTemplates.length === 0) return [`There are no ${noun}s to check`];
-  const rows = nonTemplates.map(({ guest, state, restorable, source }) => ({
+  const rows = nonTemplates.map(({ guest, state, restorable, source, nearMiss }) => ({
     vmid: guest.vmid,
     state,
     today: restorable,
     source,
+    isJobDisabled: nearMiss?.why === 'disabled',
   }));
   const freshness = freshnessText(rows, noun);
   if (requestedState === undefined) return [freshness, ...problemSentences(verdicts)];

@@ -6,7 +6,9 @@ import { inSentence, thousands } from '../../answer/units.ts';
 const MAX_NAMED_GUESTS = 4;
 
 /** The columns of check_backup_coverage that decide a guest's group. `today` says whether it could be restored now. */
-type CoverageRow = Readonly<Partial<Record<'vmid' | 'state' | 'today' | 'source', unknown>>>;
+type CoverageRow = Readonly<Partial<Record<'vmid' | 'state' | 'today' | 'source', unknown>>> & {
+  readonly isJobDisabled?: boolean;
+};
 
 export function vmidsText(guests: readonly Pick<CoverageRow, 'vmid'>[]): string {
   const vmids = guests.map(({ vmid }) => Number(vmid)).sort((a, b) => a - b);
@@ -43,6 +45,13 @@ function countAll({ length }: readonly CoverageRow[], noun: string): string {
   return length === 1 ? `1 ${noun}` : `${thousands(length)} ${noun}s`;
 }
 
+/** Says where guests without an enabled job are, in words that are true of them all. */
+function describeMissingJob(guests: readonly CoverageRow[]): string {
+  const { length } = guests.filter(({ isJobDisabled }) => isJobDisabled);
+  if (length === 0) return 'in no backup job';
+  return length === guests.length ? 'only in a disabled backup job' : 'in a disabled backup job or none';
+}
+
 /** Words the problem of each group. `who` names or counts its guests. */
 const PROBLEM_WORDS: Readonly<Record<Exclude<Freshness, 'fresh'>, (who: string, isOne: boolean) => string>> = {
   none: (who) => `No usable backup was found for ${who}`,
@@ -74,12 +83,18 @@ export function freshnessHeading(guests: readonly CoverageRow[], noun: string): 
  * @param noun such as `visible guest`
  */
 export function freshnessText(guests: readonly CoverageRow[], noun: string): string {
-  if (guestsInGroups(guests, 'unseen').length === guests.length)
-    return `Can't tell: the backups of ${countAll(guests, noun)} can't be confirmed.`;
-  const problems = (['none', 'old', 'no-job', 'unseen'] as const).map((group) => {
-    const members = guestsInGroups(guests, group);
-    return members.length > 0 && PROBLEM_WORDS[group](vmidsText(members), members.length === 1);
-  });
+  const unseen = guestsInGroups(guests, 'unseen');
+  if (unseen.length === guests.length) return `Can't tell: the backups of ${countAll(guests, noun)} can't be confirmed.`;
+  const none = guestsInGroups(guests, 'none');
+  const old = guestsInGroups(guests, 'old');
+  const withoutJob = guestsInGroups(guests, 'no-job');
+  const verb = withoutJob.length === 1 ? 'is' : 'are';
+  const problems = [
+    none.length > 0 && `No usable backup was found for ${vmidsText(none)}`,
+    old.length > 0 && `Backups are overdue for ${vmidsText(old)}`,
+    withoutJob.length > 0 && `${vmidsText(withoutJob)} ${verb} ${describeMissingJob(withoutJob)}, with no fresh backup seen`,
+    unseen.length > 0 && `Can't tell for ${vmidsText(unseen)}`,
+  ];
   return sentences([...problems, freshBackupsText(guests, countAll(guests, noun))]);
 }
 
@@ -98,7 +113,7 @@ function freshBackupsText(guests: readonly CoverageRow[], totalText: string): st
       ? 'No fresh backup was found'
       : `${share} ${totalText} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`,
     guests.some((guest) => guest.source === 'task-logs' && freshnessOf(guest) !== 'unseen') && 'going by the task logs',
-    subgroupClause('fresh-without-job', 'in no backup job'),
+    subgroupClause('fresh-without-job', describeMissingJob(guestsInGroups(fresh, 'fresh-without-job'))),
     subgroupClause('doubtful', 'in doubt'),
     subgroupClause('incomplete', 'with volumes left out'),
   ];

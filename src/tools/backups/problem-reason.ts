@@ -7,6 +7,7 @@ import { formatDuration } from '../../answer/units.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { doubtsOn, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
+import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import type { Restorable } from '../../models/backups/verdict.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
@@ -47,6 +48,7 @@ function describeSafetyIssue({ flaws, safety }: GuestCoverage): string | undefin
 }
 
 function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
+  if (coverage.nearMiss?.why === 'disabled') return disabledJobsText(coverage.nearMiss.jobs);
   const { last: lastFailure, count, mayBeMore } = failureStreak(coverage);
   if (lastFailure !== undefined) {
     const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
