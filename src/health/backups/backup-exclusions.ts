@@ -76,7 +76,7 @@ function exclusionFindings(
     return {
       on: onGuest(guest),
       fault: disk.key,
-      evidence: [volume, ...extraEvidence].filter(Boolean).join('; '),
+      evidence: [volume, isSystem && 'its boot disk', ...extraEvidence].filter(Boolean).join('; '),
       severity: isOff ? 'info' : severity,
       isBeyondExcuse: isSystem || knownDataPathOn(disk) !== undefined,
       change: canBeSaved && !isPending && !disk.isSkipped ? includeDiskAdvice(excluding, disk) : undefined,
