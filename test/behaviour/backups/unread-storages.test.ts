@@ -28,9 +28,9 @@ describe.each<[string, Given]>([
 
   test('the first lines say what is known', () => {
     const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
-    expect(restorabilityLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
+    expect(restorabilityLines(jobless, NOW).headline).toMatch(/^Can't tell .* job nightly is disabled/);
     expect(coverageSentences([jobless], 'guest', undefined)[0]).toBe(
-      '100 is in no backup job, with no fresh backup seen. No fresh backup was found.',
+      '100 is only in a disabled backup job, with no fresh backup seen. No fresh backup was found.',
     );
     expect(restorabilityLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
     expect(coverageSentences([judge(unread)], 'guest', undefined)[0]).toBe(
