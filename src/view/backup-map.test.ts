@@ -21,7 +21,11 @@ test.each([
   expect(backupKind({ today: 'fresh', state })).toBe(kind);
 });
 
-test('the heading has the worst news, and leaves the rest to the map', () => {
-  const guests = { vmid: [100, 101, 102, 103], today: ['fresh', 'none', 'old', 'unseen'] };
-  expect(backupHeading({ guests })).toBe('No usable backup was found for 1 of 4 guests.');
+test('the heading accounts for every guest', () => {
+  const guests = {
+    vmid: [100, 101, 102, 103],
+    state: ['covered', 'no-job', 'stale', 'hidden'],
+    today: ['fresh', 'none', 'old', 'unseen'],
+  };
+  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh, complete backup; 1 can't be confirmed.");
 });

@@ -25,9 +25,9 @@ export const BACKUP_KINDS = [
   { kind: 'f', words: 'fresh' },
   { kind: 'p', words: 'fresh, with volumes left out' },
   { kind: 'db', words: 'fresh, but in doubt' },
-  { kind: 'fj', words: 'in no job, with a fresh backup' },
+  { kind: 'fj', words: 'in no enabled job, with a fresh backup' },
   { kind: 'u', words: "can't be seen" },
-  { kind: 'nj', words: 'in no job, no fresh backup seen' },
+  { kind: 'nj', words: 'in no enabled job, no fresh backup seen' },
   { kind: 's', words: 'overdue' },
   { kind: 'x', words: 'none found' },
 ] as const;

@@ -129,11 +129,10 @@ function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Al
   const headings = h('tr.m', h('td', 'Guest'), h('td', dates), h('td.n', 'Age'), h('td.h', 'Why'));
   const worstFirst = groupByKind(guests).reverse();
   const sections = worstFirst.map(([{ words }, group]) => [
-    // The last column isn't spanned: narrow screens hide it, and give its width to the names.
-    h('tr.g', h('td', { colspan: 3 }, sentenceCase(words), ' ', h('b', group.length)), h('td.h')),
+    h('tr.g', h('td', { colspan: 4 }, sentenceCase(words), ' ', h('b', group.length))),
     group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
   ]);
-  return [drawLegend(guests, alarms), h('table.t.hm', headings, sections)];
+  return [drawLegend(guests, alarms), h('table.t.hm.gm', headings, sections)];
 }
 
 /** Each entry's sample takes the worst colour among the guests that have such a day. */
@@ -144,7 +143,16 @@ function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
     return h('span', h(withLevel(`i.c.${cssClass}`, worstLevel(levels))), words);
   };
   const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
-  return h('p.key', LEGEND.map(drawEntry), hasServerData && SERVER_LEGEND.map(drawEntry), h('span.m', 'days in UTC'));
+  const incompleteLevels = guests.filter((row) => text(row, 'state') === 'incomplete').map((row) => backupLevel(alarms, row));
+  const hasGreyBars = guests.some((row) => /[on]/.test(text(row, 'days') ?? '') && backupLevel(alarms, row) === undefined);
+  return h(
+    'p.key',
+    LEGEND.map(drawEntry),
+    incompleteLevels.length > 0 && h('span', h(withLevel('i.c.b.p', worstLevel(incompleteLevels))), 'volumes left out'),
+    hasGreyBars && h('span', h('i.c.s'), 'grey: no alarm now'),
+    hasServerData && SERVER_LEGEND.map(drawEntry),
+    h('span.m', 'days in UTC'),
+  );
 }
 
 /**
@@ -172,7 +180,7 @@ function guestLine(context: ViewContext, row: Row, level: Level, now: number): E
     h('th', guestLink(context, row)),
     h('td', dayCells(row, level)),
     h('td.n', lastBackup === undefined ? '–' : age(now - lastBackup)),
-    h('td.h.m', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
+    h('td.why.m', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
   );
 }
 

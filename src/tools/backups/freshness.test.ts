@@ -38,7 +38,7 @@ test.each([
   expect(freshnessOf({ state, today })).toBe(group);
 });
 
-test('the first line counts each guest once, and the heading has only the worst group', () => {
+test('the first line and the heading count each guest once', () => {
   const guests = [
     { vmid: 100, state: 'stale', today: 'fresh' },
     { vmid: 101, state: 'no-job', today: 'old' },
@@ -48,5 +48,20 @@ test('the first line counts each guest once, and the heading has only the worst 
   expect(freshnessText(guests, 'guest')).toBe(
     'Backups are overdue for 100. 101 is in no backup job, with no fresh backup seen. 2 of 4 guests have a fresh backup, 1 of them in no backup job.',
   );
-  expect(freshnessHeading(guests, 'guest')).toBe('Backups are overdue for 1 of 4 guests.');
+  expect(freshnessHeading(guests, 'guest')).toBe(
+    '1 of 4 guests has a fresh, complete backup; 1 has a fresh backup but no enabled job.',
+  );
+});
+
+test.each([
+  [['no-usable-backup-found none', 'no-job none', 'no-job none'], 'None of 3 guests has a fresh, complete backup.'],
+  [['stale old', 'no-job unseen'], 'None of 2 guests is known to have a fresh, complete backup.'],
+  [['covered fresh', 'incomplete fresh', 'doubtful fresh'], '1 of 3 guests has a fresh, complete backup.'],
+  [['covered fresh', 'covered fresh'], 'All 2 guests have a fresh, complete backup.'],
+  [['hidden unseen', 'unreachable unseen'], "The backups of 2 guests can't be confirmed."],
+  [['no-job fresh', 'no-job fresh'], '2 guests have a fresh backup but no enabled job.'],
+  [['stale old'], '1 guest has no fresh, complete backup.'],
+])('the heading for %j', (states, heading) => {
+  const guests = states.map((words) => words.split(' ')).map(([state, today]) => ({ state, today }));
+  expect(freshnessHeading(guests, 'guest')).toBe(heading);
 });

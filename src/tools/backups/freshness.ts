@@ -24,8 +24,7 @@ export function guestsHave(guests: readonly Pick<CoverageRow, 'vmid'>[], what: s
  * The groups, worst first. `no-job` has no fresh backup, and `fresh-without-job` has one. `unseen` means that it can't be
  * confirmed.
  */
-const FRESHNESS = ['none', 'old', 'no-job', 'unseen', 'fresh-without-job', 'doubtful', 'incomplete', 'fresh'] as const;
-export type Freshness = (typeof FRESHNESS)[number];
+export type Freshness = 'none' | 'old' | 'no-job' | 'unseen' | 'fresh-without-job' | 'doubtful' | 'incomplete' | 'fresh';
 
 /** Returns the one group that a guest is counted in. Its state decides, and `today` can only make that worse. */
 export function freshnessOf({ state, today }: CoverageRow): Freshness {
@@ -52,29 +51,35 @@ function describeMissingJob(guests: readonly CoverageRow[]): string {
   return length === guests.length ? 'only in a disabled backup job' : 'in a disabled backup job or none';
 }
 
-/** Words the problem of each group. `who` names or counts its guests. */
-const PROBLEM_WORDS: Readonly<Record<Exclude<Freshness, 'fresh'>, (who: string, isOne: boolean) => string>> = {
-  none: (who) => `No usable backup was found for ${who}`,
-  old: (who) => `Backups are overdue for ${who}`,
-  'no-job': (who, isOne) => `${who} ${isOne ? 'is' : 'are'} in no backup job, with no fresh backup seen`,
-  unseen: (who) => `Can't tell for ${who}`,
-  'fresh-without-job': (who, isOne) =>
-    `${who} ${isOne ? 'is' : 'are'} in no backup job, but ${isOne ? 'has' : 'have'} a fresh backup`,
-  doubtful: (who) => `Backups are in doubt for ${who}`,
-  incomplete: (who) => `Backups leave out volumes of ${who}`,
-};
-
-/** One sentence about the worst group, for a page that shows the others below it. */
+/** One sentence that accounts for every guest, for a page that shows the groups below it. */
 export function freshnessHeading(guests: readonly CoverageRow[], noun: string): string {
-  const worst = FRESHNESS.find((group) => guestsInGroups(guests, group).length > 0) ?? 'fresh';
   const totalText = countAll(guests, noun);
-  const members = guestsInGroups(guests, worst);
-  const { length } = members;
-  const who = length === guests.length ? totalText : `${thousands(length)} of ${totalText}`;
-  if (worst === 'unseen') return `The backups of ${who} can't be confirmed.`;
-  if (worst !== 'fresh') return `${PROBLEM_WORDS[worst](who, length === 1)}.`;
-  const evidence = members.some(({ source }) => source === 'task-logs') ? ', going by the task logs' : '';
-  return `${length === 1 ? `${totalText} has` : `All ${totalText} have`} a fresh backup${evidence}.`;
+  const unseenCount = guestsInGroups(guests, 'unseen').length;
+  if (unseenCount === guests.length) return `The backups of ${totalText} can't be confirmed.`;
+  const areAllFresh = guestsInGroups(guests, 'fresh', 'fresh-without-job').length === guests.length;
+  const restsOnLogs = guests.some(({ source }) => source === 'task-logs');
+  const evidence = areAllFresh && restsOnLogs ? ', going by the task logs' : '';
+  // These guests are counted apart, because only a job shows whether their backups are complete.
+  const withoutJobCount = guestsInGroups(guests, 'fresh-without-job').length;
+  const withoutJobText = `${withoutJobCount === 1 ? 'has' : 'have'} a fresh backup but no enabled job`;
+  if (withoutJobCount === guests.length) return `${totalText} ${withoutJobText}${evidence}.`;
+  const clauses = [
+    describeCompleteShare(guests, totalText) + evidence,
+    withoutJobCount > 0 && `${thousands(withoutJobCount)} ${withoutJobText}`,
+    unseenCount > 0 && `${thousands(unseenCount)} can't be confirmed`,
+  ];
+  return `${clauses.filter(Boolean).join('; ')}.`;
+}
+
+/** Says how many guests have a fresh, complete backup. It claims that none has only if that is known of each. */
+function describeCompleteShare(guests: readonly CoverageRow[], totalText: string): string {
+  const backup = 'fresh, complete backup';
+  const { length } = guestsInGroups(guests, 'fresh');
+  if (length === guests.length) return `${length === 1 ? `${totalText} has` : `All ${totalText} have`} a ${backup}`;
+  if (length > 0) return `${thousands(length)} of ${totalText} ${length === 1 ? 'has' : 'have'} a ${backup}`;
+  const isCertain = guests.every(({ state, today }) => state === 'incomplete' || today === 'old' || today === 'none');
+  if (guests.length === 1) return `${totalText} ${isCertain ? 'has no' : "isn't known to have a"} ${backup}`;
+  return `None of ${totalText} ${isCertain ? 'has' : 'is known to have'} a ${backup}`;
 }
 
 /**
