@@ -6,7 +6,9 @@ import { inSentence, thousands } from '../../answer/units.ts';
 const MAX_NAMED_GUESTS = 4;
 
 /** The columns of check_backup_coverage that decide a guest's group. `today` says whether it could be restored now. */
-type CoverageRow = Readonly<Partial<Record<'vmid' | 'state' | 'today' | 'source', unknown>>>;
+type CoverageRow = Readonly<Partial<Record<'vmid' | 'state' | 'today' | 'source', unknown>>> & {
+  readonly isJobDisabled?: boolean;
+};
 
 export function vmidsText(guests: readonly Pick<CoverageRow, 'vmid'>[]): string {
   const vmids = guests.map(({ vmid }) => Number(vmid)).sort((a, b) => a - b);
@@ -22,8 +24,7 @@ export function guestsHave(guests: readonly Pick<CoverageRow, 'vmid'>[], what: s
  * The groups, worst first. `no-job` has no fresh backup, and `fresh-without-job` has one. `unseen` means that it can't be
  * confirmed.
  */
-const FRESHNESS = ['none', 'old', 'no-job', 'unseen', 'fresh-without-job', 'doubtful', 'incomplete', 'fresh'] as const;
-export type Freshness = (typeof FRESHNESS)[number];
+export type Freshness = 'none' | 'old' | 'no-job' | 'unseen' | 'fresh-without-job' | 'doubtful' | 'incomplete' | 'fresh';
 
 /** Returns the one group that a guest is counted in. Its state decides, and `today` can only make that worse. */
 export function freshnessOf({ state, today }: CoverageRow): Freshness {
@@ -43,29 +44,42 @@ function countAll({ length }: readonly CoverageRow[], noun: string): string {
   return length === 1 ? `1 ${noun}` : `${thousands(length)} ${noun}s`;
 }
 
-/** Words the problem of each group. `who` names or counts its guests. */
-const PROBLEM_WORDS: Readonly<Record<Exclude<Freshness, 'fresh'>, (who: string, isOne: boolean) => string>> = {
-  none: (who) => `No usable backup was found for ${who}`,
-  old: (who) => `Backups are overdue for ${who}`,
-  'no-job': (who, isOne) => `${who} ${isOne ? 'is' : 'are'} in no backup job, with no fresh backup seen`,
-  unseen: (who) => `Can't tell for ${who}`,
-  'fresh-without-job': (who, isOne) =>
-    `${who} ${isOne ? 'is' : 'are'} in no backup job, but ${isOne ? 'has' : 'have'} a fresh backup`,
-  doubtful: (who) => `Backups are in doubt for ${who}`,
-  incomplete: (who) => `Backups leave out volumes of ${who}`,
-};
+/** Says where guests without an enabled job are, in words that are true of them all. */
+function describeMissingJob(guests: readonly CoverageRow[]): string {
+  const { length } = guests.filter(({ isJobDisabled }) => isJobDisabled);
+  if (length === 0) return 'in no backup job';
+  return length === guests.length ? 'only in a disabled backup job' : 'in a disabled backup job or none';
+}
 
-/** One sentence about the worst group, for a page that shows the others below it. */
+/** One sentence that accounts for every guest, for a page that shows the groups below it. */
 export function freshnessHeading(guests: readonly CoverageRow[], noun: string): string {
-  const worst = FRESHNESS.find((group) => guestsInGroups(guests, group).length > 0) ?? 'fresh';
   const totalText = countAll(guests, noun);
-  const members = guestsInGroups(guests, worst);
-  const { length } = members;
-  const who = length === guests.length ? totalText : `${thousands(length)} of ${totalText}`;
-  if (worst === 'unseen') return `The backups of ${who} can't be confirmed.`;
-  if (worst !== 'fresh') return `${PROBLEM_WORDS[worst](who, length === 1)}.`;
-  const evidence = members.some(({ source }) => source === 'task-logs') ? ', going by the task logs' : '';
-  return `${length === 1 ? `${totalText} has` : `All ${totalText} have`} a fresh backup${evidence}.`;
+  const unseenCount = guestsInGroups(guests, 'unseen').length;
+  if (unseenCount === guests.length) return `The backups of ${totalText} can't be confirmed.`;
+  const areAllFresh = guestsInGroups(guests, 'fresh', 'fresh-without-job').length === guests.length;
+  const restsOnLogs = guests.some(({ source }) => source === 'task-logs');
+  const evidence = areAllFresh && restsOnLogs ? ', going by the task logs' : '';
+  // These guests are counted apart, because only a job shows whether their backups are complete.
+  const withoutJobCount = guestsInGroups(guests, 'fresh-without-job').length;
+  const withoutJobText = `${withoutJobCount === 1 ? 'has' : 'have'} a fresh backup but no enabled job`;
+  if (withoutJobCount === guests.length) return `${totalText} ${withoutJobText}${evidence}.`;
+  const clauses = [
+    describeCompleteShare(guests, totalText) + evidence,
+    withoutJobCount > 0 && `${thousands(withoutJobCount)} ${withoutJobText}`,
+    unseenCount > 0 && `${thousands(unseenCount)} can't be confirmed`,
+  ];
+  return `${clauses.filter(Boolean).join('; ')}.`;
+}
+
+/** Says how many guests have a fresh, complete backup. It claims that none has only if that is known of each. */
+function describeCompleteShare(guests: readonly CoverageRow[], totalText: string): string {
+  const backup = 'fresh, complete backup';
+  const { length } = guestsInGroups(guests, 'fresh');
+  if (length === guests.length) return `${length === 1 ? `${totalText} has` : `All ${totalText} have`} a ${backup}`;
+  if (length > 0) return `${thousands(length)} of ${totalText} ${length === 1 ? 'has' : 'have'} a ${backup}`;
+  const isCertain = guests.every(({ state, today }) => state === 'incomplete' || today === 'old' || today === 'none');
+  if (guests.length === 1) return `${totalText} ${isCertain ? 'has no' : "isn't known to have a"} ${backup}`;
+  return `None of ${totalText} ${isCertain ? 'has' : 'is known to have'} a ${backup}`;
 }
 
 /**
@@ -74,12 +88,18 @@ export function freshnessHeading(guests: readonly CoverageRow[], noun: string): 
  * @param noun such as `visible guest`
  */
 export function freshnessText(guests: readonly CoverageRow[], noun: string): string {
-  if (guestsInGroups(guests, 'unseen').length === guests.length)
-    return `Can't tell: the backups of ${countAll(guests, noun)} can't be confirmed.`;
-  const problems = (['none', 'old', 'no-job', 'unseen'] as const).map((group) => {
-    const members = guestsInGroups(guests, group);
-    return members.length > 0 && PROBLEM_WORDS[group](vmidsText(members), members.length === 1);
-  });
+  const unseen = guestsInGroups(guests, 'unseen');
+  if (unseen.length === guests.length) return `Can't tell: the backups of ${countAll(guests, noun)} can't be confirmed.`;
+  const none = guestsInGroups(guests, 'none');
+  const old = guestsInGroups(guests, 'old');
+  const withoutJob = guestsInGroups(guests, 'no-job');
+  const verb = withoutJob.length === 1 ? 'is' : 'are';
+  const problems = [
+    none.length > 0 && `No usable backup was found for ${vmidsText(none)}`,
+    old.length > 0 && `Backups are overdue for ${vmidsText(old)}`,
+    withoutJob.length > 0 && `${vmidsText(withoutJob)} ${verb} ${describeMissingJob(withoutJob)}, with no fresh backup seen`,
+    unseen.length > 0 && `Can't tell for ${vmidsText(unseen)}`,
+  ];
   return sentences([...problems, freshBackupsText(guests, countAll(guests, noun))]);
 }
 
@@ -98,7 +118,7 @@ function freshBackupsText(guests: readonly CoverageRow[], totalText: string): st
       ? 'No fresh backup was found'
       : `${share} ${totalText} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`,
     guests.some((guest) => guest.source === 'task-logs' && freshnessOf(guest) !== 'unseen') && 'going by the task logs',
-    subgroupClause('fresh-without-job', 'in no backup job'),
+    subgroupClause('fresh-without-job', describeMissingJob(guestsInGroups(fresh, 'fresh-without-job'))),
     subgroupClause('doubtful', 'in doubt'),
     subgroupClause('incomplete', 'with volumes left out'),
   ];
