@@ -9,6 +9,7 @@ import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { ENABLE_JOB_REMARK } from './backup-advice.ts';
 import { causedByFullStorage, causedByJob } from './backup-causes.ts';
 import { unavailableTargetCheck } from './backup-targets.ts';
 import { failingJobCheck } from './failing-jobs.ts';
@@ -27,8 +28,7 @@ export const backupJobChecks: readonly Check[] = [
     headline: 'Backup job <label> is disabled',
     why: "it is still listed but doesn't back anything up",
     command: 'pvesh get /cluster/backup/<name>',
-    remark:
-      "if it should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep",
+    remark: ENABLE_JOB_REMARK,
     needs: ['jobs'],
     uses: OPTIONAL_COVERAGE_FACTS,
     isFreeOfLogText: true,

@@ -116,19 +116,19 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
   const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasEverBackedUp(backups);
   const isExcused = isOff || servesTargets || isExcludedOnPurpose || backups?.isRecent === true;
 
-  const mayHaveUnreadBackups = !backups?.isAllRead && !backups?.isByLogs;
+  const mayHaveUnreadBackups = backups !== undefined && !backups.isAllRead && !backups.isByLogs;
   const clauses = [
     isOff && 'switched off',
     servesTargets && "it serves the jobs' storage",
     nearMiss && nearMissText(nearMiss, guest),
-    backups && lastBackupText(backups, now),
+    backups === undefined ? "its backups weren't checked" : lastBackupText(backups, now),
     isExcludedOnPurpose && mayHaveUnreadBackups && 'not every storage was read, so it may have had backups',
   ];
   const advice = nearMiss?.why === 'disabled' ? adviseOnGuestsDisabledJobs(nearMiss.jobs) : {};
   return {
     ...advice,
     on: onGuest(guest),
-    evidence: clauses.filter(Boolean).join('; ') || 'not selected by any enabled job',
+    evidence: clauses.filter(Boolean).join('; '),
     severity: isExcused ? 'info' : 'warning',
     remark: servesTargets
       ? 'a job could only back it up to itself, so give it one that writes to another storage'

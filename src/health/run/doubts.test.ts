@@ -77,6 +77,18 @@ test('an inactive storage is named by the alarm about having no job, and adds no
   expect(alarm.evidence).toMatch(/backups on pbs weren't read$/);
 });
 
+test('a new guest that has moved is in doubt without the tasks of its first node', async () => {
+  const lab = failingLab('a new container', /pve1\/tasks/);
+  lab.nodes = ['pve1', 'pve2', 'pve3'];
+  lab.guests[1].row = { node: 'pve2' };
+  expect(await alarmsIn(lab)).toEqual(['PVE-B10 101 critical in doubt']);
+});
+
+test('the coverage of a guest without a backup says so if its age is unread', async () => {
+  const { text } = await failingLab('a new VM whose creation is not listed', /101\/pending/).ask('check_backup_coverage');
+  expect(text).toMatch(/^101\t.*may be too new/m);
+});
+
 test('a row of many objects keeps the doubt of the last', async () => {
   const lab = failingLab(SERVER, /115\/agent\/network/);
   lab.guests[1].address = '10.0.0.99';

@@ -67,13 +67,14 @@ function newGuestText({ newFor: ageIfNew, runs }: GuestCoverage): string | undef
   return `created ${formatDuration(ageIfNew)} ago, so its first backup isn't overdue`;
 }
 
-/** Says why a guest for which no backup was found may have one all the same. */
+/** Says why a guest for which no backup was found may have one all the same, or may not need one yet. */
 function caveatsWithoutBackup(coverage: GuestCoverage): readonly (string | false)[] {
   const { targets = [], vanished, isByLogs, isAllRead } = coverage;
   const isMissingFromLogs = targets.some(isTargetJudgedByLogs) && vanished === undefined && !awaitsAllJobs(targets);
   return [
     isMissingFromLogs && unloggedText(coverage),
     !isByLogs && !isAllRead && "there may be a backup on a storage that couldn't be read",
+    coverage.isAgeUnread && "couldn't read when it was created, so it may be too new for a backup",
   ];
 }
 

@@ -57,7 +57,7 @@ export interface BackupFacts extends BackupSearch {
   /** Undefined if jobs can't be read. */
   readonly jobs: readonly BackupJob[] | undefined;
   readonly creationTimes: CreationTimes;
-  /** The guests whose creation time couldn't be read in time. */
+  /** The guests whose creation time couldn't be read. */
   readonly undated?: ReadonlySet<number> | undefined;
   /** What backups leave out, by vmid. */
   readonly leftOut?: ReadonlyMap<number, LeftOut> | undefined;
@@ -83,6 +83,8 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly isAllRead: boolean;
   /** The guest's age in seconds, if it is too young for its jobs to be overdue. */
   readonly newFor: number | undefined;
+  /** True if its creation time couldn't be read. */
+  readonly isAgeUnread: boolean;
   /** The name on its newest good backup, if that suggests that the backup is another guest's. */
   readonly otherName: string | undefined;
   /** The jobs that are overdue for the guest, although another one keeps it covered. */
@@ -234,6 +236,7 @@ function addDetails(
     others,
     isAllRead: guestFacts.areAllStoragesRead,
     newFor: isTooNewForBackup ? guestAge : undefined,
+    isAgeUnread: facts.undated?.has(guest.vmid) === true,
     otherName: good[0] && otherGuestNameOn(good[0], guest),
     lateJobs: isRecentBySchedule ? findLateJobs(withoutAwaited(targets), good, now, guestAge) : [],
     lostCopies: findLostCopies(evidence, jobs, now),

@@ -1,6 +1,7 @@
 /** Finds out when guests were created, so that the backups of earlier guests with the same VMID can be told apart. */
 
 import { counted } from '../../answer/units.ts';
+import { isFailure } from '../../api/errors.ts';
 import { eachGuest } from '../../api/fan-out.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
 import { capGaps, NOT_ASKED, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
@@ -83,8 +84,11 @@ export async function readCreationTimes(
     return [guest.vmid, Math.max(timeByTasks, createdAt ?? 0)];
   });
   // Of the history's gaps, only failed requests to these guests' nodes are reported. It is no gap that a node has dropped
-  // its old tasks, because only a task that is found changes anything.
-  const taskListProblems = problems.filter(({ where }) => uncertainGuests.some(({ guest }) => guest.node === where.node));
+  // its old tasks, because only a task that is found changes anything. A guest without a backup may just have been created on
+  // any node.
+  const hasGuestWithoutBackup = uncertainGuests.some(({ times }) => times.length === 0);
+  const relevantNodes = hasGuestWithoutBackup ? onlineNodes(inventory) : guestsToTrace.map(({ node }) => node);
+  const taskListProblems = problems.filter(({ where }) => relevantNodes.includes(where.node ?? ''));
   return withGaps(
     new Map(creationTimes.filter(([, time]) => time > 0)),
     capGaps(skippedCount > 0, "some guests' creation times", why),
@@ -130,12 +134,12 @@ function chooseLookups(call: Call, candidates: readonly UncertainGuest[], guestC
   };
 }
 
-/** The vmids of the guests whose creation time was asked for, and didn't arrive in time. */
+/** The vmids of the guests whose creation time is unknown, because their configuration failed or a list of tasks timed out. */
 export function undatedAmong(guests: readonly Guest[], { data, problems }: Reading<CreationTimes>): ReadonlySet<number> {
-  const timeouts = problems.filter(({ kind }) => kind === 'timeout').map(({ where }) => where);
-  const hasTimedOut = (guest: Guest) =>
-    timeouts.some(({ vmid, node }) => (vmid === undefined || vmid === guest.vmid) && (node === undefined || node === guest.node));
-  return new Set(guests.filter((guest) => !data.has(guest.vmid) && hasTimedOut(guest)).map(({ vmid }) => vmid));
+  const failures = problems.filter(({ kind, where }) => (where.vmid === undefined ? kind === 'timeout' : isFailure(kind)));
+  const hasFailed = (guest: Guest) =>
+    failures.some(({ where: { vmid = guest.vmid, node = guest.node } }) => vmid === guest.vmid && node === guest.node);
+  return new Set(guests.filter((guest) => !data.has(guest.vmid) && hasFailed(guest)).map(({ vmid }) => vmid));
 }
 
 /** The time of the oldest snapshot in each of a guest's groups; 0 if it wasn't read. */

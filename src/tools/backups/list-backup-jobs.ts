@@ -6,6 +6,7 @@ import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-target
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { describeRecentFailures } from '../../models/backups/history/frequent-failures.ts';
+import { disabledJobsText, findDisabledJobs } from '../../models/backups/near-miss.ts';
 import { isOftenAway, readAbsences } from '../../models/metrics/read-absences.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
@@ -120,6 +121,7 @@ function buildAnswer(
   const failedTask = failures[0]?.last ?? recentFailures.find(({ failsOften }) => failsOften)?.failedRuns[0].task;
   const { uncovered, templates, missing: unknownVmidsByJob } = jobCoverage(jobs, inventory.guests);
   const jobSelectionGaps = selectionGaps(jobs, inventory.guests);
+  const disabledJobs = findDisabledJobs(jobs, uncovered);
   const enabled = jobs.filter((job) => job.enabled);
   const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
   const total = inventory.guests.filter((guest) => !guest.template).length;
@@ -131,6 +133,7 @@ function buildAnswer(
         ...outages.data,
         describeFrequentFailures(results.data),
         withoutJobText(uncovered, total, guestGaps, jobSelectionGaps),
+        disabledJobs.length > 0 && `Backup ${disabledJobsText(disabledJobs)}`,
         ...describeUnproven(jobs, results.data),
       ],
       `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
