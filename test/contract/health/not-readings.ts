@@ -4,7 +4,7 @@
 export const REMOVAL_REPAIRS: ReadonlySet<string> = new Set([
   ...['guests', 'definitions', 'jobs', 'serverJobs', 'securityGroups', 'metricServers', 'cephPools', 'zones'],
   // These list only what is wrong or under way.
-  ...['failedRuns', 'unreadServers', 'running', 'updates', 'silentMonitors'],
+  ...['failedRuns', 'recentFailures', 'unreadServers', 'running', 'updates', 'silentMonitors'],
 ]);
 
 /** A reader always sets these, or drops the row. */
@@ -51,6 +51,8 @@ const BY_CHECK: Readonly<Record<string, readonly string[]>> = {
   'PVE-S07': ['details.config', 'details.config.disks.size'],
   'PVE-G12': ['snapshots.snapshots.snapshots.time'],
   'PVE-B15': ['backups.backups.time'],
+  // This is worked out from the runs, and always set.
+  'PVE-B17': ['recentFailures.failsOften'],
 };
 
 export function isReading(check: string, path: string): boolean {
