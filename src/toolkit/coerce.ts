@@ -71,7 +71,7 @@ export function coerceArguments(
   for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
   const takesName = isKnown('name') && isUnset('name');
   const args = resolveGuestArgument(result, takesName, prefersVmid);
-  // Where "all" is valid, it could be a name, which only the running call can tell.
+  // Drop "all" where the schema rejects it. Elsewhere it could be a name, so `dropAllFilters` decides when the call runs.
   for (const key of filters) if (isAll(args[key]) && isRejected(shape[key], args[key])) delete args[key];
   return args;
 }

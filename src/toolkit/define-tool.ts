@@ -118,7 +118,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
     const args = Object.fromEntries(
       Object.entries(checked.data).filter(([key, value]) => value !== undefined && isToolParam(key)),
     );
-    // Both parts are valid already. They are parsed again only to get their types.
+    // Both parts are valid already. They are parsed again, here and in `run`, only to get their types.
     const { limit, cursor, fields } = pagingSchema.parse(
       Object.fromEntries(Object.entries(checked.data).filter(([key]) => !isToolParam(key))),
     );

@@ -46,8 +46,9 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
     filtersByVmid,
+    // `vmid=all` arrives as `name=all`, like any word that isn't a number.
     filters: filters.flatMap((filter) => (filter === 'vmid' ? ['vmid', 'name'] : filter)),
-    isAllAName: (filter, context) => isAllANameInCluster(filter, clusterCallIn(context)),
+    isAllAName: (filter, context) => isAllANameInCluster(filter, clusterCallIn(context), 'storage' in params),
     params: { ...params, ...(severalGuests && { vmid: vmids }), ...(filtersByVmid && { name: guestName.optional() }) },
     async run(givenArgs, context, page) {
       const call = clusterCallIn(context);

@@ -5,10 +5,15 @@ import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { isAll } from '../../toolkit/all-value.ts';
 
-/** Whether a filter can select something that is named "all". A list that can't be read is for the tool to report. */
-export async function isAllANameInCluster(filter: string, call: Call): Promise<boolean> {
+/**
+ * Whether a filter can select something that is named "all". A list that can't be read is for the tool to report.
+ *
+ * @param takesStorage true if `name` is also an alias of `storage`
+ */
+export async function isAllANameInCluster(filter: string, call: Call, takesStorage: boolean): Promise<boolean> {
   const { data: names } = await attempt({}, () => readNames(filter, call));
-  return isAll(names);
+  if (isAll(names)) return true;
+  return filter === 'name' && takesStorage && isAllANameInCluster('storage', call, false);
 }
 
 /** Returns the names that a filter chooses from: none if owners don't name its values, as with a status. */
@@ -29,8 +34,8 @@ async function readNames(filter: string, call: Call): Promise<readonly (string |
     case 'user':
       return rowsOf((await call.get('/access/users', {})).data).map((row) => textOf(row['userid'])?.split('@')[0]);
     case 'query':
-      // A search matches a part of a name, as in "firewall".
-      return guests.flatMap(({ name, tags }) => [name, ...tags]).map((word) => word?.match(/all/i)?.[0]);
+      // Only a whole word counts: "all-in-one" does, but "firewall" would hide every other guest.
+      return guests.flatMap(({ name, tags }) => [name, ...tags]).flatMap((name) => name?.split(/[-_.]/));
     default:
       return [];
   }
