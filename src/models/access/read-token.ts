@@ -59,7 +59,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
 }
 
 /** The ACL paths with nothing below them. They can be many, because no privilege propagates on a pool's members. */
-const LEAF_PATH = /^\/(?:vms|storage|nodes|access\/(?:groups|realm)|mapping\/[^/]+)\/[^/]+$/;
+const LEAF_PATH = /^\/(?:vms|storage|nodes|access\/(?:groups|realm)|mapping\/[^/]+|sdn\/zones\/[^/]+\/[^/]+)\/[^/]+$/;
 /** A name that is unlikely to be in use. A real object could have roles of its own, which replace those that it inherits. */
 const UNUSED_NAME = '999999999';
 
