@@ -9,6 +9,8 @@ const answer = { headline: '', sections: { rows: { rows: [{ name: 'a', owner: 'b
 it.each<[SectionOptions, string[]]>([
   [{ form: 'text' }, ['name']],
   [{ form: 'text', fields: ['owner'] }, ['name', 'owner']],
+  [{ form: 'structured', fields: ['owner'] }, ['owner']],
+  [{ fields: ['owner'] }, ['owner']],
   [{ form: 'structured' }, ['name', 'owner']],
   [{}, ['name', 'owner']],
 ])('with %j, a table with a detail has the columns %j', (options, expected) => {

@@ -111,6 +111,7 @@ function withNameColumns(spec: TableSpec, picked: readonly NamedColumn[], rows: 
     return asked.length > 0 ? asked : pickColumns(spec.columns, names).filter(hasValues);
   });
   if (nameColumns.every((column) => picked.includes(column))) return picked;
+  // The map drops repeated columns, and keeps each in its first place.
   return [...new Map([...nameColumns, ...picked])];
 }
 

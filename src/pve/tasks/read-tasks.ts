@@ -247,6 +247,7 @@ async function readNodeTasks(
   const hitsRowLimit = tasks.length >= query.maxPerNode;
   const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
   const isWholeList = !isFiltered && since === undefined && !onlyRunning && !hitsRowLimit;
+  // Say where a whole list begins even if it covers the period, because a streak of failures can reach further back.
   if (isWholeList) return complete({ tasks, keptSince: keptSinceOf(data) });
   const mayLackDroppedTasks = !onlyRunning && !hitsRowLimit && !reachesBack(data, historyNeededFrom ?? 0);
   if (!mayLackDroppedTasks) return complete({ tasks, keptSince: undefined });

@@ -304,7 +304,7 @@ function cutStreakNotes({ args, reading }: TaskSelection, { pageEntries }: Group
   const mayBeCut = ({ node, count, since = 0, start = 0 }: Entry): boolean => {
     if (count === 1) return false;
     const interval = (start - since) / (count - 1);
-    // Allow for uneven intervals: a daily task can start at a random hour.
+    // Test whether the run before would have been dropped. Allow two intervals: a daily task can start at a random hour.
     return since - 2 * interval < (keptSince.get(node) ?? 0);
   };
   const hasEarlierRun = ({ node, type, id, since = 0 }: Entry): boolean =>

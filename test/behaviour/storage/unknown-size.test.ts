@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../support/ask-small-cluster.ts';
+import { HomeLab } from '../../support/home-lab.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
 /** Asks about a storage that reports nothing free. */
@@ -25,4 +26,15 @@ test.each(['list_storage', 'check_capacity'])('%s tells a storage without a size
   expect(structured).toMatchObject({ storages: [{ storage: 'vault' }], summary: expect.stringContaining('unknown') });
   expect(structured).not.toMatchObject({ storages: [{ free_bytes: 0 }] });
   expect((await askWithSize(tool, GIB)).structured).toMatchObject({ storages: [{ free_bytes: 0 }] });
+});
+
+test.each([
+  ['backup', 'usable for backups'],
+  ['none', 'reports no size'],
+])('with a storage for %s that has no size, the summary omits "%s"', async (content, words) => {
+  const lab = new HomeLab();
+  Object.assign(lab.storages[2], { content, total: 0, used: 0 });
+  const { text } = await lab.ask('list_storage');
+  expect(text).toContain('781 GiB is free');
+  expect(text).not.toContain(words);
 });

@@ -13,6 +13,7 @@ test('an everyday word covers each way to do it, and a type only itself', () => 
 test.each([
   [45, 45, false],
   [45, 900, false],
+  [899, 900, false],
   [900, 900, true],
 ])('counts %i daily failures among %i runs; as a lower bound: %s', async (times, length, isLowerBound) => {
   const now = Math.floor(Date.now() / 1000);
