@@ -14,7 +14,7 @@ import type { CarriedFinding, EndedAlarm } from '../runs.ts';
 import { isHarmlessAbsence } from './absences.ts';
 import type { FindingChange } from './classify-changes.ts';
 import { RESOLVED, type StatusLookup } from './finding-status.ts';
-import { isEvent, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+import { isEvent, isOpenCritical, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
 
 /** A day more than a week, so that a weekly rhythm counts. */
 const QUIET_S = 8 * DAY;
@@ -54,12 +54,17 @@ function findRecurrence(
 ): Recurrence | undefined {
   const { asOf } = runs.now;
   const isKnown = old !== undefined && !wasNeverAnnounced(old);
-  if (isKnown && old.severity === finding.severity)
-    return old.recurrence && { ...old.recurrence, returnedAt: Math.min(old.recurrence.returnedAt ?? asOf, asOf) };
+  if (isKnown && old.severity === finding.severity) return old.recurrence && markAsPresent(old.recurrence, asOf);
+  // An alarm that has changed its severity is ordinary news.
   if (isKnown && old.severity !== 'info') return undefined;
   if (isUnusedStorageAway(finding)) return { returnedAt: asOf, isAnnounced: finding.isUnexpectedAbsence === true };
   const hasReturned = finding.severity === 'warning' && endedKeys.has(keyOf(finding, runs));
   return hasReturned ? { returnedAt: asOf, isAnnounced: true } : undefined;
+}
+
+/** Dates a return that begins today, or that a wrong clock has put in the future. */
+function markAsPresent(recurrence: Recurrence, now: number): Recurrence {
+  return { ...recurrence, returnedAt: Math.min(recurrence.returnedAt ?? now, now) };
 }
 
 function hasLasted(finding: CurrentFinding, { returnedAt }: Recurrence, { now, checkById }: PairedRuns): boolean {
@@ -81,8 +86,15 @@ export function holdRecurring(runs: PairedRuns, statusOf: StatusLookup): StatusL
   const held = new Set([...recent, ...selectCompanions(away, recurring, recent, runs)]);
   return (old) => {
     if (held.has(old)) return { state: 'open', why: 'recurring' };
-    return recurring.has(old) ? RESOLVED : statusOf(old);
+    if (!recurring.has(old)) return statusOf(old);
+    return isTakenOver(old, runs) ? { state: 'open', why: 'taken over' } : RESOLVED;
   };
+}
+
+/** Whether a critical finding on the same object may have replaced the warning, as when a job now fails on all its guests. */
+function isTakenOver(old: CarriedFinding, { now, checkById }: PairedRuns): boolean {
+  const areaOf = ({ check }: SavedFinding) => checkById.get(check)?.area;
+  return now.findings.some((finding) => isOpenCritical(finding) && finding.on === old.on && areaOf(finding) === areaOf(old));
 }
 
 /** Returns the findings that wait for another, so that a summary and the recurring fault that it sums up end in one message. */
