@@ -55,6 +55,8 @@ export interface CheckInfo extends Advice {
    * leave out the checks that can't concern them.
    */
   readonly about: 'cluster' | 'node' | 'guest';
+  /** Set for a check about the cluster that also runs for one guest, and then reports that guest's part of the problem. */
+  readonly runsForOneGuest?: true;
   /** The configurable limits that the check uses. */
   readonly thresholds: readonly ThresholdName[];
   /**

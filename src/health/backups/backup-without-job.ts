@@ -60,6 +60,7 @@ export const withoutJobChecks: readonly Check[] = [
     id: 'PVE-B02',
     area: 'backups',
     about: 'cluster',
+    runsForOneGuest: true,
     severity: 'critical',
     hasSeveralFaults: true,
     gauge: 'backup',
@@ -78,6 +79,12 @@ export const withoutJobChecks: readonly Check[] = [
       const guests = facts.guests.filter(({ template }) => !template);
       if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, context);
+      const onlyGuest = guests.find(({ vmid }) => vmid === facts.backups?.onlyGuest?.vmid);
+      if (onlyGuest !== undefined) {
+        const config = details?.get(onlyGuest.vmid)?.config;
+        const unselected = { guest: onlyGuest, config, backups: coverage.get(onlyGuest.vmid), servesTargets: false };
+        return findingsForOneGuest(unselected, jobs, context.now);
+      }
       const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
       const unsavedInUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const jobsText = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
@@ -134,6 +141,17 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
       ? 'a job could only back it up to itself, so give it one that writes to another storage'
       : advice.remark,
   };
+}
+
+/**
+ * Reports one guest's part in a cluster whose jobs are all disabled. Only the other guests' backups would show whether the
+ * cluster's fault is this guest or `all`, so accepting either accepts this finding, and it is never critical.
+ */
+function findingsForOneGuest(unselected: UnselectedGuest, jobs: readonly BackupJob[], now: number): readonly Finding[] {
+  const { guest } = unselected;
+  if (findDisabledJobs(jobs, [guest]).length === 0) return [];
+  const identity = { on: { ...CLUSTER, vmids: [guest.vmid] }, fault: String(guest.vmid), formerFault: 'all' };
+  return [{ ...unselectedGuestFinding(unselected, jobs, now), ...adviseOnAllJobsDisabled(jobs, [guest]), ...identity }];
 }
 
 function adviseOnGuestsDisabledJobs(disabledJobs: readonly BackupJob[]): StateAdvice {

@@ -40,6 +40,8 @@ export interface FoundBackups extends ClusterBackups {
   /** The backups on backup servers that had to be asked guest by guest. */
   readonly server: ServerBackups;
   readonly creationTimes: CreationTimes;
+  /** Set if only this guest's backups were read. */
+  readonly onlyGuest?: Guest | undefined;
 }
 
 export async function readFoundBackups(
@@ -76,7 +78,7 @@ export async function readFoundBackups(
   const fullyReadGuests = guests.filter((guest) => !unasked.guests.has(guest));
   const creationTimes = await readCreationTimes(call, inventory, fullyReadGuests, copies, listsWithLogs.data.listing);
 
-  const data = { ...listsWithLogs.data, server, creationTimes: creationTimes.data };
+  const data = { ...listsWithLogs.data, server, creationTimes: creationTimes.data, onlyGuest };
   const gaps = mergeGaps(
     listGaps,
     listsWithSnapshots,

@@ -25,8 +25,8 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
   const chosen = checksMatchingArguments(args);
   if (node === undefined && vmid === undefined) return chosen;
-  const applicable = chosen.filter((c) => c.about !== 'cluster');
-  if (applicable.length > 0) return applicable;
+  const isApplicable = (c: Check) => c.about !== 'cluster' || (vmid !== undefined && c.runsForOneGuest);
+  if (chosen.some((c) => c.about !== 'cluster')) return chosen.filter(isApplicable);
   throw new ApiError('bad-argument', `${idList(chosen)}: only available for the whole cluster, not for one node or guest.`, {
     hint: 'Leave out node= and vmid=.',
   });

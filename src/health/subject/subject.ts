@@ -82,6 +82,7 @@ export function checksFor({ guest, isNode = false }: Subject): readonly Check[] 
     const { area, about } = check;
     // A check about guests needs a guest, except that of the journal (in `nodes`), which also finds faults of the node.
     if (about === 'guest' && area !== 'nodes') return guest !== undefined;
+    if (check.runsForOneGuest) return guest !== undefined;
     if (FAILOVER_CHECKS.has(check) || area === 'backups' || area === 'notifications') return false;
     return INFRASTRUCTURE_AREAS.has(area) || (isNode && about === 'node');
   });
