@@ -1,6 +1,7 @@
 /** When a backup job counts as failing often. A diary has a sign for each night: `.` good, `F` one guest fails, `S` the storage. */
 
 import { expect, test } from 'vitest';
+import { DAY } from '../../../src/util/time/durations.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
@@ -33,6 +34,31 @@ test.each([
   ['.F..........F.F.', false],
 ])('%s: %s', async (diary, failsOften) => {
   expect(await findingsIn(play(withJob(), diary))).toHaveLength(failsOften ? 1 : 0);
+});
+
+test('a job whose last run failed still fails often after eight days without a run', async () => {
+  const world = play(withJob(), '.F.F.F');
+  world.offline.add('n1');
+  world.nights(9);
+  expect(await findingsIn(world)).toHaveLength(1);
+});
+
+test('a job that is run only by hand can fail often', async () => {
+  const world = withJob();
+  for (const sign of 'F.F.F.') {
+    world.now += DAY;
+    world.guest(100).fails = sign === 'F';
+    world.runNow(world.jobs[0]);
+  }
+  expect(await findingsIn(world)).toHaveLength(1);
+});
+
+test("disabling a job doesn't resolve its frequent failures", async () => {
+  const world = new ReportWorld();
+  world.jobs.pop();
+  await play(world, 'F.F.F.').morning();
+  world.jobs[0].enabled = false;
+  expect((await world.morning()).changes).toContain('unchecked PVE-B17 all');
 });
 
 test('the finding and the list of jobs give the count, and the finding the last reason', async () => {
