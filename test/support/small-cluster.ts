@@ -3,6 +3,7 @@
 import { type HaReview, reviewHa } from '../../src/models/placement/ha-review.ts';
 import { buildPlacementModel, type Model, type PlacementFacts } from '../../src/models/placement/model.ts';
 import { parseGuestConfig } from '../../src/pve/guests/read-guest-config.ts';
+import { parsePending } from '../../src/pve/guests/read-pending.ts';
 import { parseHaGroups, parseHaRules, parseHaStatus } from '../../src/pve/ha/read-ha.ts';
 import { parseReplicationRow } from '../../src/pve/ha/read-replication.ts';
 import { hasJustFailed } from '../../src/pve/ha/replication-status.ts';
@@ -217,6 +218,9 @@ export function modelFrom(cluster: SmallCluster, changes: Partial<PlacementFacts
     storages: parseStorageDefinitions(responses['/storage']),
     ceph: cluster.ceph ?? 'absent',
     configs: new Map(guests.map(({ vmid, type, config }) => [vmid, parseGuestConfig(config, type)])),
+    pending: new Map(
+      guests.map(({ vmid, type, node }) => [vmid, parsePending(responses[`/nodes/${node}/${type}/${vmid}/pending`]).changes]),
+    ),
     snapshots: new Map(
       guests.map(({ vmid, type, config, snapshots = {} }) => [
         vmid,

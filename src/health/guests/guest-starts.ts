@@ -35,7 +35,6 @@ export const guestStartChecks: readonly Check[] = [
     affectsRunningGuest: true,
     severity: 'warning',
     hasSeveralFaults: true,
-    atBoot: 'blocks a guest',
     what: "Guest uses a bridge that doesn't exist on its node",
     headline: "Guest <label> uses a bridge that doesn't exist on <node>",
     why: "the guest can't be started there",

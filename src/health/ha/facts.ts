@@ -48,7 +48,8 @@ export const haFacts = {
       );
       // Undefined leaves the reader's default limit in place.
       const maxGuests = call.readsAll || node !== undefined ? guests.length : undefined;
-      const review = await readHaReview(call, inventory, guests, judgeReplicas, maxGuests);
+      // No storage is asked for its ISO images here, since PVE-G30 reports a missing one.
+      const review = await readHaReview(call, inventory, guests, judgeReplicas, { maxGuests });
       // A recovery that is unknown although everything was read becomes a gap, so that the checks don't count as complete.
       // `ownRecovery` ignores the obstacles that concern the whole cluster.
       const undecided = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isUndecided) : [];

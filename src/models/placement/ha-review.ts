@@ -11,7 +11,7 @@ import { betterNodes, constraintsOf, failsBack, hostsOf, withoutPriority } from 
 import type { Model } from './model.ts';
 import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
 import { ignoringObstacles, predictRecovery, type Recovery } from './node-loss.ts';
-import { readPlacement } from './read-placement.ts';
+import { type PlacementQuery, readPlacement } from './read-placement.ts';
 import { assignedMemory, isHaMove, lacksMemory } from './spread.ts';
 import type { Topic } from './verdict.ts';
 
@@ -31,17 +31,19 @@ export interface HaReview {
  */
 export type ReplicaJudge = (call: Call, model: Model, guests: readonly Guest[]) => Promise<Reading<Model>>;
 
+type ReviewLimits = Pick<PlacementQuery, 'imagesOn'> & { readonly maxGuests?: number | undefined };
+
 /** @param guests those to review; the ones that HA doesn't manage are skipped */
 export async function readHaReview(
   call: Call,
   inventory: Inventory,
   guests: readonly Guest[],
   judgeReplicas: ReplicaJudge | undefined,
-  maxGuests = MAX_HA_GUESTS,
+  { maxGuests = MAX_HA_GUESTS, imagesOn }: ReviewLimits = { imagesOn: 'shared storages' },
 ): Promise<Reading<HaReview>> {
   const managed = guests.filter(({ haState }) => isManaged(haState));
   // A single node has nowhere to recover to, so no guest's configuration is read there.
-  const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, maxGuests) } : {};
+  const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, maxGuests), imagesOn } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
   const judgedModel = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);
   const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');

@@ -15,7 +15,7 @@ const cluster = (server: string, guests: Record<number, SmallGuest>): SmallClust
   guests,
 });
 const reboot = (given: SmallCluster, policy: ShutdownPolicy = 'conditional') =>
-  planReboot({ model: modelFrom(given), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
+  planReboot({ model: modelFrom(given), node: 'n1', policy, findings: [] });
 
 test.each<[string, string, SmallGuest, string]>([
   ['the node', NODE, nas(), 'no'],

@@ -15,6 +15,7 @@ import {
   type MoveVerdict,
   type MoveVerdicts,
   type Obstacle,
+  type Topic,
   verdictOf,
   type Way,
 } from './verdict.ts';
@@ -59,12 +60,13 @@ export function effectOf({ what, live, offline, recovery }: Obstacle): (typeof E
 
 export function judgeMigration(model: Model, guest: Guest): Migration {
   const options = moveOptions(clusterWithout(model, guest.node), guest, 'migration');
-  const { general, parsed } = options;
+  const { parsed } = options;
+  const general = waiveStartIfStopped(guest, options.general);
   const targets = [...model.hosts.values()]
     .filter(({ node }) => node !== guest.node)
     .map((host): TargetNode => {
-      const obstacles =
-        host.status === 'online' ? options.at(host).toSorted((a, b) => severity(b) - severity(a)) : [offlineNodeObstacle(host)];
+      const onHost = host.status === 'online' ? options.at(host) : [offlineNodeObstacle(host)];
+      const obstacles = waiveStartIfStopped(guest, onHost).toSorted((a, b) => severity(b) - severity(a));
       const allObstacles = [...general, ...obstacles];
       return {
         host,
@@ -97,6 +99,22 @@ export function judgeMigration(model: Model, guest: Guest): Migration {
     ifNodeFails,
     model,
   };
+}
+
+/** The topics that matter only once a guest starts. The migration itself checks its storages and mapped devices. */
+const START_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'VLAN', 'CPUs', 'CPU type', 'memory', 'ISO']);
+
+/** A stopped guest can move without being able to start. */
+function waiveStartIfStopped(guest: Guest, obstacles: readonly Obstacle[]): readonly Obstacle[] {
+  if (!isStopped(guest)) return obstacles;
+  return obstacles.map((obstacle) => (START_TOPICS.has(obstacle.what) ? { ...obstacle, offline: 'yes' } : obstacle));
+}
+
+/** Names the nodes that a stopped guest can move to, but can't run on. */
+function describeFailingStarts(general: readonly Obstacle[], targets: readonly TargetNode[]): string {
+  const blocksStart = ({ what, live }: Obstacle) => START_TOPICS.has(what) && live === 'no';
+  const failing = targets.filter(({ offline, obstacles }) => offline === 'yes' && [...general, ...obstacles].some(blocksStart));
+  return failing.length === 0 ? '' : `, but wouldn't work on ${shortList(failing.map(({ host }) => host.node))}`;
 }
 
 function offlineNodeObstacle({ status }: Host): Obstacle {
@@ -135,6 +153,8 @@ export function describeMigration({
   const liveRiskClause = live === 'risky' ? `; ${riskyLive}` : '';
 
   if (live === 'yes') return `it can be live-migrated to ${nodesWith('live', 'yes')}`;
+  if (offline === 'yes' && isStopped(guest))
+    return `it can migrate to ${nodesWith('offline', 'yes')}${describeFailingStarts(obstacles, targets)}`;
   if (offline === 'yes' && mode === ' offline')
     return `it can migrate offline to ${nodesWith('offline', 'yes')}${liveRiskClause}`;
   if (offline === 'yes') return `it can migrate to ${nodesWith('offline', 'yes')}${mode}${liveRiskClause}`;

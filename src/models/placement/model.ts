@@ -8,6 +8,7 @@ import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import type { HaOverview } from '../../pve/ha/read-ha.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { ReplicationStatus } from '../../pve/ha/replication-status.ts';
@@ -51,6 +52,8 @@ export interface PlacementFacts {
   readonly membership?: Membership | undefined;
   readonly ha?: HaOverview | undefined;
   readonly storages?: readonly StorageDefinition[] | undefined;
+  /** Whether a storage that isn't listed is known not to exist. */
+  readonly allStorages?: boolean | undefined;
   readonly ceph?: CephMap | 'absent' | undefined;
   /** The storages on Ceph that take no writes now. */
   readonly stoppages?: Stoppages | undefined;
@@ -69,8 +72,11 @@ export interface PlacementFacts {
   readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
   /** By node. Only read if a guest that is to migrate has a uid, or would get one: see `obstacles/versions.ts`. */
   readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
-  /** The running containers that are to migrate and have pending changes. */
-  readonly changedContainers?: ReadonlySet<number> | undefined;
+  readonly pending?: ReadonlyMap<number, readonly PendingChange[]> | undefined;
+  /** Inserted ISO images that are no longer on their storage, by vmid. */
+  readonly lostImages?: ReadonlyMap<number, readonly GuestDisk[]> | undefined;
+  /** True if a storage was asked for its images, but didn't list them. */
+  readonly hasUnlistedImages?: boolean | undefined;
   /** Free bytes by node and storage. */
   readonly freeSpace?: ReadonlyMap<string, ReadonlyMap<string, number>> | undefined;
 }

@@ -7,25 +7,26 @@ import { type CephStall, predictCephStall } from './ceph-loss.ts';
 import { type QuorumOutcome, quorumWithout } from './fencing.ts';
 import { storagesServedFrom } from './lost-storages.ts';
 import type { Host, Model } from './model.ts';
-import { CPU_RULES, CPU_TYPE_RULES, dependsOnCpu } from './obstacles/cpu.ts';
-import { BRIDGE_RULES, ZONE_RULES } from './obstacles/network.ts';
+import { CPU_RULES } from './obstacles/cpu.ts';
 import { type GuestOnTarget, type ParsedGuest, parseGuest, recoveryCacheKey } from './obstacles/parsed-guest.ts';
 import { SETTING_RULES } from './obstacles/settings.ts';
-import { NODE_STATE_RULES, type Situation, STATE_RULES } from './obstacles/state.ts';
+import { NODE_START_TABLES, START_TABLE, type TargetTables } from './obstacles/start.ts';
+import { asArrived, NODE_STATE_RULES, type Situation, STATE_RULES } from './obstacles/state.ts';
 import { STORAGE_SERVER_RULES } from './obstacles/storage-servers.ts';
-import { LOCAL_STORAGE_RULES, MAPPING_RULES, REPLICA_RULES, SHARED_STORAGE_RULES } from './obstacles/target.ts';
+import { LOCAL_STORAGE_RULES, REPLICA_RULES, SHARED_STORAGE_RULES } from './obstacles/target.ts';
 import { needsUidSupport, VERSION_RULES } from './obstacles/versions.ts';
 import { VOLUME_RULES } from './obstacles/volumes.ts';
+import { applyPending, mergeObstacles } from './pending-changes.ts';
 import { distributeGuests, isHaMove, type Move } from './spread.ts';
 import {
   applyRows,
   decisiveObstaclesFor,
   detailsOf,
   MOVE_VERDICT_RANK,
+  type MoveVerdicts,
   type Obstacle,
   type Purpose,
   type Rows,
-  type Table,
   type Topic,
   tableOf,
   verdictOf,
@@ -73,27 +74,17 @@ const STATE_TABLE = tableOf(STATE_RULES);
 const NODE_STATE_TABLE = tableOf(NODE_STATE_RULES);
 const STORAGE_SERVER_TABLE = tableOf(STORAGE_SERVER_RULES);
 const GUEST_TABLE = tableOf([...VOLUME_RULES, ...SETTING_RULES]);
-/** The tables for a target, each with the guests that it concerns. Skipping the others keeps thousands of guests cheap. */
-const TARGET_TABLES: readonly (readonly [Table<GuestOnTarget>, (parsed: ParsedGuest) => boolean])[] = [
+const TARGET_TABLES: TargetTables = [
+  ...NODE_START_TABLES,
   [tableOf(SHARED_STORAGE_RULES), () => true],
   [
     tableOf(LOCAL_STORAGE_RULES),
     ({ volumes, localStorages }) => localStorages.length > 0 || volumes.some((volume) => volume.isLocal),
   ],
   [tableOf(REPLICA_RULES), ({ replicas }) => replicas.length > 0],
-  [tableOf(MAPPING_RULES), ({ devices }) => devices.length > 0],
-  [tableOf(BRIDGE_RULES), ({ links }) => links.length > 0],
-  [tableOf(ZONE_RULES), ({ links }) => links.some(({ zone }) => zone !== undefined)],
   [tableOf(CPU_RULES), ({ config }) => config.type === 'qemu'],
-  [tableOf(CPU_TYPE_RULES), needsSpecificCpu],
   [tableOf(VERSION_RULES), needsUidSupport],
 ];
-
-/** Whether a VM's CPU type can keep it from even starting on some nodes. */
-function needsSpecificCpu({ config }: ParsedGuest): boolean {
-  const isMoving = false;
-  return dependsOnCpu(config, isMoving);
-}
 
 const UNREAD_CONFIG: Obstacle = {
   what: 'configuration',
@@ -116,12 +107,29 @@ export function moveOptions(
   purpose: Purpose,
   config: GuestConfig | undefined = cluster.model.facts.configs?.get(guest.vmid),
 ): MoveOptions {
+  const before = assessGuest(cluster, guest, purpose, config);
+  const next = config && applyPending({ guest, config }, cluster.model.facts.pending);
+  if (next === undefined || next.config === config) return before;
+  const after = assessGuest(cluster, next.guest, purpose, next.config);
+  // A stopped guest moves as it is. Any other is stopped for an offline migration, and then starts with its changes.
+  const isOff = guest.status === 'stopped';
+  const ifAdded: Partial<MoveVerdicts> = isOff ? { live: 'yes', offline: 'yes' } : { live: 'yes' };
+  const ifRemoved: Partial<MoveVerdicts> = isOff ? { recovery: 'yes' } : { offline: 'yes', recovery: 'yes' };
+  return {
+    ...before,
+    // In restart mode, a container's volumes are checked before it is stopped.
+    general: mergeObstacles(before.general, after.general, guest.type === 'lxc' ? { recovery: 'yes' } : ifRemoved, ifAdded),
+    at: (host) => mergeObstacles(before.at(host), after.at(host), ifRemoved, ifAdded),
+  };
+}
+
+function assessGuest(cluster: ClusterWithoutNode, guest: Guest, purpose: Purpose, config: GuestConfig | undefined): MoveOptions {
   const { model, quorum, moves, obstacleCache } = cluster;
   const resource = model.ha?.resources.get(guest.vmid);
   const constraints = resource && model.ha?.constraints?.get(resource.sid);
   const move = moves.get(guest.vmid);
   const situation = { model, guest, resource, constraints, quorum, move };
-  const parsed = config && parseGuest(model, guest, config);
+  const parsed = config && parseGuest(model, asArrived(situation), config);
   const general = generalObstacles(cluster, situation, parsed, purpose);
   // The shared cache pays only for HA's guests, which are judged on many nodes.
   const sharedCache = isHaMove(move) ? obstacleCache : undefined;
@@ -143,6 +151,7 @@ function generalObstacles(
   // `applyRows` appends to the list that it is given, and returns that list.
   const obstacles = applyRows(STATE_TABLE[purpose], situation, []);
   if (parsed === undefined) return [...obstacles, UNREAD_CONFIG];
+  applyRows(START_TABLE[purpose], parsed, obstacles);
   applyRows(GUEST_TABLE[purpose], parsed, obstacles);
   if (lostStorages.length > 0) applyRows(STORAGE_SERVER_TABLE[purpose], { parsed, lostStorages }, obstacles);
   return [...obstacles, ...cephStallObstacles(ceph, parsed), ...cephStoppageObstacles(parsed)];
@@ -227,7 +236,7 @@ export function bestDestination(assessment: MoveOptions, hosts: readonly Host[],
 }
 
 /** If a start fails for one of these, HA can still move the guest on to the next node. */
-const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CPUs', 'CPU type']);
+const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CPUs', 'CPU type', 'memory']);
 
 /**
  * What HA's choice leads to. HA doesn't look at disks, devices or networks, and the load decides among the nodes that its rules

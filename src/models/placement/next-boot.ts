@@ -7,15 +7,16 @@ import type { CheckFinding } from '../../findings/check.ts';
 import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import { whatHappenedTo } from '../../findings/titles.ts';
-import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
-import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { type GuestConfig, hasHookScript, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { mergeStorages } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { Model } from './model.ts';
+import { configuredGuests, type Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';
-import { startObstacles } from './start-obstacles.ts';
+import { parseGuest } from './obstacles/parsed-guest.ts';
+import { judgeColdStart } from './obstacles/start.ts';
+import { applyPending } from './pending-changes.ts';
+import type { Obstacle } from './verdict.ts';
 
 export interface BootChecks {
   /** The node's findings, of the checks that matter at boot. */
@@ -26,37 +27,46 @@ export interface BootChecks {
   readonly isCutShort?: boolean;
 }
 
-export interface BootFacts extends BootChecks {
-  /** Inserted ISO images that are no longer on their storage, by vmid. */
-  readonly lostImages: ReadonlyMap<number, readonly GuestDisk[]>;
+/** Judges a guest's start when its own node boots. Returns undefined if its configuration wasn't read. */
+function judgeBoot(model: Model, guest: Guest): { config: GuestConfig; obstacles: readonly Obstacle[] } | undefined {
+  const host = model.hosts.get(guest.node);
+  // At boot, a node removes the locks that backups have left behind.
+  const [current] = configuredGuests(model, [guest.lock === 'backup' ? { ...guest, lock: undefined } : guest]);
+  if (host === undefined || current === undefined) return undefined;
+  const next = applyPending(current, model.facts.pending);
+  return { config: next.config, obstacles: judgeColdStart({ parsed: parseGuest(model, next.guest, next.config), host }) };
+}
+
+/** Whether a guest's pending changes or images couldn't be read, so that it may not start with its node. */
+export function isBootUnchecked(model: Model, guest: Guest): boolean {
+  const boot = judgeBoot(model, guest);
+  if (boot === undefined) return false;
+  if (model.facts.pending?.has(guest.vmid) !== true) return true;
+  return boot.obstacles.some(({ what, recovery }) => what === 'ISO' && recovery === 'unknown');
 }
 
 /** Why a guest wouldn't start with its node; undefined if it would, or if its configuration wasn't read. */
-export function whyStaysOff({ model, guest, parsed, resource: haResource }: MoveOptions, facts: BootFacts): string | undefined {
-  if (parsed === undefined) return undefined;
-  const { config } = parsed;
-  const { inventory, storages } = model.facts;
-  // A storage without a definition would be reported as not defined. It may only be hidden, so the definitions are then
-  // withheld.
-  const areStoragesKnown = parsed.needed.every(
-    ({ storage, storageFacts }) => storage === undefined || storageFacts !== undefined,
-  );
-  const reasons = startObstacles({
-    // At boot, a node removes the locks that backups have left behind.
-    guest: guest.lock === 'backup' ? { ...guest, lock: undefined } : guest,
-    config,
-    lost: facts.lostImages.get(guest.vmid),
-    node: model.hosts.get(guest.node),
-    definitions: areStoragesKnown ? storages : undefined,
-    storages: mergeStorages(inventory, storages ?? []),
-  }).map(({ text }) => text);
-  const blocking = facts.findings.filter(
-    ({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid,
-  );
+export function whyStaysOff({ model, guest, parsed, resource: haResource }: MoveOptions, facts: BootChecks): string | undefined {
+  const boot = judgeBoot(model, guest);
+  if (boot === undefined || parsed === undefined) return undefined;
+  const { config, obstacles } = boot;
+  const bridgeCaveat = hasHookScript(config) ? '; fine if its hook script creates the bridge' : '';
+  const reasons = obstacles
+    .filter(({ recovery }) => recovery === 'no')
+    .map(({ what, detail }) => (what === 'bridge' ? `${detail}${bridgeCaveat}` : detail));
+  const blocking = facts.findings
+    .filter(({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid)
+    // The checks judge the running configuration, in which a pending change may replace the bridge or volume at fault.
+    .filter(({ finding }) => findBacking(config, finding.fault) === findBacking(parsed.config, finding.fault));
   for (const { what, evidence } of byCheckAndObject(blocking)) reasons.push(`${what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
-  if (haResource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
+  if (haResource === undefined && !summarizeConfig(parsed.config).onBoot) reasons.unshift('not set to start at boot');
   return reasons.join(', ') || undefined;
+}
+
+/** Returns the bridge or volume that a setting names. */
+function findBacking({ nics, disks }: GuestConfig, setting: string | undefined): string | undefined {
+  return nics.find(({ key }) => key === setting)?.bridge ?? disks.find(({ key }) => key === setting)?.volume;
 }
 
 /** Merges the findings of one check on one object into one entry. */
@@ -82,7 +92,7 @@ export interface BootFinding extends CheckFinding {
  *
  * @param starting the guests that the node would start
  */
-export function bootFindings(model: Model, node: string, starting: readonly Guest[], facts: BootFacts): readonly BootFinding[] {
+export function bootFindings(model: Model, node: string, starting: readonly Guest[], facts: BootChecks): readonly BootFinding[] {
   const runningElsewhere = model.facts.inventory.guests.filter((guest) => guest.node !== node && isActive(guest));
   return facts.findings.flatMap((checkFinding) => {
     const vmids = vmidsOf(checkFinding.finding.on);

@@ -13,7 +13,6 @@ import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
@@ -37,7 +36,9 @@ import {
   storageMapOf,
 } from './model.ts';
 import { dependsOnCpu } from './obstacles/cpu.ts';
-import { hasUid } from './obstacles/versions.ts';
+import { arrivesWithUid } from './obstacles/versions.ts';
+import { applyPending } from './pending-changes.ts';
+import { readMissingImages } from './read-start-facts.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
 const MAX_SNAPSHOT_READS = 200;
@@ -47,12 +48,14 @@ export interface PlacementQuery {
   readonly guests?: readonly Guest[] | undefined;
   /** Those of them that are to be migrated, which also takes their snapshots. */
   readonly moving?: readonly Guest[] | undefined;
+  /** Which storages to ask whether the guests' ISO images exist. Only a shared one matters on another node. */
+  readonly imagesOn?: 'shared storages' | 'all storages' | undefined;
 }
 
 type PartialFacts = Reading<Partial<PlacementFacts>>;
 
 /**
- * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and one per guest. A read
+ * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and two per guest. A read
  * that fails leaves its fact out.
  */
 export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
@@ -74,8 +77,8 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
   ]);
   const base: PlacementFacts = { inventory, release, allGuests: guestGaps.coverage === 'complete' };
   const facts = parts.reduce((merged, { data }) => Object.assign(merged, data), base);
-  const versions = await readVersions(call, facts, moving);
-  return withGaps(buildPlacementModel({ ...facts, ...versions.data }), ...parts, versions);
+  const [versions, images] = await Promise.all([readVersions(call, facts, moving), readImages(call, facts, query)]);
+  return withGaps(buildPlacementModel({ ...facts, ...versions.data, ...images.data }), ...parts, versions, images);
 }
 
 /**
@@ -86,10 +89,10 @@ export async function readNodePlacement(
   call: Call,
   inventory: Inventory,
   node: string,
-  moving?: readonly Guest[],
+  query: Omit<PlacementQuery, 'guests'> = { imagesOn: 'shared storages' },
 ): Promise<Reading<Model>> {
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  const placement = await readPlacement(call, inventory, { guests, moving });
+  const placement = await readPlacement(call, inventory, { ...query, guests });
   const map = storageMapOf(placement.data.facts);
   // A guest's address shows whether it serves a storage. This read's gaps are dropped, since `unseenServersNote` reports
   // them.
@@ -107,18 +110,20 @@ async function readCluster(call: Call, inventory: Inventory): Promise<PartialFac
   const withZfs = inventory.nodes.filter(
     ({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, inventory.storages),
   );
-  return gather({
+  const storages = attemptReading(() => readStorageDefinitions(call));
+  const { data, ...gaps } = await gather({
     membership: readMembership(call),
     ha: hiddenAs(
       'HA rules and states',
       attemptReading(() => readHa(call)),
     ),
-    storages: attemptReading(() => readStorageDefinitions(call)),
+    storages,
     zfsCaches: readZfsCaches(
       call,
       withZfs.map(({ node }) => node),
     ),
   });
+  return withGaps({ ...data, allStorages: (await storages).coverage === 'complete' }, gaps);
 }
 
 async function readCeph(call: Call, inventory: Inventory): Promise<PartialFacts> {
@@ -163,10 +168,13 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
   return withGaps({ replicas: areJobsUnknown ? undefined : replicas }, gaps);
 }
 
-/** Reads the configurations, and then the mappings, CPUs and free space if any guest needs them. */
+/** Reads the configurations and pending changes, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
   const scan = await readCurrentConfigs(call, guests);
-  const configs = scan.data.map(({ config }) => config);
+  const configured = scan.data.map(({ guest }) => guest);
+  const changes = await eachGuest(call, configured, readPending);
+  const pending = new Map(changes.results.map(({ item, data }) => [item.vmid, data.changes]));
+  const configs = scan.data.flatMap((current) => [current.config, applyPending(current, pending).config]);
   const online = onlineNodes(inventory);
   const localStorages = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copiesDisks = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => localStorages.has(storage)));
@@ -178,25 +186,23 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
     freeSpace: readByNode(call, copiesDisks ? online : [], readFreeOn),
   });
   const byGuest = new Map(scan.data.map(({ guest, config }) => [guest.vmid, config]));
-  return withGaps({ configs: byGuest, ...data }, scan, gaps);
+  return withGaps({ configs: byGuest, pending, ...data }, scan, changes.gaps, gaps);
 }
 
-/**
- * Reads the nodes' releases if a moving guest has a `uid` in its configuration, because it then can't migrate to an older
- * node. A running container with pending changes would get a uid on the way, so those changes are read first.
- */
+/** Reads the nodes' releases if a guest would arrive with a `uid`, because it then can't migrate to an older node. */
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
-  const configured = configuredGuests({ facts }, moving);
-  const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
-  const pending = await eachGuest(
-    call,
-    withoutUid.filter((guest) => guest.type === 'lxc' && isActive(guest)),
-    readPending,
-  );
-  const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
-  const needsReleases = withoutUid.length < configured.length || changedContainers.size > 0;
+  const needsReleases = configuredGuests({ facts }, moving).some((configured) => arrivesWithUid(configured, facts));
   const { byItem: releases, gaps } = await eachNode(call, needsReleases ? onlineNodes(facts.inventory) : [], readNodeRelease);
-  return withGaps({ releases, changedContainers }, pending.gaps, gaps);
+  return withGaps({ releases }, gaps);
+}
+
+async function readImages(call: Call, facts: PlacementFacts, { guests = [], imagesOn }: PlacementQuery): Promise<PartialFacts> {
+  if (imagesOn === undefined) return withGaps({});
+  const storages = facts.inventory.storages.filter(({ shared }) => shared || imagesOn === 'all storages');
+  const startable = guests.filter(({ template }) => !template);
+  const starts = configuredGuests({ facts }, startable).flatMap((current) => [current, applyPending(current, facts.pending)]);
+  const { data: lostImages, ...gaps } = await readMissingImages(call, { ...facts.inventory, storages }, starts);
+  return withGaps({ lostImages, hasUnlistedImages: gaps.coverage !== 'complete' }, gaps);
 }
 
 /** Only a snapshot's own configuration lists its volumes. */

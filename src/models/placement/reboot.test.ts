@@ -4,7 +4,7 @@ import { modelFrom, nodeRule, type SmallCluster, type SmallGuest } from '../../.
 import { planReboot, type ShutdownPolicy } from './reboot.ts';
 
 const reboot = (cluster: SmallCluster, policy: ShutdownPolicy | undefined) =>
-  planReboot({ model: modelFrom(cluster), node: 'n1', policy, pending: new Map(), lostImages: new Map(), findings: [] });
+  planReboot({ model: modelFrom(cluster), node: 'n1', policy, findings: [] });
 const ha = (rest: SmallGuest = {}): SmallGuest => ({ ha: 'started', ...rest });
 const onTank = { scsi0: 'tank:a' };
 const pinned = { rules: [nodeRule('vm:100', 'n1', { strict: 1 })] };
@@ -85,7 +85,7 @@ test('the tool reads the policy, the pending changes and the inserted images', a
     summary: "It is not safe to reboot n1: 101 won't come back. 1 guest on n1 would stop. HA moves 1 guest elsewhere.",
     reboot: { safe: 'no', quorum: 'kept', shutdown_policy: 'migrate' },
     reboot_guests: [
-      { vmid: 101, action: 'migrate live', stays_off: 'ide2 nas:iso/gone.iso does not exist', pending: ['memory'] },
+      { vmid: 101, action: 'shut down', stays_off: 'ide2 nas:iso/gone.iso does not exist', pending: ['memory'] },
       { vmid: 100, action: 'HA moves it', to: 'n2' },
     ],
   });
@@ -93,12 +93,12 @@ test('the tool reads the policy, the pending changes and the inserted images', a
 
 test("a running guest whose configuration wasn't read may not come back", () => {
   const model = modelFrom({ guests: { 100: {} } }, { configs: new Map() });
-  const facts = { pending: new Map(), lostImages: new Map(), findings: [] };
+  const facts = { findings: [] };
   expect(planReboot({ model, node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
 });
 
 test('checks that were cut short leave the answer open', () => {
-  const facts = { pending: new Map(), lostImages: new Map(), findings: [], isCutShort: true };
+  const facts = { findings: [], isCutShort: true };
   expect(planReboot({ model: modelFrom({}), node: 'n1', policy: 'conditional', ...facts }).verdict).toBe('unknown');
 });
 

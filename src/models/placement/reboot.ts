@@ -19,7 +19,7 @@ import {
   type MoveOptions,
   moveOptions,
 } from './move-options.ts';
-import { type BootFacts, type BootFinding, bootFindings, whyStaysOff } from './next-boot.ts';
+import { type BootChecks, type BootFinding, bootFindings, isBootUnchecked, whyStaysOff } from './next-boot.ts';
 import { predictRecovery } from './node-loss.ts';
 import { assignedMemory, isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
@@ -61,12 +61,11 @@ export interface Step {
   readonly changes: readonly PendingChange[];
 }
 
-export interface RebootFacts extends BootFacts {
+export interface RebootFacts extends BootChecks {
   readonly model: Model;
   readonly node: string;
   /** Undefined if it wasn't read. */
   readonly policy: ShutdownPolicy | undefined;
-  readonly pending: ReadonlyMap<number, readonly PendingChange[]>;
   /** The checks' verdicts on the storages of its running guests. */
   readonly writeStops?: readonly WriteStop[];
 }
@@ -122,7 +121,7 @@ export function planReboot(facts: RebootFacts): Reboot {
     unread: [...steps.map(({ guest }) => guest).filter(isActive), ...possibleUsersElsewhere].filter(isConfigUnread),
     findings: bootFindings(model, node, listGuestsStartingAtBoot(steps), facts),
     writeStops: facts.writeStops ?? [],
-    isCutShort: facts.isCutShort === true,
+    isCutShort: facts.isCutShort === true || steps.some(({ guest }) => isBootUnchecked(model, guest)),
   };
   return { ...reboot, verdict: judgeReboot(reboot) };
 }
@@ -195,7 +194,7 @@ function planGuests(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefi
   const addStepAndReserveMemory = (guest: Guest, plan: Plan, staysOff?: string): void => {
     const host = model.hosts.get(plan.to ?? '');
     if (host !== undefined) freeByHost.set(host, (freeByHost.get(host) ?? 0) - assignedMemory(guest));
-    const changes = isMovedLiveByHa({ guest, ...plan }) ? [] : (facts.pending.get(guest.vmid) ?? []);
+    const changes = isMovedLiveByHa({ guest, ...plan }) ? [] : (model.facts.pending?.get(guest.vmid) ?? []);
     steps.push({ guest, ...plan, staysOff, changes });
   };
   const guestsWithoutHaPlan: Guest[] = [];

@@ -1,4 +1,4 @@
-/** Finds and words the reasons why a stopped guest can't start on its own node. */
+/** Finds and words the reasons why a guest can't start. Predictions ask through `obstacles/start.ts`. */
 
 import { formatBytes, formatDuration } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -73,10 +73,11 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
   if (guest.haState === 'error')
     obstacles.push({ kind: 'ha-error', text: 'HA keeps it in the error state until someone clears it' });
   for (const disk of volumesToStart(config)) {
-    const why = disk.storage && definitions && whyStorageUnusable(disk.storage, guest.node, definitions, storages);
+    const why = disk.storage && definitions && findStorageFault(disk.storage, guest.node, definitions, storages);
     if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
   }
-  for (const disk of missingVolumes)
+  const isMissing = ({ key, volume }: GuestDisk) => missingVolumes.some((lost) => lost.key === key && lost.volume === volume);
+  for (const disk of config.disks.filter(isMissing))
     obstacles.push({ kind: 'volume', key: disk.key, disk, text: `${disk.key} ${disk.volume} does not exist` });
   for (const { device, by: holder } of takenDevices)
     obstacles.push({
@@ -85,6 +86,18 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
       text: `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${holder.vmid}`,
     });
   return [...obstacles, ...sizeObstacles(facts)];
+}
+
+function findStorageFault(
+  name: string,
+  node: string,
+  definitions: readonly StorageDefinition[],
+  storages: readonly Storage[],
+): string | undefined {
+  const definition = definitions.find(({ storage }) => storage === name);
+  if (definition === undefined) return 'not defined';
+  const onNode = storages.find(({ storage, nodes }) => storage === name && nodes.includes(node));
+  return whyStorageUnusable(definition, node, onNode?.state === 'inactive' || onNode?.unreachableFrom.includes(node) === true);
 }
 
 /**

@@ -6,7 +6,7 @@ import { judgeTargets } from '../../health/subject/judge-targets.ts';
 import { describeRecovery } from '../../models/placement/loss-text.ts';
 import { effectOf, isStopped, judgeMigration, type Migration, type TargetNode } from '../../models/placement/migration.ts';
 import { memoryNote } from '../../models/placement/model.ts';
-import { readPlacement } from '../../models/placement/read-placement.ts';
+import { type PlacementQuery, readPlacement } from '../../models/placement/read-placement.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
@@ -35,7 +35,8 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
   // For a template, all VMs of its node are read: only their own configurations show which are its linked clones.
   const isVmTemplate = guest.template && guest.type === 'qemu';
   const guests = isVmTemplate ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
-  const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
+  const imagesOn = guest.template ? undefined : 'shared storages';
+  const query: PlacementQuery = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest], imagesOn } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
   const possibleTargets = judgeMigration(model, guest).targets.filter(
     (target) => target.live !== 'no' || target.offline !== 'no' || target.recovery !== 'no',

@@ -4,23 +4,20 @@
  */
 
 import { bool, int, list, record, table, text, whole } from '../../answer/spec.ts';
-import { fanOut } from '../../api/fan-out.ts';
 import { propertiesOf } from '../../api/lenient.ts';
 import { attempt, gather, type Reading, withGaps } from '../../api/reading.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { judgeTargets, storagesUsedBy } from '../../health/subject/judge-targets.ts';
 import { describeStall } from '../../models/placement/loss-text.ts';
 import { unseenServersNote } from '../../models/placement/lost-storages.ts';
-import { configuredGuests, memoryNote } from '../../models/placement/model.ts';
+import { memoryNote } from '../../models/placement/model.ts';
 import { type BootChecks, byCheckAndObject } from '../../models/placement/next-boot.ts';
 import { readNodePlacement } from '../../models/placement/read-placement.ts';
-import { readMissingImages } from '../../models/placement/read-start-facts.ts';
 import { ACTIONS, guestsWithDisksOn, planReboot, type Reboot, type ShutdownPolicy } from '../../models/placement/reboot.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import { worstWriteStop } from '../../models/storage/write-stop.ts';
 import { describeServer } from '../../models/storage-map/map-text.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readPending } from '../../pve/guests/read-pending.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
@@ -85,42 +82,29 @@ export async function readReboot(
   const guests = inventory.guests.filter((guest) => guest.node === node && !guest.template);
   const running = guests.filter(isActive);
   const { data, ...gaps } = await gather({
-    model: readNodePlacement(call, inventory, node, inventory.nodes.length > 1 ? running : []),
+    model: readNodePlacement(call, inventory, node, {
+      moving: inventory.nodes.length > 1 ? running : [],
+      imagesOn: 'all storages',
+    }),
     guestVisibility: guestCoverage(call),
     options: attempt({}, () => readDatacenterOptions(call)),
-    pending: fanOut(
-      call,
-      running,
-      ({ vmid }) => ({ node, vmid }),
-      (guest) => readPending(call, guest),
-    ),
     tasks: attempt({}, () => readClusterTasks(call)),
     network: attempt({ node }, () => readNodeNetwork(call, node)),
     checked: checks,
   });
-  const { model, options, pending, tasks, network, checked: bootChecks } = data;
+  const { model, options, tasks, network, checked: bootChecks } = data;
   const policyName = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
   // The options leave the policy out for a token that can't see HA.
   const isPolicyVisible = options !== undefined && model.ha !== undefined;
   const policy = isPolicyVisible ? parsePolicy(policyName) : undefined;
-  const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
-  const missingImages = await readMissingImages(call, inventory, configuredGuests(model, guests));
   const { checkedModel, writeStops, storageGaps } = await checkStorages(call, inventory, model, node, running);
   const report = {
-    ...planReboot({
-      model: checkedModel,
-      node,
-      policy,
-      pending: changes,
-      lostImages: missingImages.data,
-      writeStops,
-      ...bootChecks,
-    }),
+    ...planReboot({ model: checkedModel, node, policy, writeStops, ...bootChecks }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
     configuredPolicy: policy,
   };
-  return withGaps(report, gaps, missingImages, storageGaps);
+  return withGaps(report, gaps, storageGaps);
 }
 
 /**

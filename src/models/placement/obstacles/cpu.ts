@@ -3,7 +3,7 @@
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import type { NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
 import type { Rule } from '../verdict.ts';
-import { cpuTypeOf, type GuestOnTarget } from './parsed-guest.ts';
+import { cpuTypeOf, type GuestOnTarget, type ParsedGuest } from './parsed-guest.ts';
 
 /** Types that every processor of the last fifteen years runs. */
 const BASELINE_TYPE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
@@ -21,9 +21,14 @@ export function dependsOnCpu(config: GuestConfig, isMoving: boolean): boolean {
   return config.type === 'qemu' && (isMoving || !(passesHostCpu(type) || BASELINE_TYPE.test(type)));
 }
 
+/** Whether a VM's CPU type can keep it from even starting on some nodes. */
+export function needsSpecificCpu({ config }: ParsedGuest): boolean {
+  const isMoving = false;
+  return dependsOnCpu(config, isMoving);
+}
+
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['CPUs', 'no', 'no', 'no', tooFewCpus],
   [
     'CPU type',
     'risky',
@@ -53,12 +58,6 @@ export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
   ],
 ];
 
-function tooFewCpus({ parsed: { cpus }, host }: GuestOnTarget): string | undefined {
-  return host.maxCpu !== undefined && cpus > host.maxCpu
-    ? `it has ${cpus} CPUs, but ${host.node} only ${host.maxCpu}`
-    : undefined;
-}
-
 /** The processors of the guest's node and of the target; undefined if they weren't read. */
 interface CpuPair {
   readonly source: NodeCpu | undefined;
@@ -87,7 +86,7 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const type = onTarget.parsed.cpuType;
   const { source, target } = cpusOf(onTarget);
   if (target?.model === undefined) return undefined;
-  if (source?.model === target.model) return true;
+  if (source?.model === target.model && !onTarget.parsed.isNewCpuType) return true;
   const levelFlag = LEVEL_FLAGS[type];
   if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
   if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;

@@ -73,6 +73,8 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
     devices: claimedDevices(config),
     links: linksOf(model, guest.node, config.nics),
     cpuType: cpuTypeOf(config),
+    /** Whether a pending change sets that type, so that the VM has never run with it. */
+    isNewCpuType: cpuTypeOf(config) !== cpuTypeOf(model.facts.configs?.get(guest.vmid) ?? config),
     /** The CPUs that a node must have. */
     cpus: cpusToStart(config),
     /** Undefined if they weren't read. */
@@ -89,14 +91,16 @@ export function recoveryCacheKey({
   sharedStorages,
   localStorages,
   links,
+  guest,
   cpuType,
+  isNewCpuType,
   cpus,
   replicas,
   devices,
 }: ParsedGuest): string | undefined {
   if (replicas.length > 0 || devices.length > 0) return undefined;
   const networks = links.map(({ name, vlans, isUp }) => `${name} ${vlans} ${isUp}`);
-  return `${sharedStorages}\n${localStorages}\n${networks}\n${cpuType}\n${cpus}`;
+  return `${sharedStorages}\n${localStorages}\n${networks}\n${cpuType} ${isNewCpuType}\n${cpus} ${guest.maxMem}`;
 }
 
 export function isInUse({ isCurrent, kind }: Volume): boolean {

@@ -48,7 +48,6 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
   ['quorum', 'yes', 'yes', 'no', quorumWouldBeLost],
   ['quorum', 'yes', 'yes', 'unknown', ({ quorum }) => when(quorum === 'unknown', "the cluster's votes are unknown")],
   ['lock', 'no', 'no', 'yes', migrationLock],
-  ['lock', 'yes', 'yes', 'no', lastingLock],
   ['HA', 'unknown', 'unknown', 'unknown', (situation) => when(isHaUnread(situation), "HA's rules and states weren't read")],
   ['HA', 'no', 'no', 'no', errorState],
   ['HA', 'no', 'no', 'no', (situation) => when(isDisarmed(situation) && !isIgnored(situation), 'HA is disarmed')],
@@ -131,8 +130,13 @@ function migrationLock({ guest: { lock } }: Situation): string | undefined {
   return lock === 'suspended' ? 'hibernated: resume it first' : `locked (${lock}): can't migrate until the lock is released`;
 }
 
-function lastingLock({ guest: { lock }, resource }: Situation): string | undefined {
-  return when(resource !== undefined && lock !== undefined && !CLEARED_LOCKS.has(lock), `HA doesn't remove its lock "${lock}"`);
+/**
+ * Returns the guest as it would be when it starts on another node. Only HA moves a guest without removing every lock first,
+ * and nothing moves one in the error state.
+ */
+export function asArrived({ guest, resource }: Situation): Guest {
+  const keepsLock = resource !== undefined && !CLEARED_LOCKS.has(guest.lock ?? '');
+  return { ...guest, lock: keepsLock ? guest.lock : undefined, haState: undefined };
 }
 
 function isHaUnread({ model: { ha }, guest, resource }: Situation): boolean {

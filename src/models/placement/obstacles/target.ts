@@ -6,6 +6,7 @@ import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { stopText, worstWriteStop } from '../../storage/write-stop.ts';
 import type { Replica } from '../model.ts';
+import { whyStorageUnusable } from '../unusable-storage.ts';
 import { describeIfAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable } from './parsed-guest.ts';
@@ -15,21 +16,17 @@ import { hasSnapshots } from './volumes.ts';
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
 // that the row is limited to. See `Rule`. A row whose verdicts are all 'yes' only adds a note.
-export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
+export const NEEDED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'no', 'no', 'no', (onTarget) => storageInState('missing', onTarget, onTarget.parsed.sharedStorages)],
-  [
-    'storages',
-    'unknown',
-    'unknown',
-    'unknown',
-    (onTarget) => storageInState('unknown', onTarget, onTarget.parsed.sharedStorages),
-  ],
-  ['storages', 'no', 'no', 'yes', missingForUnusedVolume],
+  // A migration can copy local volumes to another storage.
+  ['storages', 'yes', 'yes', 'no', (onTarget) => storageInState('missing', onTarget, onTarget.parsed.localStorages)],
+  ['storages', 'unknown', 'unknown', 'unknown', (on) => storageInState('unknown', on, on.parsed.sharedStorages)],
+  ['storages', 'unknown', 'unknown', 'unknown', (on) => storageInState('unknown', on, on.parsed.localStorages)],
 ];
 
+export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [['storages', 'no', 'no', 'yes', missingForUnusedVolume]];
+
 export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['storages', 'yes', 'yes', 'no', (onTarget) => storageInState('missing', onTarget, onTarget.parsed.localStorages)],
-  ['storages', 'unknown', 'unknown', 'unknown', (onTarget) => storageInState('unknown', onTarget, onTarget.parsed.localStorages)],
   ['storages', 'no', 'no', 'yes', (onTarget) => transferWithVerdict(onTarget, 'live', 'no')],
   ['storages', 'unknown', 'unknown', 'yes', (onTarget) => transferWithVerdict(onTarget, 'live', 'unknown')],
   ['storages', 'yes', 'no', 'yes', (onTarget) => offlineOnlyTransfer(onTarget, 'no')],
@@ -59,8 +56,7 @@ export const MAPPING_RULES: readonly Rule<GuestOnTarget>[] = [
 ];
 
 function storageState({ parsed, host }: GuestOnTarget, storage: string): 'available' | 'missing' | 'unknown' {
-  const { enabled, nodes } = parsed.model.storages.get(storage) ?? {};
-  if (enabled === false || (nodes !== undefined && nodes.length > 0 && !nodes.includes(host.node))) return 'missing';
+  if (whyStorageUnusable(parsed.model.storages.get(storage) ?? {}, host.node) !== undefined) return 'missing';
   const status = host.storages.get(storage)?.status;
   if (status === undefined) return host.reports ? 'missing' : 'unknown';
   return status === 'inactive' ? 'missing' : status;
@@ -85,6 +81,7 @@ function failingWrites({ parsed, host }: GuestOnTarget, wantedExtent: 'all' | 's
 
 function storageInState(state: 'missing' | 'unknown', onTarget: GuestOnTarget, storages: readonly string[]): string | undefined {
   const match = storages.find((storage) => storageState(onTarget, storage) === state);
+  if (onTarget.parsed.model.storages.get(match ?? '')?.enabled === false) return `storage ${match} is disabled`;
   return match && `storage ${match} ${state === 'missing' ? 'is not' : 'may not be'} available on ${onTarget.host.node}`;
 }
 

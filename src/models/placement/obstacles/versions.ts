@@ -3,6 +3,8 @@
 import { propertiesOf } from '../../../api/lenient.ts';
 import { atLeast } from '../../../api/release.ts';
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
+import { isActive } from '../../../pve/inventory/guest-state.ts';
+import type { PlacementFacts } from '../model.ts';
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget, ParsedGuest } from './parsed-guest.ts';
 
@@ -18,18 +20,18 @@ export const VERSION_RULES: readonly Rule<GuestOnTarget>[] = [
   ['version', 'unknown', 'unknown', 'yes', unknownVersion],
 ];
 
-export function hasUid({ values }: GuestConfig): boolean {
+function hasUid({ values }: GuestConfig): boolean {
   return propertiesOf(values.get('meta')).has('uid');
 }
 
-/**
- * Whether the guest would arrive with a uid. A container's restart applies its pending changes, which gives it a uid on the
- * way.
- */
+/** A container's restart applies its pending changes, which gives it a uid on the way. */
+export function arrivesWithUid({ guest, config }: Pick<ParsedGuest, 'guest' | 'config'>, { pending }: PlacementFacts): boolean {
+  const changes = pending?.get(guest.vmid) ?? [];
+  return hasUid(config) || (guest.type === 'lxc' && isActive(guest) && changes.length > 0);
+}
+
 export function needsUidSupport(parsed: ParsedGuest): boolean {
-  const { config, guest, model } = parsed;
-  if (supportsUids(parsed, guest.node) === false) return false;
-  return hasUid(config) || model.facts.changedContainers?.has(guest.vmid) === true;
+  return supportsUids(parsed, parsed.guest.node) !== false && arrivesWithUid(parsed, parsed.model.facts);
 }
 
 /** Undefined if the node's version wasn't read. */

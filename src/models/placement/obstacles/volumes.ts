@@ -1,10 +1,12 @@
 /** What a guest's volumes mean for moving it, whatever the target. */
 
 import { counted, formatBytes, shortList, totalSize } from '../../../answer/units.ts';
+import { isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { isEssentialDisk } from '../guest-dependencies.ts';
+import { whyStorageUnusable } from '../unusable-storage.ts';
 import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { createVolumeKeyMaker } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
@@ -38,6 +40,7 @@ const isLocalIso: VolumeTest = ({ kind, isLocal }) => kind === 'cdrom' && isLoca
 const isLocalClone: VolumeTest = ({ isLocal, cloneOf }) => isLocal && cloneOf !== undefined;
 const isSavedMemory: VolumeTest = ({ kind }) => kind === 'state';
 const isUncopyable: VolumeTest = ({ isLocal, storageFacts }) => isLocal && !COPYABLE_PLUGINS.has(storageFacts?.plugin);
+const seesAllStorages: VolumeTest = (_, { model }) => model.facts.allStorages === true;
 const isNeededFromNode: VolumeTest = (volume, parsed) => isInUse(volume) && !isOnShare(volume, parsed);
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`. A row
@@ -49,9 +52,8 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['host drive', 'no', 'no', 'yes', where([isHostDrive, isOnlyInSnapshot], "uses the node's own drive or file")],
   ['local ISO', 'no', 'no', 'no', localIsos],
   ['local ISO', 'no', 'no', 'yes', where([isLocalIso, isOnlyInSnapshot], 'a local ISO image')],
-  ['storages', 'unknown', 'unknown', 'unknown', where([hasUnknownStorage, isInUse], 'storage hidden or not defined')],
   ['storages', 'unknown', 'unknown', 'yes', where([hasUnknownStorage, not(isInUse)], 'storage hidden or not defined')],
-  ['storages', 'no', 'no', 'no', where([isInUse, lacksContent], "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', unusableSource],
   ['storages', 'no', 'no', 'yes', where([not(isInUse), lacksContent], "the storage doesn't allow this content")],
   ['storages', 'no', 'no', 'yes', where([isUncopyable], "this storage type can't be copied")],
   ['storages', 'yes', 'no', 'yes', where([isImageOnLvm, isMirrored], 'qcow2 on LVM migrates only live')],
@@ -69,6 +71,29 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['local disks', 'yes', 'yes', 'yes', toCopy],
   ['replication', 'unknown', 'yes', 'unknown', unreadReplication],
 ];
+
+/** The rows that hinder any start, even on the guest's own node. */
+export const NEEDED_VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
+  ['storages', 'no', 'no', 'no', where([hasUnknownStorage, isInUse, seesAllStorages], 'storage not defined')],
+  [
+    'storages',
+    'unknown',
+    'unknown',
+    'unknown',
+    where([hasUnknownStorage, isInUse, not(seesAllStorages)], 'storage hidden or not defined'),
+  ],
+  ['storages', 'no', 'no', 'no', where([isInUse, lacksContent], "the storage doesn't allow this content")],
+];
+
+/** Applies if the guest's own node can't use the storage of a volume. It needn't reach a shared one, as it copies nothing there. */
+function unusableSource({ model, guest: { node }, volumes }: ParsedGuest): string | undefined {
+  const faults = volumes.flatMap(({ key, storage = '', storageFacts, isLocal }) => {
+    const isInactive = isLocal && model.hosts.get(node)?.storages.get(storage)?.status === 'inactive';
+    const why = storageFacts && whyStorageUnusable(storageFacts, node, isInactive);
+    return why === undefined ? [] : [`${key} is on ${storage}, which is ${why}`];
+  });
+  return describeIfAny(faults, () => faults.join(', '));
+}
 
 function isUnsharedPath(volume: Volume): boolean {
   return volume.storage === undefined && !volume.options.includes('shared=1');
@@ -92,8 +117,8 @@ function hasUnknownStorage({ storage, storageFacts }: Volume): boolean {
 }
 
 /** The content type that a storage must allow to hold the volume. */
-export function contentOf({ kind }: Volume, { config }: ParsedGuest): string {
-  if (kind === 'cdrom') return 'iso';
+export function contentOf(volume: Volume, { config }: ParsedGuest): string {
+  if (volume.kind === 'cdrom' || isIsoImage(volume)) return 'iso';
   return config.type === 'lxc' ? 'rootdir' : 'images';
 }
 

@@ -1,0 +1,40 @@
+/** Every cold start applies a guest's pending changes, while a live migration doesn't. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { PlacementFacts } from './model.ts';
+import type { MoveVerdicts, Obstacle } from './verdict.ts';
+
+type ConfiguredGuest = ConfigScan['configs'][number];
+
+/** Returns the guest as a cold start would find it; the same object if nothing is pending. */
+export function applyPending(current: ConfiguredGuest, pending: PlacementFacts['pending']): ConfiguredGuest {
+  const { guest, config } = current;
+  const changes = new Map(pending?.get(guest.vmid)?.map(({ key, after }) => [key, after]));
+  if (changes.size === 0) return current;
+  const { values, disks, nics } = parseGuestConfig(Object.fromEntries([...config.values, ...changes]), config.type);
+  const nextConfig = { ...config, values, disks, nics };
+  const maxMem = changes.has('memory') ? summarizeConfig(nextConfig).memory : guest.maxMem;
+  return { guest: { ...guest, maxMem }, config: nextConfig };
+}
+
+/**
+ * Merges a guest's obstacles from before and after its pending changes.
+ *
+ * @param ifRemoved the verdicts that replace those of an obstacle which the changes remove
+ * @param ifAdded likewise, for one that they add
+ */
+export function mergeObstacles(
+  before: readonly Obstacle[],
+  after: readonly Obstacle[],
+  ifRemoved: Partial<MoveVerdicts>,
+  ifAdded: Partial<MoveVerdicts>,
+): readonly Obstacle[] {
+  const isAmong = (others: readonly Obstacle[], obstacle: Obstacle) => others.some((other) => isDeepStrictEqual(other, obstacle));
+  const added = after
+    .filter((obstacle) => !isAmong(before, obstacle))
+    .map((obstacle) => ({ ...obstacle, ...ifAdded, detail: `with its pending changes, ${obstacle.detail}` }))
+    .filter(({ offline, recovery }) => offline !== 'yes' || recovery !== 'yes');
+  return [...before.map((obstacle) => (isAmong(after, obstacle) ? obstacle : { ...obstacle, ...ifRemoved })), ...added];
+}
