@@ -171,8 +171,8 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
 /** Reads the configurations and pending changes, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
   const scan = await readCurrentConfigs(call, guests);
-  const configured = scan.data.map(({ guest }) => guest);
-  const changes = await eachGuest(call, configured, readPending);
+  const startable = scan.data.map(({ guest }) => guest).filter(({ template }) => !template);
+  const changes = await eachGuest(call, startable, readPending);
   const pending = new Map(changes.results.map(({ item, data }) => [item.vmid, data.changes]));
   const configs = scan.data.flatMap((current) => [current.config, applyPending(current, pending).config]);
   const online = onlineNodes(inventory);

@@ -4,6 +4,7 @@
  */
 
 import { isIsoImage } from '../../../pve/guests/guest-disks.ts';
+import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { Host } from '../model.ts';
 import { type StartObstacle, startObstacles } from '../start-obstacles.ts';
 import { applyRows, describeIfAny, type Obstacle, type Rule, type Table, tableOf } from '../verdict.ts';
@@ -58,6 +59,6 @@ function unlistedImages({ model, needed }: ParsedGuest): string | undefined {
   return describeIfAny(images, () => `can't see whether the image in ${keysOf(images)} exists`);
 }
 
-function unreadChanges({ model: { facts }, guest: { vmid } }: ParsedGuest): string | undefined {
-  return facts.pending?.has(vmid) !== true ? 'pending changes not checked' : undefined;
+function unreadChanges({ model: { facts }, guest }: ParsedGuest): string | undefined {
+  return isActive(guest) && facts.pending?.has(guest.vmid) !== true ? 'pending changes not checked' : undefined;
 }
