@@ -3,7 +3,7 @@
 import { shareOf } from '../../answer/units.ts';
 import { mergeGaps } from '../../api/reading.ts';
 import { MAX_STOPPED, readLastStarts } from '../../models/guests/read-last-starts.ts';
-import { readDevicesInUse, readMissingImages } from '../../models/placement/read-start-facts.ts';
+import { listInsertedImages, readDevicesInUse, readMissingImages } from '../../models/placement/read-start-facts.ts';
 import { agentPrivilege, canQueryAgent, readAgentState } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig, parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
@@ -100,7 +100,11 @@ export const guestFacts = {
   missingImages: clusterFact(
     'ISO images',
     { requestsPerCluster: 2 },
-    async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
+    async (context) => {
+      const images = listInsertedImages(await configsOf(context));
+      const { data, ...gaps } = await readMissingImages(context.call, context.base.inventory, images);
+      return { data: data.lostImages, ...gaps };
+    },
     {
       requestsPerNode: 1,
       dependsOn: [details],

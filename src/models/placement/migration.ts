@@ -112,7 +112,7 @@ function waiveStartIfStopped(guest: Guest, obstacles: readonly Obstacle[]): read
 
 /** Names the nodes that a stopped guest can move to, but can't run on. */
 function describeFailingStarts(general: readonly Obstacle[], targets: readonly TargetNode[]): string {
-  const blocksStart = ({ what, live }: Obstacle) => START_TOPICS.has(what) && live === 'no';
+  const blocksStart = ({ what, recovery }: Obstacle) => START_TOPICS.has(what) && recovery === 'no';
   const failing = targets.filter(({ offline, obstacles }) => offline === 'yes' && [...general, ...obstacles].some(blocksStart));
   return failing.length === 0 ? '' : `, but wouldn't work on ${shortList(failing.map(({ host }) => host.node))}`;
 }

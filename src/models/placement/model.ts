@@ -72,11 +72,11 @@ export interface PlacementFacts {
   readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
   /** By node. Only read if a guest that is to migrate has a uid, or would get one: see `obstacles/versions.ts`. */
   readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
-  readonly pending?: ReadonlyMap<number, readonly PendingChange[]> | undefined;
+  readonly pending?: ReadonlyMap<number, readonly PendingChange[] | undefined> | undefined;
   /** Inserted ISO images that are no longer on their storage, by vmid. */
   readonly lostImages?: ReadonlyMap<number, readonly GuestDisk[]> | undefined;
-  /** True if a storage was asked for its images, but didn't list them. */
-  readonly hasUnlistedImages?: boolean | undefined;
+  /** The volume ids of the inserted ISO images whose storage couldn't be listed. */
+  readonly uncheckedImages?: ReadonlySet<string> | undefined;
   /** Free bytes by node and storage. */
   readonly freeSpace?: ReadonlyMap<string, ReadonlyMap<string, number>> | undefined;
 }

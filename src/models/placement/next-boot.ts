@@ -16,6 +16,7 @@ import type { MoveOptions } from './move-options.ts';
 import { parseGuest } from './obstacles/parsed-guest.ts';
 import { judgeColdStart } from './obstacles/start.ts';
 import { applyPending } from './pending-changes.ts';
+import { volumesToStart } from './start-obstacles.ts';
 import type { Obstacle } from './verdict.ts';
 
 export interface BootChecks {
@@ -37,12 +38,12 @@ function judgeBoot(model: Model, guest: Guest): { config: GuestConfig; obstacles
   return { config: next.config, obstacles: judgeColdStart({ parsed: parseGuest(model, next.guest, next.config), host }) };
 }
 
-/** Whether a guest's pending changes or images couldn't be read, so that it may not start with its node. */
+/** Whether a guest's pending changes, bridges or images couldn't be seen, so that it may not start with its node. */
 export function isBootUnchecked(model: Model, guest: Guest): boolean {
   const boot = judgeBoot(model, guest);
   if (boot === undefined) return false;
-  if (model.facts.pending?.has(guest.vmid) !== true) return true;
-  return boot.obstacles.some(({ what, recovery }) => what === 'ISO' && recovery === 'unknown');
+  if (model.facts.pending?.get(guest.vmid) === undefined) return true;
+  return boot.obstacles.some(({ what, recovery }) => recovery === 'unknown' && (what === 'bridge' || what === 'ISO'));
 }
 
 /** Why a guest wouldn't start with its node; undefined if it would, or if its configuration wasn't read. */
@@ -65,8 +66,10 @@ export function whyStaysOff({ model, guest, parsed, resource: haResource }: Move
 }
 
 /** Returns the bridge or volume that a setting names. */
-function findBacking({ nics, disks }: GuestConfig, setting: string | undefined): string | undefined {
-  return nics.find(({ key }) => key === setting)?.bridge ?? disks.find(({ key }) => key === setting)?.volume;
+function findBacking(config: GuestConfig, setting: string | undefined): string | undefined {
+  return (
+    config.nics.find(({ key }) => key === setting)?.bridge ?? volumesToStart(config).find(({ key }) => key === setting)?.volume
+  );
 }
 
 /** Merges the findings of one check on one object into one entry. */

@@ -2,7 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { isEssentialDisk } from './guest-dependencies.ts';
 import type { PlacementFacts } from './model.ts';
 import type { MoveVerdicts, Obstacle } from './verdict.ts';
 
@@ -14,7 +16,12 @@ export function applyPending(current: ConfiguredGuest, pending: PlacementFacts['
   const changes = new Map(pending?.get(guest.vmid)?.map(({ key, after }) => [key, after]));
   if (changes.size === 0) return current;
   const { values, disks, nics } = parseGuestConfig(Object.fromEntries([...config.values, ...changes]), config.type);
-  const nextConfig = { ...config, values, disks, nics };
+  // A detached disk stays with the guest as an unused one, which a migration must still take along.
+  const detached = config.disks
+    .filter((disk) => isEssentialDisk(disk) && disk.storage !== undefined && !isIsoImage(disk))
+    .filter((disk) => !disks.some(({ volume }) => volume === disk.volume))
+    .map((disk): GuestDisk => ({ ...disk, kind: 'unused' }));
+  const nextConfig = { ...config, values, disks: [...disks, ...detached], nics };
   const maxMem = changes.has('memory') ? summarizeConfig(nextConfig).memory : guest.maxMem;
   return { guest: { ...guest, maxMem }, config: nextConfig };
 }

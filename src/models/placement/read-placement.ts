@@ -1,18 +1,30 @@
 /** Reads the facts for the placement model (`model.ts`), which predicts whether guests can migrate or be recovered. */
 
-import { capFor } from '../../api/call.ts';
-import { eachGuest, eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { capFor, withTimeout } from '../../api/call.ts';
+import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  capGaps,
+  type Gaps,
+  gather,
+  hiddenAs,
+  NOT_ASKED,
+  type Reading,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { readPending } from '../../pve/guests/read-pending.ts';
+import { type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type PendingChange, readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
+import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
@@ -23,6 +35,7 @@ import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { hasZfs } from '../nodes/node-memory.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
@@ -38,7 +51,7 @@ import {
 import { dependsOnCpu } from './obstacles/cpu.ts';
 import { arrivesWithUid } from './obstacles/versions.ts';
 import { applyPending } from './pending-changes.ts';
-import { readMissingImages } from './read-start-facts.ts';
+import { listInsertedImages, readMissingImages } from './read-start-facts.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
 const MAX_SNAPSHOT_READS = 200;
@@ -170,11 +183,12 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
 
 /** Reads the configurations and pending changes, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
-  const scan = await readCurrentConfigs(call, guests);
-  const startable = scan.data.map(({ guest }) => guest).filter(({ template }) => !template);
-  const changes = await eachGuest(call, startable, readPending);
-  const pending = new Map(changes.results.map(({ item, data }) => [item.vmid, data.changes]));
-  const configs = scan.data.flatMap((current) => [current.config, applyPending(current, pending).config]);
+  const scan = await readByGuest(call, guests, (guest) => readConfigAndChanges(call, guest));
+  const pending = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.changes]));
+  const configs = scan.results.flatMap(({ guest, data: { config } }) => [
+    config,
+    applyPending({ guest, config }, pending).config,
+  ]);
   const online = onlineNodes(inventory);
   const localStorages = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copiesDisks = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => localStorages.has(storage)));
@@ -185,8 +199,30 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
     cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),
     freeSpace: readByNode(call, copiesDisks ? online : [], readFreeOn),
   });
-  const byGuest = new Map(scan.data.map(({ guest, config }) => [guest.vmid, config]));
-  return withGaps({ configs: byGuest, pending, ...data }, scan, changes.gaps, gaps);
+  const pendingGaps = scan.results.map((result) => result.data.gaps);
+  const byGuest = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.config]));
+  return withGaps(
+    { configs: byGuest, pending, ...data },
+    scan.gaps,
+    ...pendingGaps,
+    unreadGuestGaps(scan.stoppedAfter, guests),
+    gaps,
+  );
+}
+
+/**
+ * Takes one request for a VM, whose pending changes come with its configuration. A container's come without its raw `lxc.*`
+ * lines. If only the changes can't be read, they are undefined.
+ */
+async function readConfigAndChanges(
+  call: Call,
+  guest: Guest,
+): Promise<{ config: GuestConfig; changes: readonly PendingChange[] | undefined; gaps: Gaps }> {
+  const { node, vmid, type, template } = guest;
+  const { data: pending, ...gaps } = template ? NOT_ASKED : await attempt({ node, vmid }, () => readPending(call, guest));
+  const isWhole = pending !== undefined && type === 'qemu';
+  const config = isWhole ? parseGuestConfig(pending.running, type) : await readGuestConfig(call, guest, { current: true });
+  return { config, changes: pending?.changes, gaps };
 }
 
 /** Reads the nodes' releases if a guest would arrive with a `uid`, because it then can't migrate to an older node. */
@@ -196,13 +232,19 @@ async function readVersions(call: Call, facts: PlacementFacts, moving: readonly 
   return withGaps({ releases }, gaps);
 }
 
-async function readImages(call: Call, facts: PlacementFacts, { guests = [], imagesOn }: PlacementQuery): Promise<PartialFacts> {
+async function readImages(call: Call, facts: PlacementFacts, query: PlacementQuery): Promise<PartialFacts> {
+  const { guests = [], moving, imagesOn } = query;
   if (imagesOn === undefined) return withGaps({});
   const storages = facts.inventory.storages.filter(({ shared }) => shared || imagesOn === 'all storages');
   const startable = guests.filter(({ template }) => !template);
   const starts = configuredGuests({ facts }, startable).flatMap((current) => [current, applyPending(current, facts.pending)]);
-  const { data: lostImages, ...gaps } = await readMissingImages(call, { ...facts.inventory, storages }, starts);
-  return withGaps({ lostImages, hasUnlistedImages: gaps.coverage !== 'complete' }, gaps);
+  const images = listInsertedImages(starts).filter(({ disk }) => storages.some(({ storage }) => storage === disk.storage));
+  if (moving !== undefined) return readMissingImages(call, facts.inventory, images);
+  // An answer about a node's failure can do without the images, so it spares sleeping disks and doesn't wait out a dead mount.
+  const isSkipped = call.session.health.skip?.includes('storage-content') === true;
+  if (!isSkipped) return readMissingImages(withTimeout(call, LIMIT_MS.optionalPart), facts.inventory, images);
+  const gaps = unreadGaps(images.length > 0, 'ISO images were not checked, because the settings skip storage-content');
+  return withGaps({ uncheckedImages: new Set(images.map(({ disk }) => disk.volume)) }, gaps);
 }
 
 /** Only a snapshot's own configuration lists its volumes. */

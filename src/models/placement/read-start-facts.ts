@@ -20,7 +20,7 @@ import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { isEssentialDisk } from './guest-dependencies.ts';
-import { freeMemoryIfShort, type StartFacts, type TakenDevice, volumesToStart } from './start-obstacles.ts';
+import { freeMemoryIfShort, type StartFacts, type TakenDevice } from './start-obstacles.ts';
 
 /** Maximum number of running VMs to check for a PCI device conflict with this guest. */
 const MAX_OTHER_VMS = 40;
@@ -49,7 +49,7 @@ export async function readStartFacts(
   const { data, ...gaps } = await gather({
     definitions: definitionsRead,
     missingDisks: readMissingDisks(call, guest, inventory, config),
-    missingImages: readMissingImages(call, inventory, [{ guest, config }]),
+    missingImages: readMissingImages(call, inventory, listInsertedImages([{ guest, config }])),
     taken: readOwnDevicesInUse(call, guest, inventory, config),
     caches: readZfsCaches(call, seemsShortOfMemory ? [guest.node] : []),
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
@@ -61,7 +61,7 @@ export async function readStartFacts(
       config,
       node,
       zfsCaches: caches,
-      lost: [...missingDisks, ...(missingImages.get(guest.vmid) ?? [])],
+      lost: [...missingDisks, ...(missingImages.lostImages.get(guest.vmid) ?? [])],
       definitions: (await definitionsRead).coverage === 'complete' ? definitions : undefined,
       storages: mergeStorages(inventory, definitions ?? []),
       taken,
@@ -88,26 +88,28 @@ async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, 
     vmid,
   });
   return withGaps(
-    data.map(({ disk }) => disk),
+    data.missing.map(({ disk }) => disk),
     gaps,
   );
 }
 
-/** Finds the ISO images that are inserted but no longer on their storage, by vmid. Takes one request per storage. */
+/** Lists the inserted ISO images, except those in subdirectories: a storage doesn't list them, although a VM can use them. */
+export function listInsertedImages(guests: readonly ConfiguredGuest[]): readonly UsedVolume[] {
+  return guests.flatMap(({ guest, config }) =>
+    config.disks.flatMap((disk) => (disk.kind === 'cdrom' && /:iso\/[^/]+$/.test(disk.volume) ? [{ guest, disk }] : [])),
+  );
+}
+
+/** Finds the ISO images that are no longer on their storage, by vmid. Takes one request per storage. */
 export async function readMissingImages(
   call: Call,
   inventory: Inventory,
-  guests: readonly ConfiguredGuest[],
-): Promise<Reading<ReadonlyMap<number, readonly GuestDisk[]>>> {
-  // Images in subdirectories are skipped: a storage doesn't list them, although a VM can use them.
-  const inserted = guests.flatMap(({ guest, config }) =>
-    volumesToStart(config).flatMap((disk) =>
-      disk.kind === 'cdrom' && /:iso\/[^/]+$/.test(disk.volume) ? [{ guest, disk }] : [],
-    ),
-  );
-  const { data, ...gaps } = await readMissingVolumes(call, inventory, inserted, { content: 'iso' });
-  const byGuest = [...groupBy(data, ({ guest }) => guest.vmid)];
-  return withGaps(new Map(byGuest.map(([vmid, missingImages]) => [vmid, missingImages.map(({ disk }) => disk)])), gaps);
+  images: readonly UsedVolume[],
+): Promise<Reading<{ lostImages: ReadonlyMap<number, readonly GuestDisk[]>; uncheckedImages: ReadonlySet<string> }>> {
+  const { data, ...gaps } = await readMissingVolumes(call, inventory, images, { content: 'iso' });
+  const byGuest = [...groupBy(data.missing, ({ guest }) => guest.vmid)];
+  const lostImages = new Map(byGuest.map(([vmid, missingImages]) => [vmid, missingImages.map(({ disk }) => disk)]));
+  return withGaps({ lostImages, uncheckedImages: new Set(data.unchecked.map(({ disk }) => disk.volume)) }, gaps);
 }
 
 interface UsedVolume {
@@ -115,13 +117,13 @@ interface UsedVolume {
   readonly disk: GuestDisk;
 }
 
-/** Returns the volumes that their storage doesn't list. Storages that aren't available or can't be read are skipped. */
+/** Returns the volumes that their storage doesn't list, and those whose listing failed. Unavailable storages are skipped. */
 async function readMissingVolumes(
   call: Call,
   inventory: Inventory,
   volumes: readonly UsedVolume[],
   query: { readonly content: string; readonly vmid?: number },
-): Promise<Reading<readonly UsedVolume[]>> {
+): Promise<Reading<Record<'missing' | 'unchecked', readonly UsedVolume[]>>> {
   const available = new Map(
     inventory.storages.flatMap((row) => (row.status === 'available' ? [[`${row.node}/${row.storage}`, row]] : [])),
   );
@@ -143,11 +145,9 @@ async function readMissingVolumes(
   );
   const unreadStorages = listings.left.map(([{ row }]) => row.storage);
   const timeoutGaps = unreadGaps(unreadStorages.length > 0, `storage ${shortList(unreadStorages)} could not be read in time`);
-  return withGaps(
-    listings.results.flatMap(({ data }) => data),
-    listings.gaps,
-    timeoutGaps,
-  );
+  const checked = new Set(listings.results.flatMap(({ item }) => item));
+  const unchecked = checkableVolumes.filter((volume) => !checked.has(volume));
+  return withGaps({ missing: listings.results.flatMap(({ data }) => data), unchecked }, listings.gaps, timeoutGaps);
 }
 
 async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {

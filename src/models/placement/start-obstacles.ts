@@ -10,7 +10,7 @@ import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nodeMemory } from '../nodes/node-memory.ts';
 import { cpusToStart, isEssentialDisk } from './guest-dependencies.ts';
-import { whyStorageUnusable } from './unusable-storage.ts';
+import { allowsStart, whyStorageUnusable } from './unusable-storage.ts';
 
 /** The data needed to check whether a guest can start. An optional field is absent if it wasn't read or isn't relevant. */
 export interface StartFacts {
@@ -40,7 +40,7 @@ export interface TakenDevice {
 }
 
 export interface StartObstacle {
-  readonly kind: 'lock' | 'ha-error' | 'storage' | 'volume' | 'device' | 'memory' | 'cpus';
+  readonly kind: 'lock' | 'ha-error' | 'storage' | 'content' | 'volume' | 'device' | 'memory' | 'cpus';
   /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `volume` and `device`. */
   readonly key?: string;
   readonly text: string;
@@ -75,6 +75,9 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
   for (const disk of volumesToStart(config)) {
     const why = disk.storage && definitions && findStorageFault(disk.storage, guest.node, definitions, storages);
     if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
+    const content = definitions?.find(({ storage }) => storage === disk.storage)?.content ?? [];
+    if (!allowsStart(content, disk, config.type))
+      obstacles.push({ kind: 'content', text: `${disk.key} is on ${disk.storage}, which doesn't allow this content` });
   }
   const isMissing = ({ key, volume }: GuestDisk) => missingVolumes.some((lost) => lost.key === key && lost.volume === volume);
   for (const disk of config.disks.filter(isMissing))

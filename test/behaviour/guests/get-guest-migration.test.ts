@@ -110,7 +110,7 @@ describe('get_guest, section migration', () => {
     const looked = new Set(requests.flatMap((r) => /^\/nodes\/([^/]+)\/network$/.exec(r.path)?.[1] ?? []));
     expect(looked.size).toBe(19);
     const data = requests.filter((r) => !r.path.startsWith('/access/') && r.path !== '/version');
-    expect(data.length).toBeLessThanOrEqual(29 + 3 * looked.size);
+    expect(data.length).toBeLessThanOrEqual(28 + 3 * looked.size);
     await large.close();
   });
 

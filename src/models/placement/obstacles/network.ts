@@ -7,6 +7,7 @@ import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
 import type { NodeInterface } from '../../../pve/nodes/read-node-network.ts';
 import { type SdnObject, zoneNodes } from '../../../pve/sdn/read-sdn.ts';
+import { isBridge } from '../../nodes/network-faults.ts';
 import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
@@ -48,7 +49,9 @@ function isUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
 }
 
 function seesBridges({ parsed, host }: GuestOnTarget): boolean {
-  return host.interfaces !== undefined && parsed.model.facts.allBridges === true;
+  if (host.interfaces === undefined || parsed.model.facts.allBridges !== true) return false;
+  // If the guest's own node lists no bridge at all, they are set up where the API doesn't look, such as interfaces.d.
+  return host.node !== parsed.guest.node || [...host.interfaces.values()].some(isBridge);
 }
 
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {

@@ -3,7 +3,6 @@
  * would be at that start. The `recovery` column is the verdict on a plain cold start.
  */
 
-import { isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { Host } from '../model.ts';
 import { type StartObstacle, startObstacles } from '../start-obstacles.ts';
@@ -55,10 +54,10 @@ function describeKind(kind: StartObstacle['kind'], { model, guest, config }: Par
 }
 
 function unlistedImages({ model, needed }: ParsedGuest): string | undefined {
-  const images = model.facts.hasUnlistedImages === true ? needed.filter(isIsoImage) : [];
+  const images = needed.filter(({ volume }) => model.facts.uncheckedImages?.has(volume));
   return describeIfAny(images, () => `can't see whether the image in ${keysOf(images)} exists`);
 }
 
 function unreadChanges({ model: { facts }, guest }: ParsedGuest): string | undefined {
-  return isActive(guest) && facts.pending?.has(guest.vmid) !== true ? 'pending changes not checked' : undefined;
+  return isActive(guest) && facts.pending?.get(guest.vmid) === undefined ? 'pending changes not checked' : undefined;
 }

@@ -6,9 +6,10 @@ import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { worstWriteStop } from '../../storage/write-stop.ts';
+import { contentOf } from '../unusable-storage.ts';
 import { MOVE_VERDICT_RANK, type MoveVerdict } from '../verdict.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
-import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
+import { hasSnapshots, isMirrored } from './volumes.ts';
 
 /** The form in which a storage sends a volume that isn't in use. Nothing converts one into another. */
 type Stream = 'zfs' | 'btrfs' | 'image file' | 'tar' | 'raw';
@@ -55,7 +56,7 @@ export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly
   const possibleStorages = new Set<string>();
   let unknownTransfer: Transfer | undefined;
   for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
-    const offeredStorages = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed)));
+    const offeredStorages = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed.config.type)));
     if (offeredStorages.length === 0)
       return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
     // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.

@@ -1,12 +1,11 @@
 /** What a guest's volumes mean for moving it, whatever the target. */
 
 import { counted, formatBytes, shortList, totalSize } from '../../../answer/units.ts';
-import { isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { isEssentialDisk } from '../guest-dependencies.ts';
-import { whyStorageUnusable } from '../unusable-storage.ts';
+import { allowsStart, allowsVolume, whyStorageUnusable } from '../unusable-storage.ts';
 import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { createVolumeKeyMaker } from '../volume-use.ts';
 import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
@@ -40,7 +39,7 @@ const isLocalIso: VolumeTest = ({ kind, isLocal }) => kind === 'cdrom' && isLoca
 const isLocalClone: VolumeTest = ({ isLocal, cloneOf }) => isLocal && cloneOf !== undefined;
 const isSavedMemory: VolumeTest = ({ kind }) => kind === 'state';
 const isUncopyable: VolumeTest = ({ isLocal, storageFacts }) => isLocal && !COPYABLE_PLUGINS.has(storageFacts?.plugin);
-const seesAllStorages: VolumeTest = (_, { model }) => model.facts.allStorages === true;
+const mayBeHidden: VolumeTest = (volume, { model }) => hasUnknownStorage(volume) && model.facts.allStorages !== true;
 const isNeededFromNode: VolumeTest = (volume, parsed) => isInUse(volume) && !isOnShare(volume, parsed);
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`. A row
@@ -54,7 +53,7 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['local ISO', 'no', 'no', 'yes', where([isLocalIso, isOnlyInSnapshot], 'a local ISO image')],
   ['storages', 'unknown', 'unknown', 'yes', where([hasUnknownStorage, not(isInUse)], 'storage hidden or not defined')],
   ['storages', 'no', 'no', 'yes', unusableSource],
-  ['storages', 'no', 'no', 'yes', where([not(isInUse), lacksContent], "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', where([lacksContent, not(lacksContentToStart)], "the storage doesn't allow this content")],
   ['storages', 'no', 'no', 'yes', where([isUncopyable], "this storage type can't be copied")],
   ['storages', 'yes', 'no', 'yes', where([isImageOnLvm, isMirrored], 'qcow2 on LVM migrates only live')],
   ['storages', 'no', 'no', 'yes', where([isImageOnLvm, not(isMirrored)], "qcow2 on LVM can't be copied")],
@@ -74,15 +73,9 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
 
 /** The rows that hinder any start, even on the guest's own node. */
 export const NEEDED_VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
-  ['storages', 'no', 'no', 'no', where([hasUnknownStorage, isInUse, seesAllStorages], 'storage not defined')],
-  [
-    'storages',
-    'unknown',
-    'unknown',
-    'unknown',
-    where([hasUnknownStorage, isInUse, not(seesAllStorages)], 'storage hidden or not defined'),
-  ],
-  ['storages', 'no', 'no', 'no', where([isInUse, lacksContent], "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'no', where([hasUnknownStorage, isInUse, not(mayBeHidden)], 'storage not defined')],
+  ['storages', 'unknown', 'unknown', 'unknown', where([mayBeHidden, isInUse], 'storage hidden or not defined')],
+  ['storages', 'no', 'no', 'no', where([lacksContentToStart], "the storage doesn't allow this content")],
 ];
 
 /** Applies if the guest's own node can't use the storage of a volume. It needn't reach a shared one, as it copies nothing there. */
@@ -116,12 +109,6 @@ function hasUnknownStorage({ storage, storageFacts }: Volume): boolean {
   return storage !== undefined && storageFacts === undefined;
 }
 
-/** The content type that a storage must allow to hold the volume. */
-export function contentOf(volume: Volume, { config }: ParsedGuest): string {
-  if (volume.kind === 'cdrom' || isIsoImage(volume)) return 'iso';
-  return config.type === 'lxc' ? 'rootdir' : 'images';
-}
-
 /**
  * Whether a live migration mirrors the volume. QEMU copies the disks that a running VM uses, to any type of storage. Its TPM
  * state and cloud-init drive aren't among them.
@@ -135,10 +122,12 @@ function isImageOnLvm({ isLocal, storageFacts, volume }: Volume): boolean {
   return isLocal && storageFacts?.plugin === 'lvm' && volume.endsWith('.qcow2');
 }
 
-function lacksContent(volume: Volume, parsed: ParsedGuest): boolean {
-  const content = volume.storageFacts?.content ?? [];
-  if (volume.kind === 'state' && content.includes('vm-state')) return false;
-  return content.length > 0 && !content.includes(contentOf(volume, parsed));
+function lacksContent(volume: Volume, { config }: ParsedGuest): boolean {
+  return !allowsVolume(volume.storageFacts?.content ?? [], volume, config.type);
+}
+
+function lacksContentToStart(volume: Volume, { config }: ParsedGuest): boolean {
+  return isInUse(volume) && !allowsStart(volume.storageFacts?.content ?? [], volume, config.type);
 }
 
 function localIsos({ needed }: ParsedGuest): string | undefined {
