@@ -59,6 +59,7 @@ test.each<[string, Record<string, unknown>, string]>([
   expect(predict({ ha: 'started', config })).toEqual(ALL_NO);
   expect(predict({ ha: 'started', pending: config })).toEqual({ ...ALL_NO, live: 'yes' });
   expect(predict({ status: 'stopped', config })).toMatchObject({ offline: movesIfStopped, recovery: 'no' });
+  expect(predict({ status: 'stopped', pending: config })).toMatchObject({ offline: 'yes' });
 });
 
 test.each<[string, SmallGuest, typeof ALL_YES]>([
