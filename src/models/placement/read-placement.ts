@@ -1,19 +1,30 @@
 /** Reads the facts for the placement model (`model.ts`), which predicts whether guests can migrate or be recovered. */
 
-import { capFor } from '../../api/call.ts';
-import { eachGuest, eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { capFor, withTimeout } from '../../api/call.ts';
+import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  capGaps,
+  type Gaps,
+  gather,
+  hiddenAs,
+  NOT_ASKED,
+  type Reading,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { readPending } from '../../pve/guests/read-pending.ts';
+import { type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type PendingChange, readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
+import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
@@ -24,6 +35,7 @@ import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { hasZfs } from '../nodes/node-memory.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
@@ -37,7 +49,9 @@ import {
   storageMapOf,
 } from './model.ts';
 import { dependsOnCpu } from './obstacles/cpu.ts';
-import { hasUid } from './obstacles/versions.ts';
+import { arrivesWithUid } from './obstacles/versions.ts';
+import { applyPending } from './pending-changes.ts';
+import { listInsertedImages, readMissingImages } from './read-start-facts.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
 const MAX_SNAPSHOT_READS = 200;
@@ -47,12 +61,14 @@ export interface PlacementQuery {
   readonly guests?: readonly Guest[] | undefined;
   /** Those of them that are to be migrated, which also takes their snapshots. */
   readonly moving?: readonly Guest[] | undefined;
+  /** Which storages to ask whether the guests' ISO images exist. Only a shared one matters on another node. */
+  readonly imagesOn?: 'shared storages' | 'all storages' | undefined;
 }
 
 type PartialFacts = Reading<Partial<PlacementFacts>>;
 
 /**
- * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and one per guest. A read
+ * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and two per guest. A read
  * that fails leaves its fact out.
  */
 export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
@@ -74,8 +90,8 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
   ]);
   const base: PlacementFacts = { inventory, release, allGuests: guestGaps.coverage === 'complete' };
   const facts = parts.reduce((merged, { data }) => Object.assign(merged, data), base);
-  const versions = await readVersions(call, facts, moving);
-  return withGaps(buildPlacementModel({ ...facts, ...versions.data }), ...parts, versions);
+  const [versions, images] = await Promise.all([readVersions(call, facts, moving), readImages(call, facts, query)]);
+  return withGaps(buildPlacementModel({ ...facts, ...versions.data, ...images.data }), ...parts, versions, images);
 }
 
 /**
@@ -86,10 +102,10 @@ export async function readNodePlacement(
   call: Call,
   inventory: Inventory,
   node: string,
-  moving?: readonly Guest[],
+  query: Omit<PlacementQuery, 'guests'> = { imagesOn: 'shared storages' },
 ): Promise<Reading<Model>> {
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  const placement = await readPlacement(call, inventory, { guests, moving });
+  const placement = await readPlacement(call, inventory, { ...query, guests });
   const map = storageMapOf(placement.data.facts);
   // A guest's address shows whether it serves a storage. This read's gaps are dropped, since `unseenServersNote` reports
   // them.
@@ -107,18 +123,20 @@ async function readCluster(call: Call, inventory: Inventory): Promise<PartialFac
   const withZfs = inventory.nodes.filter(
     ({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, inventory.storages),
   );
-  return gather({
+  const storages = attemptReading(() => readStorageDefinitions(call));
+  const { data, ...gaps } = await gather({
     membership: readMembership(call),
     ha: hiddenAs(
       'HA rules and states',
       attemptReading(() => readHa(call)),
     ),
-    storages: attemptReading(() => readStorageDefinitions(call)),
+    storages,
     zfsCaches: readZfsCaches(
       call,
       withZfs.map(({ node }) => node),
     ),
   });
+  return withGaps({ ...data, allStorages: (await storages).coverage === 'complete' }, gaps);
 }
 
 async function readCeph(call: Call, inventory: Inventory): Promise<PartialFacts> {
@@ -163,10 +181,14 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
   return withGaps({ replicas: areJobsUnknown ? undefined : replicas }, gaps);
 }
 
-/** Reads the configurations, and then the mappings, CPUs and free space if any guest needs them. */
+/** Reads the configurations and pending changes, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
-  const scan = await readCurrentConfigs(call, guests);
-  const configs = scan.data.map(({ config }) => config);
+  const scan = await readByGuest(call, guests, (guest) => readConfigAndChanges(call, guest));
+  const pending = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.changes]));
+  const configs = scan.results.flatMap(({ guest, data: { config } }) => [
+    config,
+    applyPending({ guest, config }, pending).config,
+  ]);
   const online = onlineNodes(inventory);
   const localStorages = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copiesDisks = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => localStorages.has(storage)));
@@ -177,26 +199,52 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
     cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),
     freeSpace: readByNode(call, copiesDisks ? online : [], readFreeOn),
   });
-  const byGuest = new Map(scan.data.map(({ guest, config }) => [guest.vmid, config]));
-  return withGaps({ configs: byGuest, ...data }, scan, gaps);
+  const pendingGaps = scan.results.map((result) => result.data.gaps);
+  const byGuest = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.config]));
+  return withGaps(
+    { configs: byGuest, pending, ...data },
+    scan.gaps,
+    ...pendingGaps,
+    unreadGuestGaps(scan.stoppedAfter, guests),
+    gaps,
+  );
 }
 
 /**
- * Reads the nodes' releases if a moving guest has a `uid` in its configuration, because it then can't migrate to an older
- * node. A running container with pending changes would get a uid on the way, so those changes are read first.
+ * Takes one request for a VM, whose pending changes come with its configuration. A container's come without its raw `lxc.*`
+ * lines. If only the changes can't be read, they are undefined.
  */
+async function readConfigAndChanges(
+  call: Call,
+  guest: Guest,
+): Promise<{ config: GuestConfig; changes: readonly PendingChange[] | undefined; gaps: Gaps }> {
+  const { node, vmid, type, template } = guest;
+  const { data: pending, ...gaps } = template ? NOT_ASKED : await attempt({ node, vmid }, () => readPending(call, guest));
+  const isWhole = pending !== undefined && type === 'qemu';
+  const config = isWhole ? parseGuestConfig(pending.running, type) : await readGuestConfig(call, guest, { current: true });
+  return { config, changes: pending?.changes, gaps };
+}
+
+/** Reads the nodes' releases if a guest would arrive with a `uid`, because it then can't migrate to an older node. */
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
-  const configured = configuredGuests({ facts }, moving);
-  const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
-  const pending = await eachGuest(
-    call,
-    withoutUid.filter((guest) => guest.type === 'lxc' && isActive(guest)),
-    readPending,
-  );
-  const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
-  const needsReleases = withoutUid.length < configured.length || changedContainers.size > 0;
+  const needsReleases = configuredGuests({ facts }, moving).some((configured) => arrivesWithUid(configured, facts));
   const { byItem: releases, gaps } = await eachNode(call, needsReleases ? onlineNodes(facts.inventory) : [], readNodeRelease);
-  return withGaps({ releases, changedContainers }, pending.gaps, gaps);
+  return withGaps({ releases }, gaps);
+}
+
+async function readImages(call: Call, facts: PlacementFacts, query: PlacementQuery): Promise<PartialFacts> {
+  const { guests = [], moving, imagesOn } = query;
+  if (imagesOn === undefined) return withGaps({});
+  const storages = facts.inventory.storages.filter(({ shared }) => shared || imagesOn === 'all storages');
+  const startable = guests.filter(({ template }) => !template);
+  const starts = configuredGuests({ facts }, startable).flatMap((current) => [current, applyPending(current, facts.pending)]);
+  const images = listInsertedImages(starts).filter(({ disk }) => storages.some(({ storage }) => storage === disk.storage));
+  if (moving !== undefined) return readMissingImages(call, facts.inventory, images);
+  // An answer about a node's failure can do without the images, so it spares sleeping disks and doesn't wait out a dead mount.
+  const isSkipped = call.session.health.skip?.includes('storage-content') === true;
+  if (!isSkipped) return readMissingImages(withTimeout(call, LIMIT_MS.optionalPart), facts.inventory, images);
+  const gaps = unreadGaps(images.length > 0, 'ISO images were not checked, because the settings skip storage-content');
+  return withGaps({ uncheckedImages: new Set(images.map(({ disk }) => disk.volume)) }, gaps);
 }
 
 /** Only a snapshot's own configuration lists its volumes. */

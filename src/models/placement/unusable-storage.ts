@@ -1,20 +1,30 @@
-import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
+import type { GuestType } from '../../pve/inventory/read-inventory.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
-/**
- * Returns why a node can't use a storage referenced by a guest's configuration, or undefined if there is no known problem.
- *
- * @param definitions all of them; a storage missing from this list is treated as not defined
- */
+/** Returns why a node can't use a storage, or undefined if there is no known problem. */
 export function whyStorageUnusable(
-  storage: string,
+  { enabled, nodes = [] }: Partial<StorageDefinition>,
   node: string,
-  definitions: readonly StorageDefinition[],
-  storages: readonly Storage[],
+  isInactive = false,
 ): string | undefined {
-  const definition = definitions.find((entry) => entry.storage === storage);
-  if (definition === undefined) return 'not defined';
-  if (!definition.enabled) return 'disabled';
-  if (definition.nodes.length > 0 && !definition.nodes.includes(node)) return `not on ${node}`;
-  const nodeStorage = storages.find((entry) => entry.storage === storage && entry.nodes.includes(node));
-  return nodeStorage?.state === 'inactive' || nodeStorage?.unreachableFrom.includes(node) === true ? 'not reachable' : undefined;
+  if (enabled === false) return 'disabled';
+  if (nodes.length > 0 && !nodes.includes(node)) return `not on ${node}`;
+  return isInactive ? 'not reachable' : undefined;
+}
+
+/** The content type that a storage must allow to hold the volume. */
+export function contentOf(disk: GuestDisk, type: GuestType): string {
+  if (type === 'lxc') return 'rootdir';
+  return disk.kind === 'cdrom' || isIsoImage(disk) ? 'iso' : 'images';
+}
+
+export function allowsVolume(content: readonly string[], disk: GuestDisk, type: GuestType): boolean {
+  if (disk.kind === 'state' && content.includes('vm-state')) return true;
+  return content.length === 0 || content.includes(contentOf(disk, type));
+}
+
+/** Whether a storage's content types let a guest start. A container's subvolume is mounted whatever they are. */
+export function allowsStart(content: readonly string[], disk: GuestDisk, type: GuestType): boolean {
+  return /[:/]subvol-/.test(disk.volume) || allowsVolume(content, disk, type);
 }
