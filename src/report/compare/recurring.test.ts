@@ -100,6 +100,12 @@ test.each([
   expect(messagesFor(diary)).toBe(messages);
 });
 
+test("a return that ended before it was announced isn't held", () => {
+  const postponed = { ...SIGNS.W[0], toldAs: 'info', recurrence: { returnedAt: 0, isAnnounced: true } };
+  const previous = { ...runOn('.', 0), findings: [postponed] };
+  expect(findNews(runOn('.', DAY), { previous }, { checks: knownChecks, nodeOf: () => undefined }).saved.carried).toEqual([]);
+});
+
 test('hourly reports count days too', () => {
   expect(messagesFor('W.W.W.........', 24)).toBe('!+R.........+.');
   expect(messagesFor('W.W.WWW.', 24)).toBe('!+R...!+');

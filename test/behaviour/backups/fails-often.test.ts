@@ -1,6 +1,10 @@
 /** When a backup job counts as failing often. A diary has a sign for each night: `.` good, `F` one guest fails, `S` the storage. */
 
 import { expect, test } from 'vitest';
+import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
+import { examine } from '../../../src/health/run/examine.ts';
+import { checkOf } from '../../../src/health/run/select-checks.ts';
+import { createCall } from '../../../src/pve/api/call.ts';
 import { DAY } from '../../../src/util/time/durations.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
 import { ReportWorld } from '../../support/report-world.ts';
@@ -76,6 +80,22 @@ test('while the job is failing, the two findings are one problem', async () => {
     { id: 'PVE-B14' },
     { id: 'PVE-B17', related: ['PVE-B14'] },
   ]);
+});
+
+test('a disabled job has no count of failures', async () => {
+  const world = play(withJob(), '.F.F.F');
+  world.jobs[0].enabled = false;
+  world.addJob('other', world.pbs);
+  expect((await world.ask('list_backup_jobs')).jobs.flatMap(({ recent_failures = [] }) => recent_failures)).toEqual([]);
+});
+
+test("an entry that accepts only this finding today isn't called unmatched", async () => {
+  const world = new ReportWorld();
+  world.jobs.shift();
+  world.health.ignore.push({ id: 'PVE-B14', on: 'some', exact: true, fault: '100', reason: 'known' });
+  const call = createCall(play(world, '.F.F.F.').connect());
+  const { verdict } = await examine(call, await readHealthBase(call), { checks: ['B14', 'B17'].map(checkOf), isAboutAll: true });
+  expect(verdict).toMatchObject({ accepted: [{ check: { id: 'PVE-B17' } }], lapsed: [] });
 });
 
 test('of two jobs in the same minute, only the one that fails is named', async () => {
