@@ -21,7 +21,8 @@ test.each([
     'list_storage_content',
     { storage: 'nas-backup', node: 'pve1' },
   ],
-  ['a container', ' 220 ', /lxc\/220\/status/, 'get_guest', { vmid: 220 }],
+  // The number of checks can equal the VMID.
+  ['a container', / 220 (?!checks)/, /lxc\/220\/status/, 'get_guest', { vmid: 220 }],
   ['a pool', 'tank', /pve1\/disks\/zfs\/tank/, 'check_health', { check: 'D03' }],
 ])("a caller with a limited token isn't told of %s on which another's request was lost", async (_, name, match, tool, args) => {
   const demo = await startDemoCluster({ authDelayMs: 0 });
@@ -33,8 +34,8 @@ test.each([
   }
   demo.faults.add({ kind: 'reset', match });
   await ask('full', tool, args);
-  expect(await ask('full', 'check_health', { check: 'N19' })).toContain(name);
+  expect(await ask('full', 'check_health', { check: 'N19' })).toMatch(name);
   const seen = (await Promise.all(CALLS.map((call) => ask('scoped', ...call)))).join('\n');
   expect(seen).toContain('PVE-N19');
-  expect(seen).not.toContain(name);
+  expect(seen).not.toMatch(name);
 });

@@ -310,7 +310,7 @@ const firstFaults: Cases = {
   'PVE-G30': {
     fires: {
       details: details(
-        detail(stopped(100), { cores: 16, onboot: 1 }),
+        detail(stopped(100), { ...ISO, cores: 16, onboot: 1 }),
         detail(stopped(101), ISO),
         detail(guest(102), { ...ISO, onboot: 1 }),
         detail(stopped(103), { hostpci0: '0000:01:00' }),

@@ -36,8 +36,9 @@ const BY_CHECK: Readonly<Record<string, readonly string[]>> = {
   'PVE-S10': [...OF_SILENT_NODE, ...SIZES],
   // A copy of `disks.health`, or `unknown` instead of undefined. gone-findings.test.ts has these cases.
   'PVE-D01': ['smart.health'],
-  'PVE-G24': ['storages.state'],
   'PVE-H10': ['guests.status'],
+  // The state is `unknown` likewise. A storage without `nodes` is on all nodes, which is a repair.
+  'PVE-G24': ['storages.state', 'allStorages.nodes'],
   // Removing the guest, the disk or its backups is a repair, and a configuration that can't be read leaves a gap.
   'PVE-G20': ['details', 'details.config'],
   'PVE-G31': ['details', 'details.config'],
