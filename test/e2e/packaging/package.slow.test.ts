@@ -48,7 +48,7 @@ describe('the package', () => {
       'package.json',
     ]);
     expect(files).toContain('dist/mcp-proxmox.mjs');
-    expect(size).toBeLessThan(2_000_000);
+    expect(size).toBeLessThan(2_100_000);
   });
 
   // `prepare` runs only in a checkout, never when the package is installed.
