@@ -51,13 +51,13 @@ describe('standing gaps', () => {
 });
 
 describe('news', () => {
-  const broken = { node: 'pve2', what: 'pve2 is not responding', next: 'Look.' };
+  const outage = { node: 'pve2', what: 'pve2 is not responding', next: 'Look.' };
 
   test.each([
     [nas, "Fine. Couldn't read storage nas."],
     [failed({ where: { node: 'pve1' }, kind: 'timeout' }), "Fine. Couldn't read some data on pve1 in time."],
     [failed({ where: { node: 'pve3' }, kind: 'node-unreachable', isOffline: true }), 'Fine. pve3 is offline.'],
-    [failed({ where: { node: 'pve2' }, kind: 'timeout', broken }), 'pve2 is not responding. Fine.'],
+    [failed({ where: { node: 'pve2' }, kind: 'timeout', outage }), 'pve2 is not responding. Fine.'],
     [failed({ where: { node: 'pve1' }, kind: 'upstream', about: ['tasks'] }), "Fine. Couldn't read tasks on pve1."],
     [
       mergeGaps(nas, ...['tasks', 'disks'].map((what) => failed({ where: { vmid: 7 }, kind: 'upstream', about: [what] }))),

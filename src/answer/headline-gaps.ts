@@ -69,8 +69,7 @@ export function lagSentences(outages: readonly Outage[]): readonly string[] {
 /** Words the gaps, except for those that follow from `outages`, which the headline already has. */
 function describeGaps(gaps: Gaps, outages: readonly Outage[], product: Pick<Product, 'filtersBy'>): readonly string[] {
   const unreachableNodes = nodesLostTo(outages);
-  const isCoveredByOutage = ({ broken: underlyingOutage, where }: ReadProblem): boolean =>
-    underlyingOutage !== undefined || unreachableNodes.has(where.node);
+  const isCoveredByOutage = ({ outage, where }: ReadProblem): boolean => outage !== undefined || unreachableNodes.has(where.node);
   const failed = gaps.problems.filter(
     (problem) => !isCoveredByOutage(problem) && !problem.hasFallback && !isNotApplicable(problem),
   );

@@ -21,7 +21,7 @@ export interface Dependency {
 }
 
 /** How a node failed. Requests that skip it report the same, so that the diagnosis doesn't change from one call to the next. */
-export type NodeFailure = Pick<ApiError, 'kind' | 'broken'>;
+export type NodeFailure = Pick<ApiError, 'kind' | 'outage'>;
 
 /** A dependency that is marked as unresponsive. */
 export interface SilentDependency extends Dependency {
@@ -103,7 +103,7 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       const mark = silences.get(String(dependency.label));
       if (mark === undefined) return [];
       const kind = mark.failure?.kind ?? 'timeout';
-      const outage = mark.failure?.broken ?? dependency.outage;
+      const outage = mark.failure?.outage ?? dependency.outage;
       return [{ dependency: { ...dependency, kind, outage }, mark }];
     });
   }
@@ -144,5 +144,5 @@ function trippedError({ label, kind, outage, hint }: SilentDependency, mark: Sil
   const ago = variable('number', Math.max(1, Math.round((now - mark.since) / 1000)));
   const wait = variable('number', Math.ceil((mark.until - now) / 1000));
   const next = mark.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
-  return new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, broken: outage, isUnsent: true });
+  return new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, outage, isUnsent: true });
 }

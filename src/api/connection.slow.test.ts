@@ -150,10 +150,10 @@ describe.each([
     const read = () =>
       createCall(session)
         .get('/nodes/{node}/status', { node: 'pve2' })
-        .catch(({ kind, broken }) => ({ kind, broken }));
+        .catch(({ kind, outage }) => ({ kind, outage }));
 
     const first = await read();
-    expect(first).toMatchObject({ kind: 'node-unreachable', broken: { node: 'pve2' } });
+    expect(first).toMatchObject({ kind: 'node-unreachable', outage: { node: 'pve2' } });
     expect([await read(), asked]).toEqual([first, 1]);
     clock += SILENCE_MS;
     expect(await read()).toEqual(first);
@@ -179,5 +179,5 @@ test('a skipped node whose cluster file system is down is never reported as "not
     });
 
   await expect(read('mcp@pve!ro')).rejects.toMatchObject({ status: 500 });
-  await expect(read('other@pve!ro')).rejects.toMatchObject({ kind: 'timeout', broken: { node: 'pve2' }, reason: undefined });
+  await expect(read('other@pve!ro')).rejects.toMatchObject({ kind: 'timeout', outage: { node: 'pve2' }, reason: undefined });
 });

@@ -132,7 +132,7 @@ export function createConnection(
     const quickResponse = await waitAtMost(clock, LIMIT_MS.recovery, response);
     if (quickResponse !== undefined) return quickResponse;
     limits.countBackgroundRequest(queueKeyOf(route), response);
-    throw new ApiError(target.kind, phrase`${target.label} is still not responding.`, { broken: target.outage });
+    throw new ApiError(target.kind, phrase`${target.label} is still not responding.`, { outage: target.outage });
   }
 
   return {

@@ -37,7 +37,7 @@ export interface ApiErrorDetail {
   /** HTTP status of the response, if there was one. */
   readonly status?: number | undefined;
   /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
-  readonly broken?: Outage | undefined;
+  readonly outage?: Outage | undefined;
   /** True if the request is certain not to have reached the server, although its kind doesn't say so. */
   readonly isUnsent?: boolean;
   /** True if it was held back because something else on its node hangs. */
@@ -60,7 +60,7 @@ export class ApiError extends Error {
   readonly hides: string | undefined;
   readonly reason: string | undefined;
   readonly status: number | undefined;
-  readonly broken: Outage | undefined;
+  readonly outage: Outage | undefined;
   readonly isUnsent: boolean;
   readonly isNodeBlocked: boolean;
   /** Names the data that was requested. `Call.get` sets it, because the code that throws seldom knows the request. */
@@ -70,13 +70,13 @@ export class ApiError extends Error {
     super(String(words), detail.cause === undefined ? undefined : { cause: detail.cause });
     this.kind = kind;
     this.words = words;
-    this.hint = detail.hint ?? detail.broken?.next;
+    this.hint = detail.hint ?? detail.outage?.next;
     this.needs = detail.needs;
     this.about = detail.about;
     this.hides = detail.hides;
     this.reason = detail.reason;
     this.status = detail.status;
-    this.broken = detail.broken;
+    this.outage = detail.outage;
     this.isUnsent = detail.isUnsent ?? false;
     this.isNodeBlocked = detail.isNodeBlocked ?? false;
   }
@@ -116,8 +116,8 @@ export function lacksResponse({ kind }: ApiError): boolean {
 }
 
 /** Whether a part of a node, such as a storage, didn't respond, as opposed to the whole node. */
-export function isHang({ kind, broken }: Pick<ApiErrorDetail, 'broken'> & { readonly kind: ErrorKind }): boolean {
-  return kind === 'timeout' && broken === undefined;
+export function isHang({ kind, outage }: Pick<ApiErrorDetail, 'outage'> & { readonly kind: ErrorKind }): boolean {
+  return kind === 'timeout' && outage === undefined;
 }
 
 const ABSENT_OR_DENIED: ReadonlySet<unknown> = new Set<ErrorKind>([

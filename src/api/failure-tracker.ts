@@ -122,6 +122,6 @@ function isTokenRefused({ blame, response }: Result): boolean {
 
 /** Says why the node is unreachable, if it is. The breaker serves all tokens and paths, so it gets no other detail. */
 function diagnoseNode(product: Product, { request, forCaller }: EndedRequest): NodeFailure | undefined {
-  const { kind, broken } = forCaller instanceof ApiError ? forCaller : product.toError(request, forCaller);
-  return kind === 'node-unreachable' ? { kind, broken } : undefined;
+  const { kind, outage } = forCaller instanceof ApiError ? forCaller : product.toError(request, forCaller);
+  return kind === 'node-unreachable' ? { kind, outage } : undefined;
 }

@@ -19,10 +19,10 @@ export function interpretResult(product: Product, route: Route, result: Result, 
   if (hasProxyTimedOut) return noResponseError(product, failedNode, timeoutError('timeout', waitedMs));
   // A 401 from one node alone means that the node is cut off from its cluster, and not that the token is wrong.
   const outage = received.status === 401 ? product.relay?.cutOffNode(failedNode.name) : undefined;
-  return outage === undefined ? received : new ApiError('node-unreachable', `Node ${outage.what}.`, { broken: outage });
+  return outage === undefined ? received : new ApiError('node-unreachable', `Node ${outage.what}.`, { outage });
 }
 
 function noResponseError(product: Product, { label, outage }: Dependency, cause: TransportError): ApiError {
   const retryHint = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
-  return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? retryHint, broken: outage, cause });
+  return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? retryHint, outage, cause });
 }

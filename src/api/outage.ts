@@ -20,6 +20,6 @@ export function nodesLostTo(outages: readonly Outage[]): ReadonlySet<string | un
 }
 
 /** Returns the distinct outages that caused these failures. */
-export function outagesBehind(failures: readonly { readonly broken?: Outage | undefined }[]): readonly Outage[] {
-  return [...new Map(failures.flatMap(({ broken }) => (broken === undefined ? [] : [[broken.what, broken]]))).values()];
+export function outagesBehind(failures: readonly { readonly outage?: Outage | undefined }[]): readonly Outage[] {
+  return [...new Map(failures.flatMap(({ outage }) => (outage === undefined ? [] : [[outage.what, outage]]))).values()];
 }

@@ -35,7 +35,7 @@ export interface ReadProblem {
   /** Describes the data that the missing privilege would reveal. */
   readonly hides?: string | undefined;
   /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
-  readonly broken?: Outage | undefined;
+  readonly outage?: Outage | undefined;
   /** True if the cluster lists the node as offline. */
   readonly isOffline?: boolean;
   /** True if the request was held back, because something else on its node hangs. */
@@ -198,7 +198,7 @@ export function clausesAbout(place: string, { why, expectedGaps }: Gaps): Pick<G
 
 export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
-  const { kind, words, reason, needs, hides, broken, about } = error;
+  const { kind, words, reason, needs, hides, outage, about } = error;
   // A timeout of one request doesn't show that its node is unreachable, since the cluster has answered others.
   const isRequestTimeout = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
@@ -208,7 +208,7 @@ export function problemFrom(thrown: unknown, where: Where): ReadProblem {
     needs,
     ...(reason === undefined ? {} : { reason }),
     ...(hides === undefined ? {} : { hides }),
-    ...(broken === undefined ? {} : { broken }),
+    ...(outage === undefined ? {} : { outage }),
     ...(about === undefined ? {} : { about: [about] }),
     ...(error.isNodeBlocked && { isNodeBlocked: true }),
   };

@@ -96,11 +96,11 @@ function describeFirstProblem(
 export function readAccepted(path: string, lastGood: readonly Acceptance[]): AcceptedEntries {
   try {
     const { entries, skipped } = parseAccepted(readFileFromDisk(path).text);
-    return { entries: [...entries.values()], skipped };
+    return { acceptances: [...entries.values()], skipped };
   } catch (thrown) {
     const why = thrown instanceof ConfigErrors ? thrown.problems[0]?.message : `it ${whyUnreadable(thrown)}`;
     return {
-      entries: lastGood,
+      acceptances: lastGood,
       fault: `${why}; ${lastGood.length === 0 ? 'none of its entries applies' : 'its last good entries apply'}`,
     };
   }

@@ -126,7 +126,7 @@ export interface SkippedEntry {
 
 /** The contents of the file of accepted findings. */
 export interface AcceptedEntries {
-  readonly entries: readonly Acceptance[];
+  readonly acceptances: readonly Acceptance[];
   readonly skipped?: readonly SkippedEntry[] | undefined;
   /** What is wrong with their file as a whole. The entries are then the last good ones, if there were any. */
   readonly fault?: string | undefined;

@@ -68,8 +68,8 @@ test('case matters only between names that differ in nothing else', () => {
 
 test("an entry that names a cluster doesn't apply to another", async () => {
   const entries = [undefined, 'lab', 'production'].map((cluster) => ({ id: 'PVE-B13', cluster, reason: 'r' }));
-  const health = { ignore: entries.slice(0, 1), accepted: async () => ({ entries: entries.slice(1) }), thresholds: {} };
-  expect((await entriesFor(health, 'lab')).entries).toEqual(entries.slice(0, 2));
+  const health = { ignore: entries.slice(0, 1), accepted: async () => ({ acceptances: entries.slice(1) }), thresholds: {} };
+  expect((await entriesFor(health, 'lab')).acceptances).toEqual(entries.slice(0, 2));
 });
 
 test.each([

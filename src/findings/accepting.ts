@@ -54,14 +54,14 @@ export interface AppliedEntries {
 /** Returns the entries of the configuration and of the file, as they are right now. */
 export async function allEntries({ ignore, accepted }: HealthSettings): Promise<AcceptedEntries> {
   const file = await accepted?.();
-  return { ...file, entries: [...ignore, ...(file?.entries ?? [])] };
+  return { ...file, acceptances: [...ignore, ...(file?.acceptances ?? [])] };
 }
 
 /** Returns the entries that name this cluster or none. For backup servers, which serve any cluster, pass none. */
 export async function entriesFor(health: HealthSettings, cluster: string | undefined): Promise<AcceptedEntries> {
-  const { entries, skipped, fault } = await allEntries(health);
+  const { acceptances, skipped, fault } = await allEntries(health);
   const applies = (entry: Pick<Acceptance, 'cluster'>): boolean => entry.cluster === undefined || entry.cluster === cluster;
-  return { entries: entries.filter(applies), skipped: skipped?.filter(applies), fault };
+  return { acceptances: acceptances.filter(applies), skipped: skipped?.filter(applies), fault };
 }
 
 /**

@@ -35,7 +35,7 @@ export function describeBoot(
   const hadNoShutdown = previous?.shutdown.length === 0;
   return {
     time,
-    after: previousEnd,
+    previousEnd,
     lastSeen: newestBeforeBoot?.last,
     askedBy: request && toGroup(request),
     lastLines: lastMinutes?.lines.map((line) => ({ ...toGroup(line), isOld: lastMinutes.isOld(line) })) ?? [],
@@ -44,7 +44,7 @@ export function describeBoot(
   };
 }
 
-function classifyEnd(previous: BootSession | undefined, session: BootSession): Boot['after'] {
+function classifyEnd(previous: BootSession | undefined, session: BootSession): Boot['previousEnd'] {
   if (previous?.isShutDown) return 'clean';
   const wasLeftOpen = session.boot.some(({ template }) => template.family === 'systemd' && LEFT_OPEN.test(template.text));
   if (wasLeftOpen) return 'abrupt';

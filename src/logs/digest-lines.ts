@@ -82,7 +82,7 @@ export function bootText(boot: Boot): string {
   return `${endText(boot)}${change}`;
 }
 
-function endText({ time, after: previousEnd, lastSeen, askedBy, wasQuiet }: Boot): string {
+function endText({ time, previousEnd, lastSeen, askedBy, wasQuiet }: Boot): string {
   const pause = lastSeen === undefined || lastSeen > time ? '' : `, ${formatDuration(time - lastSeen)} after its last line`;
   const request = askedBy === undefined ? '' : `; the shutdown followed ${groupText(askedBy)}`;
   if (previousEnd === 'clean') return `booted after a clean shutdown${pause}${request}`;

@@ -86,7 +86,7 @@ export interface LineGroup {
 export interface Boot {
   readonly time: number;
   /** How the session before this boot ended. */
-  readonly after: 'clean' | 'abrupt' | 'unknown';
+  readonly previousEnd: 'clean' | 'abrupt' | 'unknown';
   /** The time of the last line before the boot. */
   readonly lastSeen: number | undefined;
   /** After a clean end: the line that shows who or what asked for it, if there is one. */

@@ -12,7 +12,11 @@ const scopes = repeated(400, 2_110 + 400 * 120, 120, (n) => `systemd[1]: session
 const lastBoot = (...rows: Row[]) => digestOfRows([...ordinaryDays(), ...rows, ...boot(1_900)]).boots.at(-1);
 
 test('an abrupt end amid routine was quiet, and keeps only its last line', () => {
-  expect(lastBoot(...sessions, ...scopes)).toMatchObject({ after: 'abrupt', wasQuiet: true, lastLines: [{ level: 'info' }] });
+  expect(lastBoot(...sessions, ...scopes)).toMatchObject({
+    previousEnd: 'abrupt',
+    wasQuiet: true,
+    lastLines: [{ level: 'info' }],
+  });
 });
 
 test.each<[string, Row[]]>([
@@ -28,7 +32,7 @@ test.each<[string, Row[]]>([
 
 test("a line of every few minutes leaves an end quiet, and last minutes that weren't read don't", () => {
   expect(lastBoot(...repeated(40, 2_200 + 39 * 300, 300, () => 'kernel: widget: state 7'))?.wasQuiet).toBe(true);
-  expect(digestOfRows([...sessions.slice(-2), ...boot(1_900)]).boots).toMatchObject([{ after: 'abrupt', wasQuiet: false }]);
+  expect(digestOfRows([...sessions.slice(-2), ...boot(1_900)]).boots).toMatchObject([{ previousEnd: 'abrupt', wasQuiet: false }]);
 });
 
 test('a shutdown that hung is no quiet end', () => {

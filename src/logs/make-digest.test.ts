@@ -268,7 +268,10 @@ describe('boots', () => {
   ];
 
   test('a clean reboot is no news', () => {
-    expect(digest(...shutdown(2_000), ...boot(1_900))).toMatchObject({ unusual: [], boots: [{ after: 'clean', lastLines: [] }] });
+    expect(digest(...shutdown(2_000), ...boot(1_900))).toMatchObject({
+      unusual: [],
+      boots: [{ previousEnd: 'clean', lastLines: [] }],
+    });
   });
 
   test("what a healthy boot's daemons complain of is no news", () => {
@@ -331,18 +334,18 @@ describe('boots', () => {
       [2_000, 'watchdog-mux[8]: client watchdog expired'],
       ...boot(1_900),
     );
-    expect(boots).toMatchObject([{ after: 'abrupt' }]);
+    expect(boots).toMatchObject([{ previousEnd: 'abrupt' }]);
     expect(boots[0]?.lastLines.at(-1)?.example).toBe('client watchdog expired');
   });
 
   test('without its end, or without any line before the boot, the shutdown is unknown', () => {
-    expect(digest(...shutdown(2_000).slice(0, 2), ...boot(1_900)).boots).toMatchObject([{ after: 'unknown' }]);
-    expect(digestOfRows(boot(1_900)).boots).toMatchObject([{ after: 'unknown', lastSeen: undefined }]);
+    expect(digest(...shutdown(2_000).slice(0, 2), ...boot(1_900)).boots).toMatchObject([{ previousEnd: 'unknown' }]);
+    expect(digestOfRows(boot(1_900)).boots).toMatchObject([{ previousEnd: 'unknown', lastSeen: undefined }]);
   });
 
   test('a journal that was left open shows an abrupt end, even if a shutdown had begun', () => {
     const leftOpen = 'systemd-journald[2]: File /var/log/journal/a/system.journal corrupted or uncleanly shut down, renaming';
-    expect(digest(...shutdown(2_000).slice(0, 2), ...boot(1_900, leftOpen)).boots).toMatchObject([{ after: 'abrupt' }]);
+    expect(digest(...shutdown(2_000).slice(0, 2), ...boot(1_900, leftOpen)).boots).toMatchObject([{ previousEnd: 'abrupt' }]);
   });
 
   test('a fault is news in a boot and in a shutdown, as is a service that had to be killed', () => {

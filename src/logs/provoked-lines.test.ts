@@ -60,7 +60,7 @@ test('an end that only requests preceded was quiet', () => {
     [2_000, `pvedaemon[7]: ${BAD_VALUE}`],
     [1_000, 'kernel: Linux version 6.14.0'],
   );
-  expect(boots).toMatchObject([{ after: 'abrupt', wasQuiet: true, lastLines: [{ level: 'info' }] }]);
+  expect(boots).toMatchObject([{ previousEnd: 'abrupt', wasQuiet: true, lastLines: [{ level: 'info' }] }]);
 });
 
 test('a fault that a restarted daemon repeats stands once', () => {

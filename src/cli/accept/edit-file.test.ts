@@ -60,15 +60,15 @@ test.each([
 ])('an entry with %s is skipped and named, and stays in the file', async (_, bad, on) => {
   writeFileSync(path, `{ "accepted": [${line('a')}, ${bad}, ${line('b')}, ${line('c')}] }`);
   await editEntries(path, { add: [entry('d')], removes: (one) => one.on === 'b' });
-  const { entries, skipped, fault } = await followAccepted(path, (read) => read)();
-  expect([entries.map((one) => one.on), fault]).toEqual([['a', 'c', 'd'], undefined]);
+  const { acceptances, skipped, fault } = await followAccepted(path, (read) => read)();
+  expect([acceptances.map((one) => one.on), fault]).toEqual([['a', 'c', 'd'], undefined]);
   expect(skipped?.map((one) => [one.position, one.on])).toEqual([[2, on]]);
   expect(readFileSync(path, 'utf8')).toContain(bad);
 });
 
 test.each(['// mine', '/* mine */\n'])('a file that holds only %j has no entries, and keeps it', async (text) => {
   writeFileSync(path, text);
-  expect(await followAccepted(path, (read) => read)()).toEqual({ entries: [], skipped: [] });
+  expect(await followAccepted(path, (read) => read)()).toEqual({ acceptances: [], skipped: [] });
   await add('a');
   expect([await names(), readFileSync(path, 'utf8').startsWith(text)]).toEqual([['a'], true]);
 });
@@ -99,13 +99,13 @@ test('commands that run at once lose no entry', async () => {
 
 test('a running server picks up new entries, and keeps the last good ones while the file is broken', async () => {
   const current = followAccepted(path, (read) => read);
-  expect(await current()).toEqual({ entries: [] });
+  expect(await current()).toEqual({ acceptances: [] });
   await add('a');
-  expect(await current()).toEqual({ entries: [entry('a')], skipped: [] });
+  expect(await current()).toEqual({ acceptances: [entry('a')], skipped: [] });
   writeFileSync(path, '{');
-  expect(await current()).toEqual({ entries: [entry('a')], fault: expect.any(String) });
+  expect(await current()).toEqual({ acceptances: [entry('a')], fault: expect.any(String) });
   writeFileSync(path, '{ "accepted": [{ "id": "PVE-B13", "on": 100, "reason": "r" }] }');
-  expect(await current()).toEqual({ entries: [entry('100')], skipped: [] });
+  expect(await current()).toEqual({ acceptances: [entry('100')], skipped: [] });
   rmSync(path);
-  expect(await current()).toEqual({ entries: [] });
+  expect(await current()).toEqual({ acceptances: [] });
 });

@@ -26,13 +26,13 @@ export function groupFinding({ group, name }: GroupVerdict, evidence: string): S
 
 /** What is left to restore from. */
 export function fallbackText(
-  { snapshots, damaged, doubtful: possiblyDamaged, copies }: GroupVerdict,
+  { snapshots, damaged, doubtfulSnapshots, copies }: GroupVerdict,
   context: ServerCheckContext,
 ): string {
   const fallback = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
   if (fallback === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
   const age = ageText(fallback.time, context);
-  if (possiblyDamaged.has(fallback))
+  if (doubtfulSnapshots.has(fallback))
     return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
   return `the last usable backup is ${age} old`;
 }

@@ -89,7 +89,7 @@ export const backupChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     judge: ({ groups, survey }, context) =>
       groups.flatMap((verdict) => {
-        const { group, state, interval, hasOtherOwner, usable: newestUsable } = verdict;
+        const { group, state, interval, hasOtherOwner, newestUsable } = verdict;
         if (state !== 'stale' || isCopy(verdict) || context.retired(group) !== undefined) return [];
         const clauses = [
           `the newest backup is ${ageText(newestUsable?.time ?? group.lastFinished ?? context.now, context)} old`,
@@ -189,7 +189,7 @@ interface BackupFailure {
 }
 
 function backupFailureOf(verdict: GroupVerdict, context: ServerCheckContext): BackupFailure | undefined {
-  const { state, failedTask, longTask, writing, usable: newestUsable, snapshots } = verdict;
+  const { state, failedTask, longTask, writing, newestUsable, snapshots } = verdict;
   if (longTask !== undefined) {
     // A first backup sends all data, which can take days.
     const isFirst = newestUsable === undefined && context.now - longTask.start < LONGEST_HEALTHY_TASK_SECONDS;
@@ -294,7 +294,7 @@ function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
       ),
       fault: 'inherited-failure',
       faultTitle: 'an inherited result',
-      severity: copy === verdict.usable ? 'warning' : 'info',
+      severity: copy === verdict.newestUsable ? 'warning' : 'info',
       remark: 'verify this copy without skipping verified snapshots, and keep it until then',
     },
   ];

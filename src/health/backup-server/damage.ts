@@ -75,9 +75,9 @@ export const damageChecks: readonly ServerCheck[] = [
  * names the newest snapshot that needs them.
  */
 function damageFindings(verdict: GroupVerdict, context: ServerCheckContext): readonly ServerFinding[] {
-  const { damaged, usable: newestUsable, doubtful: possiblyDamaged, newestWritten } = verdict;
+  const { damaged, newestUsable, doubtfulSnapshots, newestWritten } = verdict;
   if (damaged.length === 0) return [];
-  const isNewestSound = newestUsable !== undefined && newestUsable === newestWritten && !possiblyDamaged.has(newestUsable);
+  const isNewestSound = newestUsable !== undefined && newestUsable === newestWritten && !doubtfulSnapshots.has(newestUsable);
   const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, context)}`;
   const severity = damageSeverity(verdict, context);
   const firstLackingChunk = damaged.find(lacksChunk);
@@ -126,15 +126,15 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
 }
 
 /** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
-function isNewestLost({ damaged, doubtful: possiblyDamaged, newestWritten }: GroupVerdict): boolean {
+function isNewestLost({ damaged, doubtfulSnapshots, newestWritten }: GroupVerdict): boolean {
   // If the chunk was missing from a snapshot that has since been removed, it is only a guess that this one needs it.
   const certainlyDamaged = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
   if (newestWritten === undefined) return false;
-  return certainlyDamaged.includes(newestWritten) || (possiblyDamaged.has(newestWritten) && certainlyDamaged.some(lacksChunk));
+  return certainlyDamaged.includes(newestWritten) || (doubtfulSnapshots.has(newestWritten) && certainlyDamaged.some(lacksChunk));
 }
 
 function damageSeverity(verdict: GroupVerdict, context: ServerCheckContext): Severity {
-  const { group, damaged, usable: newestUsable, verified } = verdict;
+  const { group, damaged, newestUsable, verified } = verdict;
   if (isNewestLost(verdict)) return context.retired(group) === 'gone' ? 'warning' : 'critical';
   const isRecent = damaged.some((snapshot) => context.now - damageFoundAt(snapshot, context.now) < RECENT_DAMAGE_S);
   const hasPassedSince = newestUsable !== undefined && verified.get(newestUsable) === 'ok';

@@ -77,7 +77,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     isFreeOfLogText: true,
     judge: ({ datastores, survey }, context) =>
       datastores.flatMap((store): ServerFinding[] => {
-        const job = store.collection?.job;
+        const job = store.garbageCollection?.job;
         if (job === undefined || isScheduled(job) || !isReadable(store)) return [];
         const lastRun = job.figures?.time;
         // Some administrators start it by hand or by script, for example before switching the server off.
@@ -122,7 +122,7 @@ function accessFindings(store: DatastoreReport, report: ServerReport): readonly 
 }
 
 /** Reports a datastore that has lost backups since its last garbage collection counted them. */
-function lossFinding({ datastore, space, isS3, collection: garbageCollection }: DatastoreReport, loss: Loss): ServerFinding {
+function lossFinding({ datastore, space, isS3, garbageCollection }: DatastoreReport, loss: Loss): ServerFinding {
   const { onDisk: bytesAtLastCollection = 0 } = garbageCollection?.job.figures ?? {};
   // Removing backups frees no space until the next garbage collection, so a file system with far less data can't be theirs.
   const isOtherFileSystem = space !== undefined && !isS3 && space.used < bytesAtLastCollection / 2;
@@ -158,7 +158,7 @@ function fillFindings(
   { survey, datastores }: ServerReport,
   context: ServerCheckContext,
 ): readonly ServerFinding[] {
-  const { datastore, space, isS3, state, collection: garbageCollection } = store;
+  const { datastore, space, isS3, state, garbageCollection } = store;
   // The space of an S3 datastore is that of its cache, which is meant to be full.
   if (space === undefined || isS3) return [];
   const severity = fillSeverity(space, context);

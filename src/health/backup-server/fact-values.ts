@@ -21,7 +21,7 @@ export function hostValues({ survey: { server }, host }: ServerReport): readonly
 }
 
 export function datastoreValues({ survey, datastores }: ServerReport): readonly ObjectValues[] {
-  return datastores.map(({ datastore, state, namespaces, space, collection: garbageCollection }) => ({
+  return datastores.map(({ datastore, state, namespaces, space, garbageCollection }) => ({
     name: findingName(survey.server, datastore),
     state,
     health: namespaces !== undefined,
@@ -36,7 +36,7 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
  */
 export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
-  const storesWithoutGcStatus = report.datastores.filter(({ collection }) => collection === undefined);
+  const storesWithoutGcStatus = report.datastores.filter(({ garbageCollection }) => garbageCollection === undefined);
   return [
     ...storesWithoutGcStatus.map(({ datastore }) => ({
       name: findingName(server, jobName({ kind: 'gc', id: datastore })),

@@ -40,12 +40,12 @@ export function onJob(job: Job, otherServer?: string): Pick<ServerFinding, 'on' 
 }
 
 /** Whether a job's last run failed because its datastore was full. */
-export function lackedSpace({ job, reasons: errorLines }: JobVerdict): boolean {
+export function lackedSpace({ job, errorLines }: JobVerdict): boolean {
   return causedBySpace(job.datastore, [job.last?.status, ...errorLines]).length > 0;
 }
 
 export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict[] {
-  return [...jobs, ...datastores.flatMap(({ collection }) => collection ?? [])];
+  return [...jobs, ...datastores.flatMap(({ garbageCollection }) => garbageCollection ?? [])];
 }
 
 /** The call that shows a task's log, if the token can read it. */
@@ -130,7 +130,7 @@ export const jobChecks: readonly ServerCheck[] = [
 ];
 
 function failureFindings(verdict: JobVerdict, report: ServerReport, context: ServerCheckContext): readonly ServerFinding[] {
-  const { job, state, reasons: errorLines } = verdict;
+  const { job, state, errorLines } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
   // A job that pushes to a remote writes there, so this datastore can't be what ran full.
@@ -166,7 +166,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, context: Ser
  * Returns the group whose snapshot a job's log complains of, with the check that reports it as unfinished (B01) or damaged
  * (V01).
  */
-function groupCauseOf({ job, reasons: errorLines }: JobVerdict, { groups }: ServerReport) {
+function groupCauseOf({ job, errorLines }: JobVerdict, { groups }: ServerReport) {
   if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
   const mentionedGroups = groups.filter(
     ({ group }) => covers(job, group) && errorLines.some((reason) => reason.includes(`${groupName(group)}/`)),

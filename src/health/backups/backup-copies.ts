@@ -1,8 +1,4 @@
-/**
- * The checks here judge a guest's *coverage*: its backups (`copies`), the usable ones among them (`good`), and where its
- * jobs write (`targets`). Its `safety` tells whether there is a second copy, and has a *mirror* for each sync job that
- * should keep one.
- */
+/** Checks that a guest's backups are undamaged, and have a second copy. */
 
 import { formatDuration } from '../../answer/units.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
@@ -128,10 +124,10 @@ export const backupCopyChecks: readonly Check[] = [
 ];
 
 /** A backup that failed verification is critical if it is the newest on its storage, and no sound one is as recent. */
-export function gradeDamage({ storage, time = 0 }: BackupCopy, { good }: GuestCoverage): 'critical' | 'warning' {
-  const hasLaterOnSameStorage = good.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
+export function gradeDamage({ storage, time = 0 }: BackupCopy, { usableCopies }: GuestCoverage): 'critical' | 'warning' {
+  const hasLaterOnSameStorage = usableCopies.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
   if (hasLaterOnSameStorage) return 'warning';
-  return good.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
+  return usableCopies.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
 }
 
 /** Returns why it needs no action that a sync job leaves a guest out, or undefined if it may be an oversight. */

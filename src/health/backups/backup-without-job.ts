@@ -117,7 +117,7 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
   const { guest, config, backups, servesTargets } = unselected;
   const isOff = usageOf(guest, config) === 'off';
   // A near miss is a job that would select the guest but for one setting, such as an exclusion.
-  const nearMiss = findNearMiss(jobs, guest, backups?.good[0]);
+  const nearMiss = findNearMiss(jobs, guest, backups?.usableCopies[0]);
   // An exclusion counts as deliberate only if the guest never had a backup. Otherwise it may have been meant for one night,
   // or for an earlier guest.
   const isExcludedOnPurpose = nearMiss?.why === 'excluded' && !wasEverBackedUp(backups);
@@ -230,7 +230,7 @@ function describeLack(backups: GuestCoverage | undefined): string {
 function lastBackupText(backups: GuestCoverage, now: number): string {
   const {
     dump: backupOutsideStorages,
-    good: usableBackups,
+    usableCopies,
     age,
     allowed: allowedAge,
     isRecent,
@@ -243,7 +243,7 @@ function lastBackupText(backups: GuestCoverage, now: number): string {
     return `saved outside the storages ${formatDuration(now - backupOutsideStorages.time)} ago`;
   const overdue =
     isRecent || allowedAge === undefined ? '' : `, should be under ${formatDuration(allowedAge)} by its earlier schedule`;
-  if (usableBackups.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
+  if (usableCopies.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
   if (isKnownOnlyFromLogs && runs.some(({ ok }) => ok))
     return 'none of its logged backups is known to be left on an available storage';
   if (isKnownOnlyFromLogs) return "its backups can't be listed, and the logs read show none";

@@ -1,8 +1,3 @@
-/**
- * Most checks here judge a guest's *coverage*: its backups, the usable ones among them (`good`), the `age` of the newest
- * and the age that is `allowed`, and its `targets`, each of which is a job with the storage that it writes to.
- */
-
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, onGuest, onStorage, sameFault } from '../../findings/finding.ts';
 import { type Flaw, findBackupFlaws, whyUnusable } from '../../models/backups/backup-flaws.ts';
@@ -124,8 +119,8 @@ export const backupChecks: readonly Check[] = [
       const coverage = coverageByVmid(facts, context);
       return guests.flatMap((guest): Finding[] => {
         const { vmid, lock } = guest;
-        const { own: guestCopies } = copiesOf(guest);
-        return findBackupFlaws(guestCopies, lock, context.now).map((flaw): Finding => {
+        const { ownCopies } = copiesOf(guest);
+        return findBackupFlaws(ownCopies, lock, context.now).map((flaw): Finding => {
           const { kind, copy, text } = flaw;
           const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
           const finding: Finding = {
@@ -136,7 +131,7 @@ export const backupChecks: readonly Check[] = [
             // PBS-J01 also reports a newest backup that failed verification.
             causedBy: sameFault({ check: 'PBS-J01', vmid }),
           };
-          if (!stillMatters(flaw, guestCopies, context.now)) return { ...finding, severity: 'info' };
+          if (!stillMatters(flaw, ownCopies, context.now)) return { ...finding, severity: 'info' };
           const guestCoverage = coverage.get(vmid);
           const severity = kind === 'verification' && guestCoverage !== undefined ? gradeDamage(copy, guestCoverage) : 'warning';
           return { ...finding, severity, change: manualBackupAdvice(guestCoverage, copy.storage) };
@@ -203,8 +198,8 @@ function lateJobFindings(coverage: readonly GuestCoverage[]): readonly Finding[]
   return [...byJobAndStorage.values()].flatMap((missed) => {
     const [{ job }] = missed;
     const { name } = onJob(job);
-    const isSavedByJob = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
-      targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
+    const isSavedByJob = ({ targets = [], usableCopies, lateJobs }: GuestCoverage): boolean =>
+      targets.some((target) => target.job === job && usableCopies.some(({ storage }) => storage === target.storage)) &&
       lateJobs.every((other) => other.job !== job);
     const hasStoppedAltogether = !coverage.some(isSavedByJob);
     if (hasStoppedAltogether) return [lateJobFinding(missed, name)];

@@ -31,7 +31,7 @@ import {
   toFactGaps,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
+import { LIST_FACT_OPTIONS, OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { BACKUP_LIST_CACHE_S } from './fresh-lists.ts';
 import { guestsInScope, MAX_GUESTS_ASKED, readFoundBackups } from './read-found-backups.ts';
@@ -72,13 +72,13 @@ export const backupFacts = {
   /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while all the jobs' storages are available. */
   workingJobs: sysAuditFact('last runs of backup jobs', { requestsPerCluster: 0 }, readWorkingJobs, {
     dependsOn: [jobs],
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   /** The paths that each node's vzdump.conf excludes. It costs nothing while no container has a mount point in its backups. */
   nodePatterns: sysAuditFact('paths that vzdump.conf excludes', { requestsPerCluster: 0 }, readExcludedPaths, {
     dependsOn: [jobs, details],
     cacheSeconds: RECENT_S,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   backups,
   /** Only set if the token can see the size and verification state of at least some backups. */
@@ -105,7 +105,7 @@ export const backupFacts = {
   allBackups: {
     what: 'backups of deleted guests',
     dependsOn: [backups],
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       // A storage that can be asked only guest by guest doesn't show the backups of deleted guests.

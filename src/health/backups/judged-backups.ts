@@ -61,8 +61,9 @@ export function haveRecentBackups(
   coverage: ReadonlyMap<number, GuestCoverage>,
   besides?: { readonly storage: string; readonly now: number },
 ): boolean {
-  const hasCopyElsewhere = ({ good, allowed = 0 }: GuestCoverage): boolean =>
-    besides === undefined || good.some(({ storage, time = 0 }) => storage !== besides.storage && besides.now - time <= allowed);
+  const hasCopyElsewhere = ({ usableCopies, allowed = 0 }: GuestCoverage): boolean =>
+    besides === undefined ||
+    usableCopies.some(({ storage, time = 0 }) => storage !== besides.storage && besides.now - time <= allowed);
   const guests = vmids.map((vmid) => coverage.get(vmid)).filter((guestCoverage) => guestCoverage?.state !== 'template');
   return (
     guests.length > 0 && guests.every((guestCoverage) => guestCoverage?.isRecent === true && hasCopyElsewhere(guestCoverage))

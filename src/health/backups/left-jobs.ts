@@ -37,10 +37,10 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
  * disappears once the last backup is too old, which a report mustn't take for a repair.
  */
 export function unresolvedLeftJobs(
-  { guest: { vmid }, good: usableBackups, targets: currentTargets = [] }: GuestCoverage,
+  { guest: { vmid }, usableCopies, targets: currentTargets = [] }: GuestCoverage,
   jobs: readonly BackupJob[],
 ): FindingTarget[] {
-  const holdsBackup = (job: BackupJob): boolean => usableBackups.some(({ storage }) => storage === job.storage);
+  const holdsBackup = (job: BackupJob): boolean => usableCopies.some(({ storage }) => storage === job.storage);
   const getsNewBackups = (job: BackupJob): boolean => currentTargets.some(({ storage }) => storage === job.storage);
   const excludesGuest = ({ selection }: BackupJob): boolean => selection.kind === 'all' && selection.exclude.includes(vmid);
   return jobs

@@ -137,7 +137,7 @@ function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]
     copies.filter(({ unfinished }) => !unfinished),
     NO_CREATION_TIMES,
   );
-  const vmids = guests.filter((guest) => copiesOf(guest).own[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
+  const vmids = guests.filter((guest) => copiesOf(guest).ownCopies[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
   return unreadGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
 }
 
@@ -152,7 +152,7 @@ function guestsWorthAsking(
   return guests
     .flatMap((guest) => {
       const guestJobs = allJobs.filter((job) => job.enabled && jobSelects(job, guest) === true);
-      const newest = copiesOf(guest).own.find(({ unfinished }) => !unfinished)?.time ?? 0;
+      const newest = copiesOf(guest).ownCopies.find(({ unfinished }) => !unfinished)?.time ?? 0;
       const isTarget = clusterBackups.byGuest.some(({ storage }) =>
         guestJobs.some((job) => targetStorageOn(job, guest.node) === storage),
       );

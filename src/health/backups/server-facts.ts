@@ -37,7 +37,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
+import { LIST_FACT_OPTIONS, OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const TIME_SHARE = { overview: 1 / 2, healthCheck: 3 / 4 };
@@ -166,12 +166,12 @@ export function serverFactGaps(gaps: Gaps): readonly FactGap[] {
     ...problems.map(({ where, kind, message, needs }) => ({
       why: `backup server ${where.server}${where.datastore === undefined ? '' : `, datastore ${where.datastore}`}: ${asClause(message)}`,
       kind,
-      needsOnServer: needs,
+      missingServerPrivilege: needs,
       places: [where],
     })),
     ...hidden.map(({ what, ...needs }) => ({
       why: `reading ${what} needs ${requirementText(needs)} there`,
-      needsOnServer: needs,
+      missingServerPrivilege: needs,
     })),
     ...why.map((clause) => ({ why: clause, places: whyAt, isByDesign: isLimit(gaps, clause) || undefined })),
   ];
@@ -189,7 +189,7 @@ function factWithoutGaps<T>(pick: (reading: ServerReading) => T | undefined, use
 
 export const backupServerFacts = {
   unreadServers: factWithoutGaps(({ unread }) => unread, LIST_FACT_OPTIONS),
-  nextGroupPage: factWithoutGaps(({ stoppedAt }) => stoppedAt, AUXILIARY_FACT_OPTIONS),
+  nextGroupPage: factWithoutGaps(({ stoppedAt }) => stoppedAt, OPTIONAL_FACT_OPTIONS),
   serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreValues, 'object'),
   serverJobs: partFact("backup servers' jobs", 'jobs', jobValues),
   serverSnapshots: partFact("backup servers' snapshots", 'backups', groupValues),

@@ -172,6 +172,6 @@ async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boole
   });
 }
 
-function ifOnCeph({ list: dependencies }: SubjectOutline): When {
+function ifOnCeph({ dependencies }: SubjectOutline): When {
   return onlyIf(dependencies.some(({ kind }) => kind === 'Ceph'));
 }

@@ -227,7 +227,7 @@ function modelOf({ model }: Disk): string {
 function poolFaults({ node, disk }: JudgedDisk, pools: FactData['zfsPools'] | undefined): readonly string[] {
   return (pools?.get(node) ?? []).flatMap((pool) =>
     judgePool(pool)
-      .faults.filter(({ name }) => diskNamed(name, [disk]) !== undefined)
+      .faultyDevices.filter(({ name }) => diskNamed(name, [disk]) !== undefined)
       .map((fault) => `${faultText(fault)} in ZFS pool ${pool.name}`),
   );
 }

@@ -144,7 +144,7 @@ async function readNodes<T>(context: ReadContext, nodes: readonly string[], read
 }
 
 function whenToReadDisks(subject: SubjectOutline): When {
-  const { isNode, guest, list: dependencies } = subject;
+  const { isNode, guest, dependencies } = subject;
   // Read the disks only for a node, or a guest on a pool: a finding about a disk names those, but no storage.
   const isOnPool = guest !== undefined && dependencies.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
   return onlyIf(isNode || isOnPool, ofStorage(subject));

@@ -18,7 +18,7 @@ export interface ZfsVerdict {
   /** What ZFS says about data that it couldn't read, e.g. `2 data errors`. In a pool that has stopped, that proves nothing. */
   readonly dataErrors: string | undefined;
   /** Devices that aren't online or have errors, and spares that are in use or unusable. */
-  readonly faults: readonly ZfsDevice[];
+  readonly faultyDevices: readonly ZfsDevice[];
   /** Single disks in a pool whose other parts are redundant. If one of them fails, the whole pool is lost. */
   readonly unprotected: readonly ZfsDevice[];
 }
@@ -29,7 +29,7 @@ export function judgePool({ health, detail }: ZfsPool): ZfsVerdict {
     badState: health === 'ONLINE' ? undefined : health,
     resilvering: /^resilver (?:\(\S+\) )?in progress/.test(detail?.scan ?? ''),
     dataErrors: hasStopped(health) ? undefined : /^(?:\d+ data errors?|Permanent errors)/.exec(detail?.errors ?? '')?.[0],
-    faults: tree.flatMap((top) => top.children.flatMap(faultyDevices)),
+    faultyDevices: tree.flatMap((top) => top.children.flatMap(faultyDevices)),
     unprotected: unprotectedDevices(tree),
   };
 }

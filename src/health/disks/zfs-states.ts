@@ -52,7 +52,7 @@ const BY_DISK_STATE: readonly { readonly state: string; readonly why?: string; r
 export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   const stopped = stoppedPoolAdvice(pool.health);
   if (stopped !== undefined) return { ...stopped, change: pool.health === 'FAULTED' ? undefined : RESUME };
-  const { resilvering, faults: faultyDevices } = judgePool(pool);
+  const { resilvering, faultyDevices } = judgePool(pool);
   if (resilvering) return { why: REDUNDANCY_REDUCED, remark: withBootStep(RESILVERING, pool.name) };
   // A faulty device is a disk, or a group such as a mirror. A spare that is in use is listed among them too.
   const faultyDisks = faultyDevices.filter(({ children }) => children.length === 0);
@@ -107,17 +107,17 @@ export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
 
 /** Whether a data disk is out of the pool. It may hold the good copy of what can't be read. */
 function lacksDisk(pool: ZfsPool): boolean {
-  return judgePool(pool).faults.some(
+  return judgePool(pool).faultyDevices.some(
     (device) => !isExpendable(pool, device) && device.state !== 'ONLINE' && device.state !== 'DEGRADED',
   );
 }
 
 /** What to do first about a pool's faults. Empty if it has none. */
 export function poolAdvice(pool: ZfsPool): StateAdvice {
-  const { badState, dataErrors, faults } = judgePool(pool);
+  const { badState, dataErrors, faultyDevices } = judgePool(pool);
   if (dataErrors !== undefined && !lacksDisk(pool)) return dataErrorAdvice(pool);
   if (badState !== undefined) return unhealthyPoolAdvice(pool);
-  return faults[0] === undefined ? {} : deviceAdvice(pool, faults[0]);
+  return faultyDevices[0] === undefined ? {} : deviceAdvice(pool, faultyDevices[0]);
 }
 
 const ENLARGE = `${FREE_ZFS_SPACE}; or add a whole mirror or RAIDZ group, as a single added disk has no redundancy; or swap in larger disks, one at a time`;

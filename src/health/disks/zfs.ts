@@ -38,7 +38,7 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     requiredValues: [],
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, badState, resilvering, faults: faultyDevices, disks }) => {
+      eachPool(facts, ({ node, pool, badState, resilvering, faultyDevices, disks }) => {
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const advice: StateAdvice = {
@@ -106,7 +106,7 @@ export const zfsChecks: readonly Check[] = [
     requiredValues: ['errors'],
     unknown: (facts) => poolsWhere(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, dataErrors, faults: faultyDevices, disks }) => {
+      eachPool(facts, ({ node, pool, dataErrors, faultyDevices, disks }) => {
         if (dataErrors === undefined) return [];
         // Clear the devices' causes: a new disk doesn't bring the data back, so no finding about a disk explains these.
         const deviceFindings = faultyDevices.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
@@ -132,7 +132,7 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     requiredValues: ['counts'],
     judge: (facts) =>
-      eachPool(facts, ({ node, pool, badState, dataErrors, faults: faultyDevices, disks }) => {
+      eachPool(facts, ({ node, pool, badState, dataErrors, faultyDevices, disks }) => {
         if (badState !== undefined || dataErrors !== undefined) return [];
         return faultyDevices.map((device) => ({ ...deviceFault(node, device, disks), ...deviceAdvice(pool, device) }));
       }),

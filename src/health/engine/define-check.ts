@@ -66,7 +66,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly needs: readonly N[];
   /** Additional data that the check examines. If any of it is missing, the check is reported as incomplete. */
   readonly also?: readonly A[];
-  /** Optional data that describes, names or grades a finding. */
+  /** Optional data: it describes, names, grades or excuses a finding, but the check runs without it. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
   /** Returns the findings, or an empty list if all is well. */

@@ -18,16 +18,16 @@ describe('toFactGaps', () => {
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
     expect(factGaps.map((factGap) => ({ ...factGap, why: String(factGap.why) }))).toEqual([
-      { why: 'needs Sys.Audit on /nodes/n1', needs: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
+      { why: 'needs Sys.Audit on /nodes/n1', missingPrivilege: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], kind: 'timeout' },
       {
         why: 's: Not active',
-        problem: expect.objectContaining({ message: 'Not active.' }),
+        storageProblem: expect.objectContaining({ message: 'Not active.' }),
         nodes: ['n2'],
         places: [{ node: 'n2', storage: 's' }],
         kind: 'unreachable',
       },
-      { why: 'reading guests needs VM.Audit on /vms', needs: { privilege: 'VM.Audit', path: '/vms' } },
+      { why: 'reading guests needs VM.Audit on /vms', missingPrivilege: { privilege: 'VM.Audit', path: '/vms' } },
     ]);
   });
 

@@ -163,8 +163,8 @@ export function clusterFact<T>(
 }
 
 /** Builds the gap for data that the token lacks a privilege for. */
-export function denied(needs: Requirement, nodes?: readonly string[]): FactGap {
-  return { why: `needs ${requirementText(needs)}`, needs, nodes };
+export function denied(missingPrivilege: Requirement, nodes?: readonly string[]): FactGap {
+  return { why: `needs ${requirementText(missingPrivilege)}`, missingPrivilege, nodes };
 }
 
 /** Like {@link clusterFact}, for data that needs Sys.Audit on /. Without that privilege, it reports a gap and sends nothing. */
@@ -299,7 +299,10 @@ export function unknownIfEmpty<T>({ data, factGaps }: Fact<T>): Fact<T> {
 export function toFactGaps(gaps: Gaps): readonly FactGap[] {
   const factGaps: FactGap[] = [
     ...gaps.problems.map(toFactGap),
-    ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
+    ...gaps.hidden.map(({ what, ...missingPrivilege }) => ({
+      why: `reading ${what} needs ${requirementText(missingPrivilege)}`,
+      missingPrivilege,
+    })),
   ];
   if (gaps.coverage === 'complete') return factGaps;
   const isFullyExplained = factGaps.length > 0 && gaps.why === undefined;
@@ -326,8 +329,8 @@ function toFactGap(problem: ReadProblem): FactGap {
     places: [problem.where],
     kind: problem.kind,
     about: problem.about,
-    broken: problem.broken,
+    outage: problem.outage,
   };
   // A storage's gap keeps the problem, so that the answer blames the storage and not its node.
-  return storage === undefined ? factGap : { ...factGap, why: phrase`${storage}: ${words}`, problem };
+  return storage === undefined ? factGap : { ...factGap, why: phrase`${storage}: ${words}`, storageProblem: problem };
 }

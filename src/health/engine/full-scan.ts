@@ -47,9 +47,9 @@ export async function readEveryFirewall(
   if (shortfall !== undefined) return missingFact(shortfall);
   const { problems } = (await context.once(scanGuests)).resultOf(rules);
   // Copy only the reason and the privilege. The error itself is reported with the guests' firewall rules.
-  const unread = problemFactGaps(problems).map(({ why, needs }) => ({
+  const unread = problemFactGaps(problems).map(({ why, missingPrivilege }) => ({
     why: `needs every guest's firewall rules; ${why}`,
-    needs,
+    missingPrivilege,
   }));
   const factGaps = [...toFactGaps(base.guests), ...unread];
   if (factGaps.length > 0) return missingFact(...factGaps);

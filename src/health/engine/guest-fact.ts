@@ -92,12 +92,12 @@ export function problemFactGaps(problems: readonly ReadProblem[]): readonly Fact
     const noun = vmids.length === 1 ? 'guest' : 'guests';
     const guestPrefix = vmids.length === 0 ? '' : `${noun} ${shortList(vmids, 3)}: `;
     const [problem] = group.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
-    const { needs, kind, message, broken, about } = problem;
-    if (needs !== undefined) return { why: `${guestPrefix}needs ${requirementText(needs)}`, needs };
+    const { needs, kind, message, outage, about } = problem;
+    if (needs !== undefined) return { why: `${guestPrefix}needs ${requirementText(needs)}`, missingPrivilege: needs };
     const nodes = unique(group.flatMap(({ where }) => where.node ?? []));
     // For an unreachable node, name no guests. They differ from fact to fact, so each fact would get a line of its own.
-    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken, about };
+    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, outage, about };
     const why = `${guestPrefix}${asClause(message)}`;
-    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, vmids, kind, broken, about };
+    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, vmids, kind, outage, about };
   });
 }

@@ -45,13 +45,13 @@ export const COMPLETE: PassEvidence<unknown> = { objects: () => [] };
 export const NODE_SETTINGS: PassEvidence<ReadonlyMap<string, unknown>> = perNode(() => NOTHING_MISSING);
 /** Like `COMPLETE`, but the guest must have been read. */
 export const GUEST_SETTINGS: PassEvidence<ReadonlyMap<number, unknown>> = perGuest(() => NOTHING_MISSING);
-/** Lets nothing pass. Only for auxiliary facts, which no check lists in `needs`. */
+/** Lets nothing pass. Only for optional facts, which no check lists in `needs`. */
 export const NO_PASS_EVIDENCE: PassEvidence<unknown> = forAllObjects(() => STATE_MISSING);
 
 /** Options for defining a fact that holds settings or a list, and is always read. */
 export const LIST_FACT_OPTIONS = { when: 'at once', passEvidence: COMPLETE } as const;
-/** Options for defining an auxiliary fact that is always read. */
-export const AUXILIARY_FACT_OPTIONS = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
+/** Options for defining an optional fact that is always read. */
+export const OPTIONAL_FACT_OPTIONS = { when: 'at once', passEvidence: NO_PASS_EVIDENCE } as const;
 
 /** For a fact with one set of values, on which all objects depend. */
 export function forAllObjects<T>(valuesOf: (data: T) => Values): PassEvidence<T> {

@@ -50,5 +50,5 @@ test.each(['fillings', 'silentStorages'] as const)('%s is incomplete if storages
   const storages: Gaps = { problems: [], coverage: 'partial', hidden: [{ ...needs, what: 'storages' }] };
   const call = stubCall((path) => (path === '/access/permissions' ? {} : []));
   const { facts } = await readHealthFacts(call, new Set([name]), { ...scope, base: { ...scope.base, storages } });
-  expect(facts[name].factGaps).toMatchObject([{ needs }]);
+  expect(facts[name].factGaps).toMatchObject([{ missingPrivilege: needs }]);
 });

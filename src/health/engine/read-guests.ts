@@ -209,8 +209,9 @@ async function splitByPrivilege({ call, wanted }: ReadContext) {
     const chain = withSources(wantedFact).filter(isGuestFact);
     for (const fact of chain) {
       const access = await fact.checkPrivilege?.(call);
-      const needs = access?.held === false ? { privilege: access.privilege, path: '/vms' } : undefined;
-      if (needs !== undefined) denied.set(fact, { why: `checking ${fact.what} needs ${requirementText(needs)}`, needs });
+      const missingPrivilege = access?.held === false ? { privilege: access.privilege, path: '/vms' } : undefined;
+      if (missingPrivilege !== undefined)
+        denied.set(fact, { why: `checking ${fact.what} needs ${requirementText(missingPrivilege)}`, missingPrivilege });
     }
     if (!chain.some((fact) => denied.has(fact))) for (const fact of chain) allowed.add(fact);
   }

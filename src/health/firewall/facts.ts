@@ -23,7 +23,7 @@ import { clusterFact, type Facts, nodeFact, type ReadContext, sysAuditFact } fro
 import { readEveryFirewall } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, COMPLETE, GUEST_SETTINGS, LIST_FACT_OPTIONS, NODE_SETTINGS } from '../engine/pass-evidence.ts';
+import { COMPLETE, GUEST_SETTINGS, LIST_FACT_OPTIONS, NODE_SETTINGS, OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */
@@ -74,7 +74,7 @@ export const firewallFacts = {
   firewallNames: sysAuditFact("the datacenter's IP sets", { requestsPerCluster: 2 + MAX_DATACENTER_SETS }, readNames, {
     dependsOn: [clusterFirewall],
     isFreeOfLogText: true,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   guestFirewalls,
   /**

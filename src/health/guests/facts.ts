@@ -24,7 +24,7 @@ import { readFullScan } from '../engine/full-scan.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { guestsWithKnownState } from '../engine/known-states.ts';
-import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
+import { COMPLETE, LIST_FACT_OPTIONS, OPTIONAL_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
 import { readEarlyDetails } from '../engine/read-guests.ts';
 import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
@@ -111,14 +111,14 @@ export const guestFacts = {
       disturbs: 'storages',
       cacheSeconds: RECENT_S,
       isFreeOfLogText: true,
-      ...AUXILIARY_FACT_OPTIONS,
+      ...OPTIONAL_FACT_OPTIONS,
     },
   ),
   /** For each stopped guest, the devices that it needs and another guest is using. */
   takenDevices: clusterFact('passed-through devices', { requestsPerCluster: 3 }, readTakenDevices, {
     dependsOn: [details],
     isFreeOfLogText: true,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   /** The stopped guests that start at boot and whose last order was to start. */
   lastStarts: clusterFact('tasks of stopped guests', { requestsPerCluster: 2 * MAX_STOPPED }, readStartsOfStopped, {
@@ -128,7 +128,7 @@ export const guestFacts = {
   /** The guests that went down with their node and have stayed off. It costs nothing unless a node has booted lately. */
   leftOff: clusterFact('tasks of stopped guests', { requestsPerCluster: 0 }, readLeftOffByBoot, {
     dependsOn: [details],
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {

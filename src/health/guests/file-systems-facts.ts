@@ -10,7 +10,7 @@ import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import { type Fact, type Facts, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/guest-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
+import { OPTIONAL_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
 import { agents, details, fullDetailsOf } from './facts.ts';
 
 const REQUESTS_PER_VM = 1;
@@ -38,7 +38,7 @@ export const fileSystemFacts = {
     dependsOn: [details],
     disturbs: 'guests',
     cacheSeconds: RECENT_S,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
     read: readLeftOutFileSystems,
   },
 } as const satisfies Facts;

@@ -9,7 +9,7 @@ import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
 import { type Guest, isStale } from '../../pve/inventory/read-inventory.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
 import { guestFact } from '../engine/guest-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
+import { OPTIONAL_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';
 import { nodeFacts, readAgedInventory } from '../nodes/facts.ts';
 import { LONG_SILENCE } from './signs-of-life.ts';
 
@@ -38,12 +38,12 @@ export const liveStatus = guestFact(
 export const liveStatusFacts = {
   liveStatus,
   /** This fact holds no data, only a gap that names the VMs which the API calls "running" without having heard it from QEMU. */
-  confirmedStates: { dependsOn: [liveStatus], ...AUXILIARY_FACT_OPTIONS, read: readUnconfirmed },
+  confirmedStates: { dependsOn: [liveStatus], ...OPTIONAL_FACT_OPTIONS, read: readUnconfirmed },
   /**
    * How far each node's clock is ahead of ours, in seconds. A VM's balloon driver reports regularly while the VM is alive,
    * and its node dates that (`vitals.reportedAt`). The clocks are read only if such a report seems old.
    */
-  reportClocks: { what: 'clocks', dependsOn: [liveStatus], ...AUXILIARY_FACT_OPTIONS, read: readClocksIfNeeded },
+  reportClocks: { what: 'clocks', dependsOn: [liveStatus], ...OPTIONAL_FACT_OPTIONS, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
 /**

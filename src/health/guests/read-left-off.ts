@@ -62,7 +62,7 @@ async function readLeftOffOnNode(
     ({ by: cause, task }) => cause?.kind === 'shutdown' && now - (nodeReturnTime(task, nodeTasks) ?? boot) < RECENT_BOOT_S,
   );
   // A crash leaves no task, so the candidates are the guests whose node has booted since their last start.
-  const withoutTask = stops.filter(({ beside: eventSinceStart }) => eventSinceStart === 'boot').map(({ guest }) => guest);
+  const withoutTask = stops.filter(({ circumstance }) => circumstance === 'boot').map(({ guest }) => guest);
   const stoppedByCrash = await readRunningAtCrash(call, withoutTask, boot);
   const leftOff = [...stoppedByShutdown.map(({ guest }) => guest), ...stoppedByCrash.data];
   return withGaps(

@@ -95,7 +95,7 @@ function whenToReadPlacement(subject: SubjectOutline): When {
 }
 
 /** Whether PVE-W20 (VLAN missing on another node) can concern a guest: it runs, uses a VLAN, and is on shared storage. */
-function mayLoseVlan({ guest, hasVlan, list: dependencies, inventory }: SubjectOutline): boolean {
+function mayLoseVlan({ guest, hasVlan, dependencies, inventory }: SubjectOutline): boolean {
   if (guest === undefined || !hasVlan || !isActive(guest)) return false;
   const storages = dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
   return inventory.storages.some(({ storage, shared }) => shared && storages.includes(storage));

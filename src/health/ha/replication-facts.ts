@@ -4,7 +4,7 @@ import { withGaps } from '../../api/reading.ts';
 import { readReplication, readReplicationJobs } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
-import { AUXILIARY_FACT_OPTIONS } from '../engine/pass-evidence.ts';
+import { OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 
 const REQUESTS_FOR_JOB_LIST = 1;
 
@@ -36,13 +36,13 @@ export const replicationFacts = {
       const canReplicate = inventory.nodes.length > 1 && inventory.storages.some(({ plugin }) => plugin === 'zfspool');
       return withGaps(canReplicate ? await readReplicationJobs(call, inventory) : []);
     },
-    { isFreeOfLogText: true, ...AUXILIARY_FACT_OPTIONS },
+    { isFreeOfLogText: true, ...OPTIONAL_FACT_OPTIONS },
   ),
   /** The logs of the jobs whose own error doesn't say why they fail. */
   replicationLogs: clusterFact(
     'replication logs',
     { requestsPerCluster: MAX_REPLICATION_LOGS },
     async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
-    { dependsOn: [replication], ...AUXILIARY_FACT_OPTIONS },
+    { dependsOn: [replication], ...OPTIONAL_FACT_OPTIONS },
   ),
 } as const satisfies Facts;

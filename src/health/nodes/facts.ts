@@ -35,7 +35,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { AUXILIARY_FACT_OPTIONS, NO_PASS_EVIDENCE, NODE_SETTINGS, perNode } from '../engine/pass-evidence.ts';
+import { NO_PASS_EVIDENCE, NODE_SETTINGS, OPTIONAL_FACT_OPTIONS, perNode } from '../engine/pass-evidence.ts';
 import { IF_CLOCK, IF_INFRASTRUCTURE, ifWithNode, ofNode } from '../engine/when.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
@@ -88,7 +88,7 @@ export const nodeFacts = {
     requestsPerNode: 1,
     dependsOn: [certificates],
     isFreeOfLogText: true,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
     read: readAcme,
   },
   clocks: nodeFact('clocks', readNodeClock, {

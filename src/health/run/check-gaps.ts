@@ -1,12 +1,6 @@
 /**
  * Collects the data that each check had to do without (its `CheckGap`s), and converts that into the gaps and rows of an
  * answer.
- *
- * A check's `needs` are the facts that it requires, but a gap's `needs` is a missing privilege. A gap's `kind` is the error
- * of a failed read, and `skipped` says why data wasn't requested:
- * - `absent`: its product isn't configured
- * - `not-applicable`: it doesn't apply to this call or cluster
- * - `unable`: it is out of reach on any ordinary day
  */
 
 import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
@@ -51,7 +45,7 @@ function listFactGaps(name: FactName, facts: HealthFacts, downStates: ReadonlyMa
 /** Replaces a gap on a node that is down with one such as `pve3 is offline`, because all its errors have that cause. */
 function blameDownNode(factGap: FactGap, downStates: ReadonlyMap<string, string>): FactGap {
   const [node = '', ...otherNodes] = factGap.nodes ?? [];
-  if (otherNodes.length > 0 || factGap.needs !== undefined) return factGap;
+  if (otherNodes.length > 0 || factGap.missingPrivilege !== undefined) return factGap;
   const state = downStates.get(node);
   return state === undefined ? factGap : { why: `${node} is ${state}`, nodes: [node], isDown: true };
 }
@@ -75,7 +69,7 @@ export function unknownRuleGaps(
   });
 }
 
-/** Returns the failed reads of the checks' optional data (`uses`), which can still decide a finding's name or severity. */
+/** Returns the failed reads of the checks' optional data. */
 export function failedOptionalGaps(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
   const failed = optionalGapsOf(checks, facts).filter((factGap) => hasFailed(factGap) || factGap.isDown === true);
   return [...failed, ...failoverGaps(checks, facts)];
@@ -83,8 +77,13 @@ export function failedOptionalGaps(checks: readonly Check[], facts: HealthFacts)
 
 /** Returns the checks' optional data that the token isn't allowed to read. */
 export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
-  const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
-  const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
+  const refused = optionalGapsOf(checks, facts).filter(
+    ({ missingPrivilege, kind }) => missingPrivilege !== undefined || kind === 'forbidden',
+  );
+  const byData = groupBy(
+    refused,
+    ({ what, missingPrivilege }) => `${what} without ${missingPrivilege?.privilege ?? 'permission'}`,
+  );
   return [...byData].map(([id, gaps]) => ({ id, checks: unique(gaps.map(({ check }) => check.id)) }));
 }
 
@@ -145,8 +144,8 @@ export function summariseCheckGaps(
 }
 
 /** Returns the failed reads behind a gap, one for each node. */
-function toReadProblems({ needs, kind, skipped, nodes, why, about, problem: storageProblem }: CheckGap): ReadProblem[] {
-  const isFailedRead = kind !== undefined && needs === undefined && skipped === undefined;
+function toReadProblems({ missingPrivilege, kind, skipped, nodes, why, about, storageProblem }: CheckGap): ReadProblem[] {
+  const isFailedRead = kind !== undefined && missingPrivilege === undefined && skipped === undefined;
   if (!isFailedRead) return [];
   // A storage's failure is reported as its own, unless its whole node is unreachable.
   if (storageProblem?.where.node !== undefined && kind !== 'node-unreachable') return [storageProblem];
@@ -164,8 +163,10 @@ function groupByPrivileges(
   alreadyReported: readonly Hidden[],
 ): readonly Hidden[] {
   const reportedPrivileges = new Set(alreadyReported.map(requirementText));
-  const denied = checkGaps.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
-  const unreported = denied.filter(({ needs }) => !reportedPrivileges.has(requirementText(needs)));
+  const denied = checkGaps.flatMap(({ missingPrivilege, ...gap }) =>
+    missingPrivilege === undefined ? [] : [{ ...gap, missingPrivilege }],
+  );
+  const unreported = denied.filter(({ missingPrivilege }) => !reportedPrivileges.has(requirementText(missingPrivilege)));
   const gapsPerData = [...groupBy(unreported, ({ what }) => what).values()];
   // If certificates and services both need only Sys.Audit, their gaps form one group with one label.
   const groups = [...groupBy(gapsPerData, privilegesKey).values()].map((group) => group.flat());
@@ -175,18 +176,18 @@ function groupByPrivileges(
   });
 }
 
-type DeniedGap = CheckGap & { readonly needs: Requirement };
+type DeniedGap = CheckGap & { readonly missingPrivilege: Requirement };
 
 /** Returns a key that is equal for lists of gaps that lack the same privileges, on whichever paths. */
 function privilegesKey(gaps: readonly DeniedGap[]): string {
-  const privileges = unique(gaps.map(({ needs }) => privilegesText(needs)));
+  const privileges = unique(gaps.map(({ missingPrivilege }) => privilegesText(missingPrivilege)));
   return privileges.toSorted().join();
 }
 
 /** Returns each missing combination of privilege and path once. */
 function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[] {
-  const byRequirement = groupBy(gaps, ({ needs }) => requirementText(needs));
-  return [...byRequirement.values()].map(([first]) => first.needs);
+  const byRequirement = groupBy(gaps, ({ missingPrivilege }) => requirementText(missingPrivilege));
+  return [...byRequirement.values()].map(([first]) => first.missingPrivilege);
 }
 
 /**
@@ -199,18 +200,18 @@ export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */
-export function isReportedElsewhere({ needs, kind, isDown }: CheckGap): boolean {
-  return isDown === true || needs !== undefined || kind !== undefined;
+export function isReportedElsewhere({ missingPrivilege, kind, isDown }: CheckGap): boolean {
+  return isDown === true || missingPrivilege !== undefined || kind !== undefined;
 }
 
 /** Builds one row for each reason. */
 export function uncheckedRows(checkGaps: readonly CheckGap[]) {
   // The same privilege missing on several nodes is one reason.
-  const reasonOf = ({ needs, nodes, why }: CheckGap): string =>
-    needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
+  const reasonOf = ({ missingPrivilege, nodes, why }: CheckGap): string =>
+    missingPrivilege !== undefined && nodes !== undefined ? `needs ${privilegesText(missingPrivilege)}` : String(why);
   const rows = [...groupBy(checkGaps, (gap) => `${gap.preventsCheck} ${reasonOf(gap)}`).values()].map((sameReason) => {
     const nodes = [...new Set(sameReason.flatMap(({ nodes = [] }) => nodes))].sort();
-    const paths = [...new Set(sameReason.flatMap(({ needs }) => needs?.path ?? []))];
+    const paths = [...new Set(sameReason.flatMap(({ missingPrivilege }) => missingPrivilege?.path ?? []))];
     const [first] = sameReason;
     return {
       checks: idRanges(sameReason.map(({ check }) => check)),

@@ -18,14 +18,14 @@ test.each<[Partial<CheckGap>[], string[]]>([
   [[{ isUnread: true, nodes: ['n1'] }], ['disks']],
   [[{ nodes: ['n1'] }, { nodes: ['n2', 'n1'] }], ['disks (n1, n2)']],
   [[{ nodes: ['n1'], places: [{ node: 'n1', storage: 'nas' }] }], ['disks (nas)']],
-  [[{ needs: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],
+  [[{ missingPrivilege: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],
   [[{ places: datastore('cold') }, { places: datastore('usb'), what: 'snapshots' }], ['2 datastores (cold, usb)']],
   [[{ places: datastore('main') }, { places: datastore('main', 'b') }], ['2 datastores (main on a, main on b)']],
 ])('data that is missing in %j is named with its places', (gaps, names) => {
   expect(missingDataNames(gaps.map(gap))).toEqual(names);
 });
 
-test.each<Partial<CheckGap>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
+test.each<Partial<CheckGap>>([{}, { missingPrivilege: { privilege: 'VM.Audit', path: '/vms' } }])(
   'no places are named if the data may be missing elsewhere too: %j',
   (anywhere) => {
     expect(missingDataNames([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['some disks']);

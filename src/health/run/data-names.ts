@@ -50,11 +50,11 @@ function withPlaces(what: string, gaps: readonly CheckGap[]): string {
 }
 
 /** Names where a gap's data is missing. Empty if that is unknown. */
-function placeNamesOf({ places, nodes = [], needs }: CheckGap): readonly string[] {
+function placeNamesOf({ places, nodes = [], missingPrivilege }: CheckGap): readonly string[] {
   const names = places?.flatMap(placeName) ?? [];
   if (names.length > 0) return names;
   // The path of a missing privilege can name the place, as in `/vms/100`.
-  const [, kind, id] = needs?.path.split('/') ?? [];
+  const [, kind, id] = missingPrivilege?.path.split('/') ?? [];
   if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return nodes;
   return [kind === 'vms' ? `guest ${id}` : id];
 }
@@ -68,8 +68,8 @@ function placeName({ vmid, storage, server, node }: Where): readonly string[] {
 const BACKUPS = 'backups on storages';
 
 /** Names the data of a failed read: that of its request, unless that went to a storage, which holds many kinds. */
-export function nameFailedRead({ about: [requested] = [], what = INVENTORY, problem }: FactGap): string {
-  const name = problem === undefined ? (requested ?? what) : what;
+export function nameFailedRead({ about: [requested] = [], what = INVENTORY, storageProblem }: FactGap): string {
+  const name = storageProblem === undefined ? (requested ?? what) : what;
   return name === BACKUPS ? 'backups' : name;
 }
 

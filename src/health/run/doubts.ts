@@ -63,7 +63,7 @@ export function addDoubts(check: Check, findings: readonly Finding[], facts: Hea
  * and a guest that moves leaves the logs of its backups behind.
  */
 function listFailedReads(check: Check, name: FactName, facts: HealthFacts): readonly FactGap[] {
-  const concernsAllNodes = ({ problem: storageProblem }: FactGap): boolean => name === 'backups' || storageProblem !== undefined;
+  const concernsAllNodes = ({ storageProblem }: FactGap): boolean => name === 'backups' || storageProblem !== undefined;
   return gapsInFacts(check, [name], facts)
     .filter(hasFailedToArrive)
     .map((gap) => (concernsAllNodes(gap) ? { ...gap, nodes: undefined } : gap));

@@ -48,7 +48,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const scope = { base, node: host, vmid };
   const { health } = call.session;
   // An accepted finding can name its cause, and only the cause's check shows whether that still exists.
-  const causeChecks = causeChecksOf(checks, (await allEntries(health)).entries);
+  const causeChecks = causeChecksOf(checks, (await allEntries(health)).acceptances);
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
   const factNames = await chooseFacts(call, checks, causeChecks);
 
@@ -71,7 +71,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     context: checkContext(call.now(), health.thresholds),
     focus: { node, vmid, includes: request.includes },
     guests: inventory.guests,
-    acceptances: accepted.entries,
+    acceptances: accepted.acceptances,
     unsure: accepted.unsure,
     skipped: accepted.skipped,
   });

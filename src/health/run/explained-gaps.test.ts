@@ -12,7 +12,7 @@ const found = (id: string) => [{ check: checkOf(id), finding: { on: onNode('n1')
 
 test.each([
   ['a lost quorum', DISKS, found('Q01'), 0],
-  ['a refusal beside a lost quorum', { ...DISKS, needs: { privilege: 'Sys.Audit', path: '/' } }, found('Q01'), 1],
+  ['a refusal beside a lost quorum', { ...DISKS, missingPrivilege: { privilege: 'Sys.Audit', path: '/' } }, found('Q01'), 1],
   ['an offline node', { ...DISKS, isDown: true }, found('Q02'), 0],
   ["a failed read of the cluster's beside an offline node", { ...DISKS, nodes: undefined }, found('Q02'), 1],
   ['what is missing by design', { ...DISKS, skipped: 'unable', isByDesign: true }, [], 0],

@@ -56,7 +56,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
     case 'PVE-E12': // Ceph doesn't answer
       return gap.check.area === 'ceph' || (isTimeoutOnNode && gap.check.area !== 'disks');
     case 'PBS-H05': // Backup server can't be read
-      return on.server === server || gap.needsOnServer !== undefined || (hasNoError && isGapIn('serverBackups', gap));
+      return on.server === server || gap.missingServerPrivilege !== undefined || (hasNoError && isGapIn('serverBackups', gap));
     case 'PBS-D01': // Datastore can't be opened
     case 'PBS-D02': // Datastore in maintenance
       return on.server === server && on.object === datastore?.split('/')[0];

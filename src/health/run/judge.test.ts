@@ -203,7 +203,7 @@ describe('checks that were not run', () => {
       ...given({}),
       membership: { data: undefined, factGaps: [denied(needs)] },
     }).checkGaps;
-    const gap = (what: string, path: string) => ({ ...check, what, needs: { privilege: 'VM.Audit', path } });
+    const gap = (what: string, path: string) => ({ ...check, what, missingPrivilege: { privilege: 'VM.Audit', path } });
     const checkGaps = [gap('a', '/vms/100'), gap('a', '/vms/101'), gap('b', '/vms/101'), gap('c', '/vms/102')];
     const told = [{ what: 'guests', privilege: 'VM.Audit', path: '/vms/102' }];
     expect(summariseCheckGaps(checkGaps, hiddenDataText, told).hidden.map(({ what, path }) => [what, path])).toEqual([

@@ -76,7 +76,7 @@ function classifyChecks(
 }
 
 function summariseGuest(coverage: GuestCoverage): LoggedBackups['guests'][number] {
-  const usableByStorage = groupBy(coverage.good, ({ storage }) => storage);
+  const usableByStorage = groupBy(coverage.usableCopies, ({ storage }) => storage);
   const isJudgedByList = coverage.source !== undefined && !restsOnLogs(coverage);
   return {
     vmid: coverage.guest.vmid,

@@ -30,7 +30,7 @@ async function verdictOf(id = FULL.id, lacksClusters = false) {
 }
 
 test("entries follow a cluster to its new address, and another cluster's don't apply", async () => {
-  const file = { entries: [] };
+  const file = { acceptances: [] };
   await openWith(file);
   const call = createCall(harness.session);
   const { identity } = await readClusterMarks(call, await readInventory(call));
@@ -47,7 +47,7 @@ test("entries follow a cluster to its new address, and another cluster's don't a
 });
 
 test("a consequence is judged alike if its cause's check wasn't asked for", async () => {
-  const file = { entries: [] };
+  const file = { acceptances: [] };
   await openWith(file);
   const [{ check, finding }] = (await verdictOf('PVE-G01')).findings;
   const cause = { id: check.id, on: finding.on.name, fault: finding.fault ?? '' };
@@ -63,7 +63,7 @@ test("a consequence is judged alike if its cause's check wasn't asked for", asyn
 test('a caller that lacks a cluster is told only of entries that name its own', async () => {
   const secrets = ['hr-database', 'acme-contract', 'broken-line'];
   await openWith({
-    entries: [
+    acceptances: [
       { ...FULL, on: 'hr-database' },
       { ...FULL, reason: 'acme-contract' },
       { ...FULL, on: 'ours', cluster: 'demo' },
@@ -87,7 +87,7 @@ test('a caller that lacks a cluster is told only of entries that name its own', 
 });
 
 test('a caller with its own token gets no list of entries, even for its own cluster', async () => {
-  await openWith({ entries: [{ ...FULL, cluster: 'demo' }] });
+  await openWith({ acceptances: [{ ...FULL, cluster: 'demo' }] });
   const verdict = await verdictOf();
   expect(verdict.entries.inForce).toHaveLength(1);
   const call = createCall({ ...harness.session, isSupplied: true });

@@ -46,12 +46,12 @@ export async function readClusterMatch(
 }
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
-  const { entries, skipped: unusableEntries = [], fault: fileError } = await allEntries(call.session.health);
-  const matchCluster = await readClusterMatch(call, inventory, entries);
+  const { acceptances, skipped: unusableEntries = [], fault: fileError } = await allEntries(call.session.health);
+  const matchCluster = await readClusterMatch(call, inventory, acceptances);
   const thisCluster = configuredAs(call);
   return {
-    entries: entries.filter((entry) => matchCluster(entry) === 'own'),
-    unsure: entries.filter((entry) => matchCluster(entry) === 'unsure'),
+    acceptances: acceptances.filter((entry) => matchCluster(entry) === 'own'),
+    unsure: acceptances.filter((entry) => matchCluster(entry) === 'unsure'),
     skipped: unusableEntries.filter(
       (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || namesUnknownCluster(entry, thisCluster),
     ),

@@ -29,7 +29,7 @@ import {
   type ReadContext,
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, LIST_FACT_OPTIONS, perStorage } from '../engine/pass-evidence.ts';
+import { LIST_FACT_OPTIONS, OPTIONAL_FACT_OPTIONS, perStorage } from '../engine/pass-evidence.ts';
 import { ofStorage } from '../engine/when.ts';
 
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
@@ -94,7 +94,7 @@ export const storageFacts = {
   absences: clusterFact('history of absent storages', { requestsPerCluster: 2 * MAX_ABSENCES }, readStorageAbsences, {
     dependsOn: [definitions, jobs],
     cacheSeconds: FORECAST_CACHE_S,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   fillings,
   /** Likewise, `fillings` without its gaps. */
@@ -133,7 +133,7 @@ export const storageFacts = {
       {
         requestsPerNode: 1,
         isFreeOfLogText: true,
-        ...AUXILIARY_FACT_OPTIONS,
+        ...OPTIONAL_FACT_OPTIONS,
       },
     ),
   ),
@@ -181,7 +181,7 @@ async function readSilentStorages({ call, base, node }: ReadContext): Promise<Re
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
   const { data, ...gaps } = await readVerifiedState(call, shared, inventory);
   return withGaps(
-    data.silent.filter(({ how }) => how !== 'unasked'),
+    data.silentStorages.filter(({ how }) => how !== 'unasked'),
     gaps,
     base.storages,
   );

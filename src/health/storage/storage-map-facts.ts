@@ -11,7 +11,7 @@ import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { type Fact, type Facts, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import type { FactGap } from '../engine/missing-data.ts';
-import { AUXILIARY_FACT_OPTIONS } from '../engine/pass-evidence.ts';
+import { OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { waitForAgent } from '../engine/read-guests.ts';
 import { configsOf, details, fullDetailsOf } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
@@ -27,7 +27,7 @@ export const storageMapFacts = {
   storageMap: {
     dependsOn: [definitions, zfsPools, volumeGroups, details, membership, networks],
     isFreeOfLogText: true,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
     read: readMap,
   },
   /**
@@ -40,7 +40,7 @@ export const storageMapFacts = {
     dependsOn: [definitions, jobs, details],
     disturbs: 'guests',
     cacheSeconds: 300,
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
     read: readAddresses,
   },
 } as const satisfies Facts;

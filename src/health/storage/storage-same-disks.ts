@@ -40,7 +40,7 @@ export const sameDisksCheck = defineCheck({
         targets.every((jobTarget) => sharesDisk(map, node, jobTarget, storage)),
       );
       if (guestStorage === undefined) return [];
-      const recentCopies = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, context.now)) ?? [];
+      const recentCopies = coverage.get(vmid)?.usableCopies.filter((copy) => isRecent(copy, guest, jobs, context.now)) ?? [];
       const hasOtherCopy = recentCopies.some(({ storage }) => !sharesDisk(map, node, storage, guestStorage));
       return [
         {

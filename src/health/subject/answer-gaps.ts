@@ -31,14 +31,14 @@ function findUnreported(checkGaps: readonly CheckGap[], { hidden, problems }: Ga
   return checkGaps.filter((gap) => {
     if (gap.skipped !== undefined && gap.skipped !== 'spared') return false;
     if (gap.isByDesign === true) return false;
-    if (gap.needs !== undefined && reportedPrivileges.has(gap.needs.privilege)) return false;
+    if (gap.missingPrivilege !== undefined && reportedPrivileges.has(gap.missingPrivilege.privilege)) return false;
     return !problems.some((problem) => repeatsProblem(gap, problem));
   });
 }
 
 /** Whether a gap repeats a failed read that the answer reports: both are outages, timeouts on one node, or about one storage. */
-function repeatsProblem({ places = [], broken: outage, kind: errorKind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
-  if (outage !== undefined && problem.broken !== undefined) return true;
+function repeatsProblem({ places = [], outage, kind: errorKind, nodes = [] }: CheckGap, problem: ReadProblem): boolean {
+  if (outage !== undefined && problem.outage !== undefined) return true;
   const isSameNode = nodes.length === 1 && nodes[0] === problem.where.node;
   if (isSameNode && errorKind === 'timeout' && problem.kind === 'timeout') return true;
   return places.some(({ storage }) => storage !== undefined && storage === problem.where.storage);

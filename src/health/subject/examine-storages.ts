@@ -136,8 +136,8 @@ function nodesToExamine(storage: Storage, { node }: StorageList): readonly strin
 }
 
 /** Whether a node is online and doesn't hang on a storage. A node that does has few API workers left. */
-function canAsk(node: string, { nodes }: Inventory, { silent = [] }: StorageList): boolean {
-  return isOnline(nodes, node) && !silent.some((storage) => storage.node === node && storage.how === 'hangs');
+function canAsk(node: string, { nodes }: Inventory, { silentStorages = [] }: StorageList): boolean {
+  return isOnline(nodes, node) && !silentStorages.some((storage) => storage.node === node && storage.how === 'hangs');
 }
 
 function concernsStorage(finding: RankedFinding, storage: Storage, node: string, { nodes }: Inventory): boolean {
@@ -199,18 +199,18 @@ async function readPools(
 async function screen(
   call: Call,
   inventory: Inventory,
-  { silent: silentStorages = [], free: freeBytesByStorage }: StorageList,
+  { silentStorages = [], free: freeBytesByStorage }: StorageList,
   pools: ReadonlyMap<string, Dependencies>,
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
   const subject = { storages: 'all', isFirstPass: true } as const;
-  const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
+  const hasCeph = [...pools.values()].some(({ dependencies }) => dependencies.some(({ kind }) => kind === 'Ceph'));
   const needed = new Set([...SCREENING_FACTS].filter((name) => hasCeph || !CEPH_FACTS.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
   const outlooks = [...(freeBytesByStorage ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
   const liveFacts = { silentStorages: { data: silentStorages, factGaps: [] }, fillings: { data: outlooks, factGaps: [] } };
-  const [{ facts }, { entries: acceptances }] = await Promise.all([
+  const [{ facts }, { acceptances }] = await Promise.all([
     readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...liveFacts }),
     readAcceptedEntries(call, inventory),
   ]);

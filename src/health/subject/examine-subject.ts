@@ -64,11 +64,11 @@ interface Setup {
   readonly call: Call;
   readonly base: HealthBase;
   readonly subject: Subject;
-  /** What is known of the subject before any fact is read, including the `list` of what it depends on. */
+  /** What is known of the subject before any fact is read, including its dependencies. */
   readonly outline: SubjectOutline;
   /** The facts that were read already. */
   readonly preloaded: Partial<HealthFacts>;
-  readonly acceptances: ClusterEntries['entries'];
+  readonly acceptances: ClusterEntries['acceptances'];
   readonly context: CheckContext;
 }
 
@@ -82,7 +82,7 @@ export async function examineSubject(
 ): Promise<Reading<SubjectExamination>> {
   // Give up early on requests that can hang. `assumingFullView` saves the requests that ask whether objects are hidden.
   const call = failingFast(originalCall);
-  const [dependencies, { entries: acceptances }, hasSysAudit] = await Promise.all([
+  const [dependencies, { acceptances }, hasSysAudit] = await Promise.all([
     readDependencies(assumingFullView(originalCall), inventory, subject.needs),
     readAcceptedEntries(call, inventory),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
@@ -163,7 +163,11 @@ function judge(
     ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
     ...unknownRuleGaps(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
   ];
-  return { ...verdict, checkGaps, findings: verdict.findings.filter((finding) => concerns(finding, subject, outline.list)) };
+  return {
+    ...verdict,
+    checkGaps,
+    findings: verdict.findings.filter((finding) => concerns(finding, subject, outline.dependencies)),
+  };
 }
 
 function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {

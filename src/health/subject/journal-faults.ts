@@ -43,7 +43,7 @@ export async function readStoragesWithJournalFaults(
  */
 function storagesNeedingJournal(
   node: string,
-  { list: dependencies, parts: nodeLayout }: Dependencies,
+  { dependencies, parts: nodeLayout }: Dependencies,
   isOnlyNode: boolean,
 ): readonly string[] {
   const listed = dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name);

@@ -20,7 +20,7 @@ export interface JudgedDependency extends Dependency {
  */
 export function withWriteStops(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
   const stops = writeStopsOf(dependencies, findings);
-  return dependencies.list.map((dependency) => {
+  return dependencies.dependencies.map((dependency) => {
     if (dependency.kind !== 'storage') return dependency;
     const writeStop = worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops);
     if (writeStop === undefined) return dependency;
@@ -40,7 +40,7 @@ export function writeStopsOf(dependencies: Dependencies, findings: readonly Chec
 /** The active storages that a finding is about, or that rest on what it is about. */
 export function storagesAffectedBy(
   checkFinding: CheckFinding,
-  { list: dependencies, parts: nodeLayout }: Dependencies,
+  { dependencies, parts: nodeLayout }: Dependencies,
 ): readonly Pick<WriteStop, 'storage' | 'node'>[] {
   return dependencies.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];

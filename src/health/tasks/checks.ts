@@ -115,11 +115,12 @@ export const taskChecks: readonly Check[] = [
     excusedBy: ['latestTasks'],
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
-        // A later success (`recovery`) settles it, except for a backup: the later one may have gone to another storage.
-        ({ last, recovery }) => movesData(last) && (recovery === undefined || isTaskType(last, 'backup')),
+        // A later success settles it, except for a backup: the later one may have gone to another storage.
+        ({ lastFailure, laterSuccess }) =>
+          movesData(lastFailure) && (laterSuccess === undefined || isTaskType(lastFailure, 'backup')),
       );
       const faults = died.flatMap((streak) => splitByGuest(toFault(streak, taskCauses), guestOutcomes));
-      return toFindings(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
+      return toFindings(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.lastFailure) })));
     },
   }),
   backupErrorsCheck,
@@ -134,8 +135,8 @@ export function hangingBackup(node: string): Cause {
 }
 
 function toFault(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
-  const { last } = streak;
-  return { streak, fault: taskName(last), reason: causes?.get(last.upid) ?? last.status };
+  const { lastFailure } = streak;
+  return { streak, fault: taskName(lastFailure), reason: causes?.get(lastFailure.upid) ?? lastFailure.status };
 }
 
 /**
@@ -147,7 +148,7 @@ function attributeFailure(
   failedRuns: FactData['failedRuns'] | undefined,
   outcomes: FactData['guestOutcomes'] | undefined,
 ): readonly TaskFault[] {
-  const { upid, id, node } = failure.streak.last;
+  const { upid, id, node } = failure.streak.lastFailure;
   const job = failedRuns?.find((run) => run.last.upid === upid)?.job;
   if (job === undefined) return splitByGuest(failure, outcomes).map((entry) => ({ ...entry, causedBy: causesOf(entry) }));
   const causedBy = [...sameFault({ check: 'PVE-B14', name: onJob(job).name, node }), ...causesOf(failure)];
@@ -163,13 +164,13 @@ function attributeFailure(
 
 /** One fault for each guest that a backup task of several guests missed. */
 function splitByGuest(taskFault: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
-  const { last } = taskFault.streak;
-  const { upid, id, type } = last;
+  const { lastFailure } = taskFault.streak;
+  const { upid, id, type } = lastFailure;
   const guestOutcomes = outcomes?.get(upid) ?? [];
   const missed = guestOutcomes.filter(({ result }) => result !== 'ok');
   if (!isMultiGuestBackup({ type, id })) return [taskFault];
   if (missed.length === 0 || allGuestsFailedAlike(guestOutcomes))
-    return [{ ...taskFault, fault: nameOfRun(last, guestOutcomes) }];
+    return [{ ...taskFault, fault: nameOfRun(lastFailure, guestOutcomes) }];
   return missed.map(({ vmid, why }) => ({ ...taskFault, fault: `vzdump ${vmid}`, reason: why ?? taskFault.reason }));
 }
 
@@ -187,16 +188,17 @@ function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
  * Points to the findings that say more about a failed task: a stale lock (G01), a guest that is still down (G37), an
  * expiring certificate (C01), or the enterprise repository without a subscription (U07).
  */
-function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
-  const { type, node, status = '' } = last;
-  const vmid = taskVmid(last);
-  if (isTaskType(last, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
+function causesOf({ streak: { lastFailure }, reason = '' }: TaskFault): readonly Cause[] {
+  const { type, node, status = '' } = lastFailure;
+  const vmid = taskVmid(lastFailure);
+  if (isTaskType(lastFailure, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
   if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
-  if (isTaskType(last, 'start'))
+  if (isTaskType(lastFailure, 'start'))
     return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
   if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
-  if (isTaskType(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason)) return [{ check: 'PVE-U07', node }];
-  return locksLeftBy(last);
+  if (isTaskType(lastFailure, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason))
+    return [{ check: 'PVE-U07', node }];
+  return locksLeftBy(lastFailure);
 }
 
 /**
@@ -213,17 +215,17 @@ function locksLeftBy(task: Task): readonly Cause[] {
 
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
 function toFindings(faults: readonly TaskFault[]): readonly Finding[] {
-  return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((sameFaults) => {
+  return [...groupBy(faults, ({ streak, fault }) => `${streak.lastFailure.node} ${fault}`).values()].map((sameFaults) => {
     const { streak, fault, title, reason, whyHarmless, causedBy } =
       sameFaults.find((entry) => entry.whyHarmless === undefined) ?? sameFaults[0];
-    const { type, node } = streak.last;
+    const { type, node } = streak.lastFailure;
     const count = sameFaults.reduce((sum, entry) => sum + entry.streak.count, 0);
     const details = [count > 1 && `${count} times`, whyHarmless];
     return {
       on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
       fault,
       faultTitle: title,
-      happened: `${capitalise(actionName(streak.last))} ${ENDINGS[streak.last.state] ?? 'failed'}`,
+      happened: `${capitalise(actionName(streak.lastFailure))} ${ENDINGS[streak.lastFailure.state] ?? 'failed'}`,
       evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, MAX_REASON_CHARS)]),
       figures: withDetails(title ?? fault, details),
       reason,

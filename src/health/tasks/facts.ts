@@ -30,7 +30,7 @@ import {
   SOURCE_ONLY,
   sysAuditFact,
 } from '../engine/define-fact.ts';
-import { AUXILIARY_FACT_OPTIONS, COMPLETE, LIST_FACT_OPTIONS } from '../engine/pass-evidence.ts';
+import { COMPLETE, LIST_FACT_OPTIONS, OPTIONAL_FACT_OPTIONS } from '../engine/pass-evidence.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 
@@ -59,7 +59,9 @@ const failureLogs = sysAuditFact(
   'logs of failed tasks',
   { requestsPerCluster: MAX_LOGS_READ },
   async ({ call, base, once }) => {
-    const latestFailures = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
+    const latestFailures = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(
+      ({ lastFailure }) => lastFailure,
+    );
     return readEvidence(call, base.inventory.guests, { explain: latestFailures, max: capFor(call, MAX_LOGS_READ) });
   },
   { dependsOn: [tasks], ...SOURCE_ONLY },
@@ -110,16 +112,16 @@ export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running, LIST_FACT_OPTIONS),
   /** Tasks from the last day that didn't finish cleanly. */
   ended: derivedFact(tasks, (day) => day.problemTasks, LIST_FACT_OPTIONS),
-  latestTasks: derivedFact(tasks, (day) => day.latest, AUXILIARY_FACT_OPTIONS),
+  latestTasks: derivedFact(tasks, (day) => day.latest, OPTIONAL_FACT_OPTIONS),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
   deadTasks: sysAuditFact('tasks that died', { requestsPerCluster: 0 }, readDeadTasks, {
     dependsOn: [tasks],
-    ...AUXILIARY_FACT_OPTIONS,
+    ...OPTIONAL_FACT_OPTIONS,
   }),
   /** Why each task failed, by UPID. */
-  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, AUXILIARY_FACT_OPTIONS),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, OPTIONAL_FACT_OPTIONS),
   /** How each guest fared in a failed backup task, by UPID. */
-  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, AUXILIARY_FACT_OPTIONS),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, OPTIONAL_FACT_OPTIONS),
   /** The last run of each backup job, with what its log says. */
   lastRuns: derivedFact(backupHistory, (history) => history, {
     when: 'at once',

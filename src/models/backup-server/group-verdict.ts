@@ -48,14 +48,14 @@ export interface GroupVerdict {
   /** Newest first; undefined if they weren't read. */
   readonly snapshots: readonly Snapshot[] | undefined;
   /** The newest snapshot that is finished and hasn't failed verification. */
-  readonly usable: Snapshot | undefined;
+  readonly newestUsable: Snapshot | undefined;
   /** The newest snapshot that was written to its end, whatever has become of it. The next backup builds on it. */
   readonly newestWritten: Snapshot | undefined;
   readonly failed: readonly Snapshot[];
   /** Those that failed verification, lack a chunk or have a damaged manifest. */
   readonly damaged: readonly Snapshot[];
   /** Those that may need a bad chunk. */
-  readonly doubtful: ReadonlySet<Snapshot>;
+  readonly doubtfulSnapshots: ReadonlySet<Snapshot>;
   /** What each finished snapshot's verification is worth. */
   readonly verified: ReadonlyMap<Snapshot, Verified>;
   /** The snapshot that is being written. `maybe` means that the token can't see the tasks. */
@@ -106,7 +106,7 @@ export function createGroupJudge(
     const copies = copiesOf(group);
     const finished = snapshots?.filter((snapshot) => snapshot.finished);
     const { lastFinishedAt, interval, isOverdue } = judgeSchedule(group, finished, copies, server, now);
-    const doubtful = doubtfulAmong(snapshots ?? []);
+    const doubtfulSnapshots = doubtfulAmong(snapshots ?? []);
     const tasks = index.backupTasks(group);
     const owners = index.currentOwners.get(placeText(group));
     const verifyJobs = server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
@@ -115,13 +115,13 @@ export function createGroupJudge(
       group,
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
       snapshots,
-      usable: snapshots?.find(isUsable),
+      newestUsable: snapshots?.find(isUsable),
       newestWritten: snapshots?.find((snapshot) => !isUnfinished(snapshot)),
       damaged: snapshots?.filter((snapshot) => damageOf(snapshot) !== undefined) ?? [],
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
-      doubtful,
+      doubtfulSnapshots,
       verified: new Map(
-        finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, { location, verifyJobs, doubtful }, now)]),
+        finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, { location, verifyJobs, doubtfulSnapshots }, now)]),
       ),
       writing: findSnapshotInProgress(survey, server, group, snapshots?.[0], tasks, now),
       isOverdue,
@@ -190,7 +190,7 @@ function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snap
 
 /** The first case that applies decides. */
 function stateOf(
-  { group, snapshots, isOverdue, writing, failed, damaged, doubtful, newestWritten }: Omit<GroupVerdict, 'state'>,
+  { group, snapshots, isOverdue, writing, failed, damaged, doubtfulSnapshots, newestWritten }: Omit<GroupVerdict, 'state'>,
   isReadOnly: boolean,
   now: number,
 ): GroupState {
@@ -209,7 +209,7 @@ function stateOf(
   if (isOverdue) return 'stale';
   if (snapshots === undefined) return 'unread';
   if (isOld && newestFinished === undefined) return 'dormant';
-  if (failed.length === 0 && newestFinished !== undefined && doubtful.has(newestFinished)) return 'doubtful';
+  if (failed.length === 0 && newestFinished !== undefined && doubtfulSnapshots.has(newestFinished)) return 'doubtful';
   if (damaged.length > 0) return 'older-failed';
   if (newest === undefined) return 'running';
   return 'ok';

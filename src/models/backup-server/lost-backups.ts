@@ -53,7 +53,7 @@ function detectLoss(store: Datastore, server: ListedServer, counted = 0): Loss |
 }
 
 export function findDatastoreLoss(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
-  return detectLoss(store, survey, store.collection?.job.figures?.indexFiles);
+  return detectLoss(store, survey, store.garbageCollection?.job.figures?.indexFiles);
 }
 
 export function lossText({ left, empty }: Loss): string {

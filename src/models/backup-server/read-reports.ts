@@ -36,7 +36,7 @@ export interface JobVerdict {
    */
   readonly state: JobState | 'misleading-ok' | 'unconfirmed-ok';
   /** What the log of its last run says went wrong. */
-  readonly reasons: readonly string[];
+  readonly errorLines: readonly string[];
   /** For a verify job, the groups in its scope with a snapshot that failed verification. */
   readonly damaged: readonly GroupVerdict[];
 }
@@ -45,7 +45,7 @@ export interface DatastoreReport extends Datastore {
   readonly space: Space | undefined;
   /** If true, its space is that of the local cache. */
   readonly isS3: boolean;
-  readonly collection: (JobVerdict & { readonly job: CollectionJob }) | undefined;
+  readonly garbageCollection: (JobVerdict & { readonly job: CollectionJob }) | undefined;
 }
 
 export interface ServerReport {
@@ -193,7 +193,7 @@ async function readDatastoreReports(
     ...store,
     space: data.spaces.get(store.datastore),
     isS3: isOnS3(store.datastore, data.rows),
-    collection: collections.data.find(({ job }) => job.datastore === store.datastore),
+    garbageCollection: collections.data.find(({ job }) => job.datastore === store.datastore),
   }));
   return withGaps(reports, gaps, collections);
 }
@@ -213,7 +213,7 @@ async function judgeJobs<J extends Job>(
     return {
       job,
       state: jobState(job, { now, datastore, uptime }),
-      reasons: logs.data?.get(job.last?.upid ?? '') ?? [],
+      errorLines: logs.data?.get(job.last?.upid ?? '') ?? [],
       damaged: [],
     };
   });

@@ -29,12 +29,12 @@ interface GroupFacts {
   readonly location: Location;
   /** The verify jobs that cover the group. */
   readonly verifyJobs: readonly VerifyJob[];
-  readonly doubtful: ReadonlySet<Snapshot>;
+  readonly doubtfulSnapshots: ReadonlySet<Snapshot>;
 }
 
 export function judgeVerification(
   snapshot: Snapshot,
-  { location, verifyJobs: jobs, doubtful }: GroupFacts,
+  { location, verifyJobs: jobs, doubtfulSnapshots }: GroupFacts,
   now: number,
 ): Verified {
   const { time, verification } = snapshot;
@@ -44,7 +44,7 @@ export function judgeVerification(
   const { datastore, node, hasSameNamedSource } = location;
   const isFromOtherHost = node !== undefined && verification.node !== node;
   if (verification.datastore !== datastore || isFromOtherHost) return 'elsewhere';
-  if (doubtful.has(snapshot)) return 'doubtful';
+  if (doubtfulSnapshots.has(snapshot)) return 'doubtful';
   if (hasSameNamedSource) return 'unclear';
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';
 }

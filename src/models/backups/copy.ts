@@ -106,7 +106,7 @@ export function isCopyOf(copy: BackupCopy, { vmid, type }: GuestId, creationTime
 
 /** The copies that carry a guest's VMID, newest first. */
 export interface GuestCopies<C extends BackupCopy> {
-  readonly own: readonly C[];
+  readonly ownCopies: readonly C[];
   /** Those of another guest that had this VMID. */
   readonly others: readonly C[];
 }
@@ -120,7 +120,7 @@ export function copiesByGuest<C extends BackupCopy>(
   return (guest) => {
     const all = [...(byVmid.get(guest.vmid) ?? [])].sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
     return {
-      own: all.filter((copy) => isCopyOf(copy, guest, creationTimes)),
+      ownCopies: all.filter((copy) => isCopyOf(copy, guest, creationTimes)),
       others: all.filter((copy) => !isCopyOf(copy, guest, creationTimes)),
     };
   };

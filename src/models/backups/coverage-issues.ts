@@ -1,11 +1,6 @@
 /**
  * Puts what is wrong with a guest's backups into words. A result of `false` or `undefined` means that an issue doesn't
  * apply.
- *
- * The main parts of a guest's coverage are:
- * - `targets`: the jobs that select it, each with its storage
- * - `copies`: its backups, newest first; `good`: those without a defect
- * - `runs`: its results in backup tasks, newest first. A run's `fate` says whether the backup that it made still exists.
  */
 
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
@@ -45,9 +40,9 @@ export function listCoverageIssues(coverage: GuestCoverage): readonly string[] {
     dumpText(coverage),
     vanished && vanishedText(vanished, coverage.runs),
     ...coverage.flaws,
-    ...doubtsOn(coverage.good[0]),
+    ...doubtsOn(coverage.usableCopies[0]),
     newGuestText(coverage),
-    coverage.good.length === 0 && othersText(coverage.others),
+    coverage.usableCopies.length === 0 && othersText(coverage.others),
     coverage.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
     otherNameText(coverage.otherName),
     otherOwnerText(coverage.copies),
@@ -84,8 +79,8 @@ export function waitingText({ targets = [] }: GuestCoverage): string | false {
 }
 
 /** Explains why a guest is stale although it has a newer backup: that one isn't on a job's storage. */
-export function overdueText({ state, judged: lastScheduled, good, age = 0 }: GuestCoverage): string | false {
-  return state === 'stale' && lastScheduled !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
+export function overdueText({ state, judged: lastScheduled, usableCopies, age = 0 }: GuestCoverage): string | false {
+  return state === 'stale' && lastScheduled !== usableCopies[0] && `the last scheduled backup is ${formatDuration(age)} old`;
 }
 
 export function vanishedText({ time, fate, storage, deletion }: GuestRun, runs: readonly GuestRun[]): string {
@@ -115,7 +110,7 @@ function failedRunsText(coverage: GuestCoverage): string | undefined {
 }
 
 /** Mentions a successful run whose backup can't be seen, because its storage is hidden or unreachable. */
-function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
+function unseenRunText({ runs, usableCopies: [newest], state }: GuestCoverage): string | undefined {
   const run = runs.find(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
   const isUnseen = state === 'unreachable' || state === 'hidden';
   if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
@@ -132,7 +127,7 @@ export function loggedErrorsText({ errors }: GuestCoverage): string | undefined 
 }
 
 /** Mentions a run that wrote outside the storages, if it is newer than every backup on them. */
-function dumpText({ dump: runOutsideStorages, good: [newest] }: GuestCoverage): string | undefined {
+function dumpText({ dump: runOutsideStorages, usableCopies: [newest] }: GuestCoverage): string | undefined {
   if (runOutsideStorages === undefined || (newest?.time ?? 0) >= runOutsideStorages.time - MINUTE) return undefined;
   return `saved outside the storages on ${isoTime(runOutsideStorages.time)?.slice(0, 10)}, where the backup can't be checked`;
 }
@@ -152,7 +147,7 @@ export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
 }
 
 /** Names the best copy if that isn't the newest usable backup on the cluster's storages, which a row shows anyway. */
-export function betterCopyText({ best, good: [newest] }: GuestCoverage, now: number): string | undefined {
+export function betterCopyText({ best, usableCopies: [newest] }: GuestCoverage, now: number): string | undefined {
   const isNewestBest = newest !== undefined && newest.isDoubtful !== true && (newest.time ?? 0) >= (best?.time ?? 0);
   return best === undefined || best.mayBeUnfinished || isNewestBest ? undefined : bestCopyText(best, now);
 }
@@ -216,7 +211,7 @@ const NO_JOB_AND_NO_BACKUP_RANK = 1;
 /** Sort key: the worst coverage comes first, and a covered guest without any issue comes after those that have one. */
 export function coverageRank(coverage: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(coverage.state) * RANKS_PER_STATE;
-  const hasNoBackup = coverage.good.length === 0 && coverage.dump === undefined;
+  const hasNoBackup = coverage.usableCopies.length === 0 && coverage.dump === undefined;
   if (coverage.state === 'no-job' && hasNoBackup) return NO_JOB_AND_NO_BACKUP_RANK;
   const isFlawless =
     coverage.state === 'covered' && listCoverageIssues(coverage).length === 0 && coverage.leftOut.volumes.length === 0;

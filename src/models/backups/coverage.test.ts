@@ -142,7 +142,7 @@ describe('state', () => {
     const byHand = backup(H, { storage: 'local' });
     expect(judge({ jobs, backups: [byHand, backup(9 * D)] })).toMatchObject({
       state: 'stale',
-      good: [byHand, { storage: 'nas' }],
+      usableCopies: [byHand, { storage: 'nas' }],
       issues: ['the last scheduled backup is 9 d old'],
     });
     expect(judge({ jobs, backups: [byHand] }).state).toBe('covered');
@@ -188,7 +188,7 @@ describe('details', () => {
         "2 older backups are unusable: failed verification (pbs, 2033-05-18T01:33Z)",
       ]
     `);
-    expect(c).toMatchObject({ state: 'covered', copies: { length: 4 }, good: [{ time: NOW - 5 * H }] });
+    expect(c).toMatchObject({ state: 'covered', copies: { length: 4 }, usableCopies: [{ time: NOW - 5 * H }] });
   });
 
   test('knows whether every storage that may hold a backup was read', () => {

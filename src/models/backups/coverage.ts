@@ -125,7 +125,7 @@ interface SharedFacts {
 
 /** One guest's backups, runs and jobs, before they are judged. */
 interface GuestFacts
-  extends Pick<GuestCoverage, 'guest' | 'copies' | 'others' | 'good' | 'runs' | 'targets' | 'safety' | 'isNodeOnline'> {
+  extends Pick<GuestCoverage, 'guest' | 'copies' | 'others' | 'usableCopies' | 'runs' | 'targets' | 'safety' | 'isNodeOnline'> {
   readonly areAllStoragesRead: boolean;
   /** The logged backups in places that can't be reached or listed, newest first. */
   readonly uncheckedBackups: readonly BackupCopy[];
@@ -158,24 +158,24 @@ function collectGuestFacts(guest: Guest, { facts, options, enabledJobs, copiesOf
   const { now } = options;
   const { creationTimes } = facts;
   const { listing, history } = facts.everywhere;
-  const { own: ownCopies, others } = copiesOf(guest);
+  const { ownCopies, others } = copiesOf(guest);
   const copies = withServerFacts(ownCopies, listing, facts.definitions);
-  const good = copies.filter((copy) => whyUnusable(copy, now) === undefined);
+  const usableCopies = copies.filter((copy) => whyUnusable(copy, now) === undefined);
   const runs = ownRunsOf(history, guest, creationTimes.get(guest.vmid));
   const targets = enabledJobs
     ?.filter((job) => jobSelects(job, guest) === true)
     .map((job) => ({ isAwaited: history && awaitsFirstRun(history, job, guest), ...targetOfJob(job, guest, facts) }))
-    .map((target) => withLogState(target, { guest, good, runs }, facts, options));
+    .map((target) => withLogState(target, { guest, usableCopies, runs }, facts, options));
   const areAllStoragesRead = isAllRead(guest, facts);
   return {
     guest,
     copies,
     others,
-    good,
+    usableCopies,
     runs,
     targets,
     areAllStoragesRead,
-    safety: listing && judgeBackupSafety(guest, good, { listing, creationTimes, now, isAllRead: areAllStoragesRead }),
+    safety: listing && judgeBackupSafety(guest, usableCopies, { listing, creationTimes, now, isAllRead: areAllStoragesRead }),
     uncheckedBackups: listUncheckedBackups(runs, targets ?? []),
     isNodeOnline: isOnline(facts.nodes, guest.node),
   };
@@ -185,9 +185,9 @@ function deriveEvidence(
   guestFacts: GuestFacts,
   { facts, listableFacts, options, enabledJobs = [] }: SharedFacts,
 ): BackupEvidence {
-  const { guest, copies, good, runs, targets, safety, areAllStoragesRead, isNodeOnline } = guestFacts;
+  const { guest, copies, usableCopies, runs, targets, safety, areAllStoragesRead, isNodeOnline } = guestFacts;
   const { now } = options;
-  const judged = decisiveBackup(good, withoutAwaited(targets), options) ?? lastBackupOfStoppedJob(guestFacts);
+  const judged = decisiveBackup(usableCopies, withoutAwaited(targets), options) ?? lastBackupOfStoppedJob(guestFacts);
   const source = judged === undefined ? sourceWithoutBackup(targets ?? [], areAllStoragesRead, facts) : sourceOf(judged);
   const hasNoJob = targets?.length === 0;
   const leftOutToday = facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT;
@@ -199,14 +199,14 @@ function deriveEvidence(
     targets,
     isPoolHidden: hasNoJob && enabledJobs.some((job) => knownSettingsSelect(job, guest) === undefined),
     undecidedJob: hasNoJob || copies.length === 0 ? undecidedJob(enabledJobs, guest) : undefined,
-    good,
-    best: bestCopy(safety?.everywhere ?? good),
+    usableCopies,
+    best: bestCopy(safety?.everywhere ?? usableCopies),
     judged,
     age: judged?.time === undefined ? undefined : now - judged.time,
-    formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
+    formerMaxAge: hasNoJob ? formerMaxAge(guest, usableCopies, facts.jobs ?? []) : undefined,
     dump: hasNoJob ? recentDump(runs, now) : undefined,
-    errors: errorsOfNewest(runs, good, guest, now),
-    leftOut: leftOutOfBackup(leftOutToday, runThatMade(good[0], runs), guestTasks),
+    errors: errorsOfNewest(runs, usableCopies, guest, now),
+    leftOut: leftOutOfBackup(leftOutToday, runThatMade(usableCopies[0], runs), guestTasks),
     mayPredate: facts.undated?.has(guest.vmid) === true && isFromBeforeStart,
     isByLogs: source === 'task-logs',
     wasSkipped: wasSkipped(guest, facts),
@@ -221,7 +221,7 @@ function addDetails(
   verdict: BackupVerdict,
   { facts, options }: SharedFacts,
 ): GuestCoverage {
-  const { guest, copies, others, good, runs, targets, safety, isNodeOnline } = guestFacts;
+  const { guest, copies, others, usableCopies, runs, targets, safety, isNodeOnline } = guestFacts;
   const { now } = options;
   const { history, listedAt = now } = facts.everywhere;
   const jobs = facts.jobs ?? [];
@@ -237,10 +237,10 @@ function addDetails(
     isAllRead: guestFacts.areAllStoragesRead,
     newFor: isTooNewForBackup ? guestAge : undefined,
     isAgeUnread: facts.undated?.has(guest.vmid) === true,
-    otherName: good[0] && otherGuestNameOn(good[0], guest),
-    lateJobs: isRecentBySchedule ? findLateJobs(withoutAwaited(targets), good, now, guestAge) : [],
+    otherName: usableCopies[0] && otherGuestNameOn(usableCopies[0], guest),
+    lateJobs: isRecentBySchedule ? findLateJobs(withoutAwaited(targets), usableCopies, now, guestAge) : [],
     lostCopies: findLostCopies(evidence, jobs, now),
-    nearMiss: verdict.state === 'no-job' ? findNearMiss(jobs, guest, good[0]) : undefined,
+    nearMiss: verdict.state === 'no-job' ? findNearMiss(jobs, guest, usableCopies[0]) : undefined,
     safety,
     skippedPaths: guest.type === 'lxc' ? pathsSkippedByAllJobs(targets ?? []) : [],
     flaws: describeBackupFlaws(copies, guest.lock, now),
@@ -261,21 +261,21 @@ function lastBackupOfStoppedJob({ uncheckedBackups, targets }: GuestFacts): Back
 }
 
 /** Whether anything that is said of a guest's backups comes from the tasks' logs. */
-export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): boolean {
-  return isByLogs || good[0]?.source === 'log' || targets.some(isTargetJudgedByLogs);
+export function restsOnLogs({ isByLogs, usableCopies, targets = [] }: GuestCoverage): boolean {
+  return isByLogs || usableCopies[0]?.source === 'log' || targets.some(isTargetJudgedByLogs);
 }
 
 /** Adds what the tasks' logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
 function withLogState(
   target: JobTarget,
-  { guest, good, runs: allRuns }: Pick<GuestCoverage, 'guest' | 'good' | 'runs'>,
+  { guest, usableCopies, runs: allRuns }: Pick<GuestCoverage, 'guest' | 'usableCopies' | 'runs'>,
   { everywhere: { history }, creationTimes }: BackupFacts,
   { now, maxAge }: CoverageOptions,
 ): JobTarget {
   if (history === undefined || !(isTargetJudgedByLogs(target) || isOutOfReach(target))) return target;
   const { job, storage, isAwaited } = target;
   const runs = allRuns.filter((run) => run.storage === storage);
-  const newest = [...good, ...listUncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
+  const newest = [...usableCopies, ...listUncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
   const dueSince = now - (maxAge ?? allowedAge(job));
   const state = logStateOf(history, {
     guest,

@@ -83,7 +83,7 @@ export function leftOutByConfig(
  * @param tasks the guest's tasks
  */
 export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks: readonly Task[] = []): LeftOut {
-  const loggedVolumes = run?.part?.volumes;
+  const loggedVolumes = run?.log?.volumes;
   if (run === undefined || loggedVolumes === undefined) return today;
   const { included = [] } = today;
   // These tasks renumber the disks, so one can get another's id.

@@ -18,8 +18,7 @@ export interface LostCopy {
   readonly age: number;
 }
 
-/** A guest, its usable backups (`good`, newest first), and today's jobs for it with their storages (`targets`). */
-type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
+type History = Pick<BackupEvidence, 'guest' | 'usableCopies' | 'targets'>;
 
 /**
  * Finds the storages that got regular backups of the guest until lately, but that none of its jobs writes to now.
@@ -27,8 +26,8 @@ type History = Pick<BackupEvidence, 'guest' | 'good' | 'targets'>;
  * @param jobs including the disabled ones
  */
 export function findLostCopies(history: History, jobs: readonly BackupJob[], now: number): readonly LostCopy[] {
-  const { guest, good, targets = [] } = history;
-  const copiesWithoutJob = good.filter(({ storage }) => targets.every((target) => target.storage !== storage));
+  const { guest, usableCopies, targets = [] } = history;
+  const copiesWithoutJob = usableCopies.filter(({ storage }) => targets.every((target) => target.storage !== storage));
   return [...groupBy(copiesWithoutJob, ({ storage }) => storage)].flatMap(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
     const [last, previous] = times;
@@ -57,9 +56,10 @@ function listFormerJobs(
  * Whether a backup from this time was made besides those of today's jobs: all of these had saved the guest before, and one
  * had done so repeatedly. Otherwise they have simply replaced the former job.
  */
-function wasSecondCopy({ good, targets = [] }: History, time: number): boolean {
+function wasSecondCopy({ usableCopies, targets = [] }: History, time: number): boolean {
   const earlierBackupsPerJob = targets.map(
-    ({ storage }) => good.filter((copy) => copy.storage === storage && copy.time !== undefined && copy.time < time).length,
+    ({ storage }) =>
+      usableCopies.filter((copy) => copy.storage === storage && copy.time !== undefined && copy.time < time).length,
   );
   return earlierBackupsPerJob.every((count) => count > 0) && earlierBackupsPerJob.some((count) => count > 1);
 }

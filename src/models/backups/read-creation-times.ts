@@ -61,7 +61,7 @@ export async function readCreationTimes(
   const copiesOf = copiesByGuest(copies, NO_CREATION_TIMES);
   const uncertainGuests = guests
     .filter(({ node }) => isOnline(inventory.nodes, node))
-    .flatMap((guest) => toUncertainGuest(guest, copiesOf(guest).own, listing, now) ?? [])
+    .flatMap((guest) => toUncertainGuest(guest, copiesOf(guest).ownCopies, listing, now) ?? [])
     .sort(mostAtRiskFirst);
   const { chosenGuests, skippedCount } = chooseLookups(
     call,

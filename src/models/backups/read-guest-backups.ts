@@ -131,9 +131,9 @@ export async function readGuestBackups(
     listing,
     config && new Map([[guest.vmid, config]]),
   );
-  const { own: copies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
-  const good = copies.filter((copy) => whyUnusable(copy, now) === undefined);
-  const { storages, unreadCount } = summarisePlaces(places, copies, now);
+  const { ownCopies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
+  const good = ownCopies.filter((copy) => whyUnusable(copy, now) === undefined);
+  const { storages, unreadCount } = summarisePlaces(places, ownCopies, now);
 
   // Work out what the search may have missed.
   const visibility =
@@ -151,11 +151,11 @@ export async function readGuestBackups(
       notAsked,
       unread: unreadCount,
       hidden: visibility.hidden.length > 0,
-      flaws: describeBackupFlaws(copies, guest.lock, now),
+      flaws: describeBackupFlaws(ownCopies, guest.lock, now),
       others,
       otherName: good[0] && otherGuestNameOn(good[0], guest),
       leftOut: leftOutOfBackup(leftOut.data, runThatMade(good[0], runs)),
-      unseenRuns: copies.length === 0 ? runs.filter(({ fate }) => fate !== undefined) : undefined,
+      unseenRuns: ownCopies.length === 0 ? runs.filter(({ fate }) => fate !== undefined) : undefined,
       best: bestCopy(safety?.everywhere ?? good),
       safety,
     },

@@ -103,7 +103,7 @@ export async function readRearrangedGuests(
   leftOutByJobs: ReadonlyMap<number, LeftOut>,
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const rearranged = guests.filter(({ vmid, node }) => {
-    const loggedVolumes = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.part?.volumes ?? [];
+    const loggedVolumes = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.log?.volumes ?? [];
     const included = leftOutByJobs.get(vmid)?.included ?? [];
     const hasMoved = loggedVolumes.some((old) =>
       included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key),

@@ -100,11 +100,11 @@ function summariseRemovedGuest(
   const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
   const noLock = undefined;
   const guest = {
-    name: lastKeptRun?.part?.name,
+    name: lastKeptRun?.log?.name,
     removal,
     copies,
     best,
-    excluded: runThatMade(best, runsThatSavedIt)?.part?.excluded ?? [],
+    excluded: runThatMade(best, runsThatSavedIt)?.log?.excluded ?? [],
     outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,
     flaws: describeBackupFlaws(ownCopies, noLock, history.now),
     others: copies.filter((copy) => !ownCopies.includes(copy)),

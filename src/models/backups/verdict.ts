@@ -53,7 +53,7 @@ export interface BackupEvidence {
   /** A job with unknown settings that may select it. Not set if both the known settings and a backup say that it does. */
   readonly undecidedJob: BackupJob | undefined;
   /** Its backups with no known defects on the cluster's storages, newest first. */
-  readonly good: readonly BackupCopy[];
+  readonly usableCopies: readonly BackupCopy[];
   /** The one to restore from, which may be a synced copy. */
   readonly best: BackupCopy | undefined;
   /** The backup whose age counts, and that age in seconds. */
@@ -133,7 +133,7 @@ export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageO
 function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, ageLimit: number, now: number): BackupVerdict {
   const { leftOut } = evidence;
   const freshSince = now - ageLimit;
-  const recentBackups = evidence.good.filter(({ time = 0 }) => time >= freshSince);
+  const recentBackups = evidence.usableCopies.filter(({ time = 0 }) => time >= freshSince);
   const recentVerdict = { isRecent: true, allowed: ageLimit, restorable: restorableSince(freshSince, evidence) };
   if (mayBeAnotherGuests(evidence, judged, freshSince)) return unknownVerdict('hidden', ageLimit);
   if (recentBackups.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknownVerdict('doubtful', ageLimit);
@@ -186,10 +186,10 @@ function judgeWithoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
 }
 
 /** What a guest whose backups are recent enough can be restored from. */
-function restorableSince(freshSince: number, { best, good, leftOut }: BackupEvidence): Restorable {
+function restorableSince(freshSince: number, { best, usableCopies, leftOut }: BackupEvidence): Restorable {
   if (leftOut.loss === 'all') return 'none';
   if (leftOut.isUnread) return 'unseen';
-  const candidates = best === undefined ? good : [best, ...good];
+  const candidates = best === undefined ? usableCopies : [best, ...usableCopies];
   return candidates.some((copy) => isSound(copy) && (copy.time ?? 0) >= freshSince) ? 'fresh' : 'unseen';
 }
 
@@ -213,13 +213,17 @@ function mayHaveNewer(
 }
 
 /** Whether the fresh backup may be of an earlier guest with the same VMID, or of another cluster's. */
-function mayBeAnotherGuests({ guest, good, mayPredate }: BackupEvidence, judged: BackupCopy, freshSince: number): boolean {
+function mayBeAnotherGuests(
+  { guest, usableCopies, mayPredate }: BackupEvidence,
+  judged: BackupCopy,
+  freshSince: number,
+): boolean {
   if (mayPredate) return true;
   // The cluster can't add to a group of another owner.
   if (judged.otherOwner !== undefined) return true;
   if (otherGuestNameOn(judged, guest) === undefined) return false;
   // The backup's note names another guest. After a renaming, the newer backups would have today's name. So it is suspect if
   // only backups that are too old have it.
-  const lastWithOwnName = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
+  const lastWithOwnName = usableCopies.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
   return lastWithOwnName?.time !== undefined && lastWithOwnName.time < freshSince;
 }

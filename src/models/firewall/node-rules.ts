@@ -13,7 +13,7 @@ const COROSYNC_PORTS = '5404:5405';
 
 /** Undefined if the node's or the datacenter's rules can't be read. Built-in rules for other protocols are left out. */
 export function nodeRules(firewall: NodeFirewall, names: FirewallNames, { proto }: Packet): readonly ChainRule[] | undefined {
-  const { own: nodeLevel, datacenter, interfaces } = firewall;
+  const { nodeLevel, datacenter, interfaces } = firewall;
   if (nodeLevel === undefined || datacenter === undefined) return undefined;
   const toChainRules = (listName: string, rules: readonly FirewallRule[]): readonly ChainRule[] =>
     rules.map((rule) => {

@@ -117,7 +117,7 @@ export interface NodeFirewall {
   readonly node: string;
   readonly interfaces: readonly NodeInterface[];
   /** The node's own options and rules. */
-  readonly own: LevelRules | undefined;
+  readonly nodeLevel: LevelRules | undefined;
   readonly datacenter: LevelRules | undefined;
   readonly corosync: readonly CorosyncNode[];
 }
@@ -166,7 +166,7 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     to: {
       node,
       interfaces: network?.interfaces ?? [],
-      own: nodeRules,
+      nodeLevel: nodeRules,
       datacenter: datacenterRules,
       corosync: corosync ?? [],
     },

@@ -86,7 +86,7 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
 
 /** Traces the packet to each of the node's interfaces that has an address, as if it arrived on that interface. */
 export function traceToNode(connection: TracedConnection, firewalls: NodePathReading): TracedPath {
-  const { node, interfaces, own: nodeLevel, datacenter } = firewalls.to;
+  const { node, interfaces, nodeLevel, datacenter } = firewalls.to;
   const sender = firewalls.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
   const sendingNics = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
@@ -115,7 +115,7 @@ interface Entrance {
 }
 
 function entrancesOf(
-  { interfaces, own: nodeLevel, datacenter }: NodeFirewall,
+  { interfaces, nodeLevel, datacenter }: NodeFirewall,
   onlyNic: string | undefined,
   family: Family,
 ): readonly Entrance[] {

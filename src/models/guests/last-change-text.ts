@@ -42,7 +42,7 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
 type AgeFormatter = (time: number | undefined) => string;
 
 function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatter, isExplained: boolean): string {
-  const { event, time, earlierStart, earlierStop, beside: circumstance } = change;
+  const { event, time, earlierStart, earlierStop, circumstance } = change;
   if (circumstance === 'reboot')
     return `it was shut down ${ago(time)} for a reboot by ${actorText(actor)}, and didn't start again`;
   const fact = `it was ${event} ${ago(time)} by ${actorText(actor)}`;
@@ -55,14 +55,14 @@ function describeChangeByActor(change: LastChange, actor: Actor, ago: AgeFormatt
   return `${fact}, after it had gone down without a task${haNote}`;
 }
 
-function describeStartWithoutTask({ time, beside: circumstance }: LastChange, guest: Guest, ago: AgeFormatter): string {
+function describeStartWithoutTask({ time, circumstance }: LastChange, guest: Guest, ago: AgeFormatter): string {
   if (circumstance === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
   const containerNote = guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : '';
   return `it was started ${ago(time)}, and no task shows by whom${containerNote}`;
 }
 
 function describeStopWithoutTask(change: LastChange, guest: Guest, ago: AgeFormatter, isExplained: boolean): string {
-  const { time, task, earlierStart, beside: circumstance } = change;
+  const { time, task, earlierStart, circumstance } = change;
   if (circumstance === 'failed shutdown')
     return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
   if (circumstance === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';

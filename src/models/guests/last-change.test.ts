@@ -45,8 +45,8 @@ test.each([
   ['a start after a migration', UP, [ran('qmstart', HOUR), ran('qmigrate', HOUR + 60, ANN)], [], { event: 'started', by: ROOT }],
   ['its own backup', UP, [ran('vzdump', HOUR + 2)], [], { by: { kind: 'backup' } }],
   ['a job that shut it down', UP, [ran('qmshutdown', HOUR + 30)], [ofAll('vzdump', HOUR + 99)], { by: { kind: 'backup' } }],
-  ['perhaps a job', UP, [], [ofAll('vzdump', HOUR + 99)], { by: undefined, beside: 'backup' }],
-  ["not another guest's backup", UP, [], [ran('vzdump', HOUR + 2, { id: '101' })], { by: undefined, beside: undefined }],
+  ['perhaps a job', UP, [], [ofAll('vzdump', HOUR + 99)], { by: undefined, circumstance: 'backup' }],
+  ["not another guest's backup", UP, [], [ran('vzdump', HOUR + 2, { id: '101' })], { by: undefined, circumstance: undefined }],
   ['no task', UP, [ran('vzstart', DAY, ANN)], [], { event: 'started', time: NOW - HOUR, by: undefined }],
   ['a pause', { ...UP, status: 'paused' }, [ran('qmpause', 60, ANN), ran('qmstart', HOUR)], [], { event: 'paused', by: ANN }],
   ['a stop', DOWN, [ran('qmstart', 9, { state: 'failed' }), ran('qmstop', HOUR, ANN)], [], { event: 'stopped', by: ANN }],
@@ -62,10 +62,16 @@ test.each([
     DOWN,
     [ran('qmshutdown', HOUR)],
     [ofAll('vzdump', HOUR + 1)],
-    { by: undefined, beside: 'backup' },
+    { by: undefined, circumstance: 'backup' },
   ],
   ['a restore', DOWN, [ran('qmrestore', HOUR, ANN), ran('qmstart', DAY)], [], { event: 'restored', by: ANN }],
-  ['half a reboot', DOWN, [ran('qmreboot', HOUR, ANN), ran('qmstart', DAY)], [], { event: 'stopped', by: ANN, beside: 'reboot' }],
+  [
+    'half a reboot',
+    DOWN,
+    [ran('qmreboot', HOUR, ANN), ran('qmstart', DAY)],
+    [],
+    { event: 'stopped', by: ANN, circumstance: 'reboot' },
+  ],
   ['a stop before a move', DOWN, [ran('qmigrate', 60, THERE), ran('qmstop', HOUR, THERE)], [], { event: 'stopped', by: ROOT }],
   ['a bulk stop', DOWN, [ran('qmshutdown', HOUR)], [ofAll('stopall', HOUR + 1)], { by: { kind: 'bulk action' } }],
 ])('the last change was made by %s', (_, state, tasks, around, expected) => {
@@ -78,7 +84,7 @@ test("a node's boot starts its guests, and its shutdown stops them", () => {
     kind: 'shutdown',
     node: 'n1',
   });
-  expect(change(DOWN, [ran('qmstart', HOUR)], [], 600)).toMatchObject({ by: undefined, beside: 'boot' });
+  expect(change(DOWN, [ran('qmstart', HOUR)], [], 600)).toMatchObject({ by: undefined, circumstance: 'boot' });
 });
 
 test('tasks that may have been rotated away prove nothing', () => {

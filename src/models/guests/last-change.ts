@@ -1,9 +1,6 @@
 /**
  * Who or what last started or stopped a guest, as far as its uptime and the tasks show it. A crash, or a shutdown from
  * inside, leaves no task. Nor do some of the stops and starts by a backup in stop mode.
- *
- * In a result, `by` is who made the change, and `beside` a circumstance that may explain it. `earlierStart` is set only if the
- * guest went down without a task, and is its last start before that.
  */
 
 import type { GuestEnd } from '../../logs/digest.ts';
@@ -102,7 +99,7 @@ function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: 
   }
   // Say that no task started it only if such a task would still be listed.
   if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
-  return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
+  return { event: 'started', time, by: undefined, task: undefined, circumstance: backup && 'backup' };
 }
 
 /** Whether newer tasks, such as consoles, have pushed those of that time off its node's list. */
@@ -137,7 +134,7 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   if (isTaskType(lastPowerTask, 'start')) return stopWithoutTask(lastPowerTask, laterTasks, facts);
   const stop = { time: lastPowerTask.end ?? lastPowerTask.start, task: lastPowerTask };
   if (isTaskType(lastPowerTask, 'reboot'))
-    return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts), beside: 'reboot' };
+    return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts), circumstance: 'reboot' };
   if (isTaskType(lastPowerTask, 'restore')) return { ...stop, event: 'restored', by: actorOf(lastPowerTask, facts) };
   if (isTaskType(lastPowerTask, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(lastPowerTask, facts) };
   if (isTaskType(lastPowerTask, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(lastPowerTask, facts) };
@@ -148,7 +145,7 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   const isLeftOffByBackup = backup.state === 'running' ? guest.lock === 'backup' : isForOneGuest(backup) && !hasSucceeded(backup);
   if (isLeftOffByBackup) return { ...stop, event: 'stopped', by: { kind: 'backup' } };
   // The backup will have started it again, so it went down later, without a task.
-  return { ...UNEXPLAINED_STOP, task: lastPowerTask, beside: 'backup' };
+  return { ...UNEXPLAINED_STOP, task: lastPowerTask, circumstance: 'backup' };
 }
 
 function isForOneGuest({ id }: Task): boolean {
@@ -182,11 +179,11 @@ function stopWithoutTask(
   const stopAttempt = laterTasks.find(
     (task) => isTaskType(task, 'stop', 'shutdown') || (beginsWithShutdown(task) && !hasSucceeded(task)),
   );
-  if (stopAttempt !== undefined) return { ...change, task: stopAttempt, beside: 'failed shutdown' };
+  if (stopAttempt !== undefined) return { ...change, task: stopAttempt, circumstance: 'failed shutdown' };
   const isInBackup = guest.lock === 'backup' && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
-  if (isInBackup) return { ...change, beside: 'running backup' };
+  if (isInBackup) return { ...change, circumstance: 'running backup' };
   const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + CLOCK_TOLERANCE_SECONDS;
-  return { ...change, beside: hasBooted ? 'boot' : undefined };
+  return { ...change, circumstance: hasBooted ? 'boot' : undefined };
 }
 
 /**
@@ -196,8 +193,8 @@ function stopWithoutTask(
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
   if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
-  const outlivedShutdown = change.beside === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
-  return outlivedShutdown ? { ...change, time, task: undefined, beside: undefined } : { ...change, time };
+  const outlivedShutdown = change.circumstance === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
+  return outlivedShutdown ? { ...change, time, task: undefined, circumstance: undefined } : { ...change, time };
 }
 
 function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
@@ -240,7 +237,7 @@ function wasRunningAt({ start, end = Number.POSITIVE_INFINITY }: Task, time: num
  */
 export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
-  const { event, by, earlierStart, beside: circumstance } = change;
+  const { event, by, earlierStart, circumstance } = change;
   if (event === 'stopped') return by === undefined && circumstance !== 'failed shutdown' && circumstance !== 'running backup';
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
@@ -291,5 +288,5 @@ function isRebootFromInside({ time, beganAgain }: GuestEnd, { tasks }: PowerFact
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {
-  return change?.by?.kind === 'shutdown' || change?.beside === 'boot';
+  return change?.by?.kind === 'shutdown' || change?.circumstance === 'boot';
 }

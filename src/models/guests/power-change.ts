@@ -29,7 +29,7 @@ export interface LastChange {
   readonly time: number | undefined;
   /** Who made the change. Undefined if no task shows that. */
   readonly by: Actor | undefined;
-  /** The task that made the change. If none did, the shutdown that `beside` refers to, if any. */
+  /** The task that made the change. If none did, the shutdown that `circumstance` refers to, if any. */
   readonly task: Task | undefined;
   /** Only set if the guest went down without a task, whether or not it runs again: the last start before that. */
   readonly earlierStart?: Task | undefined;
@@ -43,5 +43,5 @@ export interface LastChange {
    * - `failed shutdown`: a task tried to stop it, and it may have gone down after that task gave up
    * - `reboot`: it was shut down for a reboot, and didn't start again
    */
-  readonly beside?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
+  readonly circumstance?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
 }

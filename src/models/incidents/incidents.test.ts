@@ -291,7 +291,7 @@ describe('boots', () => {
   });
 
   test('trouble before a clean shutdown is no cause', () => {
-    const boot = event(900, 'boot', 'info', { after: 'clean', lastSeen: NOW - 950 });
+    const boot = event(900, 'boot', 'info', { previousEnd: 'clean', lastSeen: NOW - 950 });
     expect(incidentsIn([...logged([1_000, DISK]), boot])).toHaveLength(2);
   });
 
@@ -317,7 +317,7 @@ describe('the rows of the text', () => {
 
   test('if not all fit, the worst, the latest, the boots and those of other sources stay', () => {
     const errors = Array.from({ length: 60 }, (_, at) => wordy(80_000 - at * 1_000, 200 + at));
-    const [boot, latest] = [event(85_000, 'boot', 'info', { after: 'clean' }), wordy(10, 140, 'warning')];
+    const [boot, latest] = [event(85_000, 'boot', 'info', { previousEnd: 'clean' }), wordy(10, 140, 'warning')];
     const other = logged([82_000, 'kernel: eno2: Link is Down']);
     const shown = shownOf(...errors, boot, latest, ...other);
     expect(shown.length).toBeLessThan(errors.length);

@@ -68,7 +68,7 @@ function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEven
   });
 }
 
-function isBoot({ after: previousEnd }: TimelineEvent): boolean {
+function isBoot({ previousEnd }: TimelineEvent): boolean {
   return previousEnd !== undefined;
 }
 
@@ -120,14 +120,14 @@ export function isSerious({ grade, events }: Incident): boolean {
   return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
-function isOutage({ after: previousEnd, source, outage }: TimelineEvent): boolean {
+function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
   return previousEnd === 'abrupt' || source === 'ha' || outage !== undefined;
 }
 
 /** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
   const problems = incidents.filter(
-    (incident) => incident.grade !== 'info' && (!isBareBoot(incident) || incident.boot?.after === 'abrupt'),
+    (incident) => incident.grade !== 'info' && (!isBareBoot(incident) || incident.boot?.previousEnd === 'abrupt'),
   );
   const [first] = problems;
   if (first === undefined || isSerious(first)) return first;
@@ -164,7 +164,7 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
 
 /** Returns the symptoms just before the node went down that can be the reason. */
 function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSymptom>[]): Symptoms<EventSymptom> | undefined {
-  const { after: previousEnd, wasQuiet, lastSeen } = boot;
+  const { previousEnd, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
   if (previousEnd === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
   const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
@@ -190,7 +190,7 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | und
     events: [...(causeIncident?.events ?? []), boot],
     episodes: [{ from, to: boot.time }],
     parts: [partOfBoot(boot)],
-    rank: boot.after === 'abrupt' ? rank - 2 * LAST_RANK : rank,
+    rank: boot.previousEnd === 'abrupt' ? rank - 2 * LAST_RANK : rank,
   };
 }
 

@@ -36,20 +36,20 @@ export async function readTakeovers(
 ): Promise<Reading<readonly Recovery[]>> {
   const fromTasks = takeoversIn(tasks);
   const fromOffline = await readTakeoversFromOffline(call, inventory, tasks);
-  const additional = fromOffline.data.filter(({ start: startTask }) => !fromTasks.some((other) => other.start === startTask));
+  const additional = fromOffline.data.filter(({ startTask }) => !fromTasks.some((other) => other.startTask === startTask));
   const takeovers = [...fromTasks, ...additional]
-    .filter(({ time, start: startTask }) => time >= since && mayBeRunByHa(startTask))
+    .filter(({ time, startTask }) => time >= since && mayBeRunByHa(startTask))
     .sort((a, b) => b.time - a.time);
   // One task log for each batch shows whether HA started its guests.
   const batches = groupLeavingTogether(takeovers);
   const wasRunByHa = await readRunByHa(
     call,
-    batches.slice(0, MAX_TASK_LOGS).map(([{ start: startTask }]) => startTask),
+    batches.slice(0, MAX_TASK_LOGS).map(([{ startTask }]) => startTask),
   );
-  const haTakeovers = batches.filter(([{ start: startTask }]) => wasRunByHa.data.get(startTask.upid) === true).flat();
+  const haTakeovers = batches.filter(([{ startTask }]) => wasRunByHa.data.get(startTask.upid) === true).flat();
   return withGaps(
     // If somebody moved a configuration and then asked HA for the start, that was no recovery.
-    haTakeovers.filter(({ start: startTask }) => !wasRequested(startTask, tasks)),
+    haTakeovers.filter(({ startTask }) => !wasRequested(startTask, tasks)),
     fromOffline,
     wasRunByHa,
   );
@@ -98,7 +98,7 @@ function findTakeoversAfter(lostNode: string, heartbeat: number, tasks: readonly
     const previous = olderTasks.find((task) => task.id === firstTask.id && isTaskType(task, 'start', 'migrate'));
     // A guest that was last started on another node than the lost one has only been restarted.
     if (isTaskType(previous, 'start') && previous?.node !== lostNode) return [];
-    return [{ vmid, from: lostNode, to: firstTask.node, time: firstTask.start ?? heartbeat, start: firstTask }];
+    return [{ vmid, from: lostNode, to: firstTask.node, time: firstTask.start ?? heartbeat, startTask: firstTask }];
   });
 }
 

@@ -118,9 +118,9 @@ describe('logEvents', () => {
 
 describe('boots', () => {
   const n1 = node('n1', { uptime: 900 });
-  const logged = (ago: number, after: Boot['after']): Boot => ({
+  const logged = (ago: number, previousEnd: Boot['previousEnd']): Boot => ({
     time: NOW - ago,
-    after,
+    previousEnd,
     lastSeen: NOW - ago - 60,
     askedBy: undefined,
     lastLines: [],

@@ -63,7 +63,7 @@ export interface TimelineEvent {
   /** The rank of those lines in their node's digest: 0 is the most important. */
   readonly place?: number;
   /** Set if the event is a node's boot: how the node had gone down. */
-  readonly after?: 'clean' | 'abrupt' | 'unknown';
+  readonly previousEnd?: 'clean' | 'abrupt' | 'unknown';
   /** For a boot, the time of the node's last line before it. */
   readonly lastSeen?: number | undefined;
   /** True for a boot after an abrupt end with nothing unusual before it. */

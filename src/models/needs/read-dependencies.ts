@@ -11,7 +11,7 @@ import { type Dependency, dependenciesOf, type NodeParts, neededStorages, server
 import type { Needs } from './needs.ts';
 
 export interface Dependencies {
-  readonly list: readonly Dependency[];
+  readonly dependencies: readonly Dependency[];
   /** The data that the list was derived from. */
   readonly parts: NodeParts;
 }
@@ -22,14 +22,14 @@ export async function readDependencies(call: Call, inventory: Inventory, needs: 
   const definitions = storages.length === 0 ? NOT_ASKED : await attemptReading(() => readStorageDefinitions(call));
   const knownParts = { inventory, definitions: definitions.data ?? [] };
   if (!isOnline(inventory.nodes, node))
-    return withGaps({ list: dependenciesOf(needs, knownParts), parts: knownParts }, definitions);
+    return withGaps({ dependencies: dependenciesOf(needs, knownParts), parts: knownParts }, definitions);
   const usesNetwork = bridges.length > 0 || serversToReach(needs, knownParts).length > 0;
   const { data, ...gaps } = await gather({
     pools: readPools(failingFast(call), needs, knownParts),
     network: usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
   });
   const parts = { ...knownParts, ...data.pools, network: data.network };
-  return withGaps({ list: dependenciesOf(needs, parts), parts }, definitions, gaps);
+  return withGaps({ dependencies: dependenciesOf(needs, parts), parts }, definitions, gaps);
 }
 
 /** Reads only those kinds of pool that the needed storages can be on. */

@@ -65,7 +65,7 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
     end: guestComplaints.filter((group) => showsGuestDied(group, guest)).toSorted((a, b) => b.last - a.last)[0],
     settingChange: change !== undefined && change.time > since ? change : undefined,
     /** Its node's last boot, if no shutdown came before it. */
-    crash: boot?.after === 'abrupt' ? boot : undefined,
+    crash: boot?.previousEnd === 'abrupt' ? boot : undefined,
   };
 }
 

@@ -94,7 +94,7 @@ function applicationError(params: Params, detail: Detail): ApiError {
     if (pattern.test(apiMessage)) return new ApiError('not-configured', phrase`${text} (${quoted}).`, detail);
   }
   if (/no quorum/i.test(apiMessage))
-    return new ApiError('upstream', phrase`The cluster has no quorum (${quoted}).`, { ...detail, broken: NO_QUORUM });
+    return new ApiError('upstream', phrase`The cluster has no quorum (${quoted}).`, { ...detail, outage: NO_QUORUM });
   // Ceph is configured but not responding.
   if (/rados_\w+ failed/.test(apiMessage)) return new ApiError('timeout', phrase`Ceph is not responding (${quoted}).`, detail);
   if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(apiMessage)) {
@@ -141,11 +141,11 @@ function relayError(
   const why = apiMessage === '' ? '' : phrase` (${markVariables(apiMessage, params)})`;
   if (node === undefined || nodeWithoutDaemon !== undefined) {
     const down = nodeWithoutDaemon ?? host;
-    return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, broken: daemonDown(down) });
+    return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, outage: daemonDown(down) });
   }
   const name = variable('node', node);
   const unreachable = (message: Words, hint?: string): ApiError =>
-    new ApiError('node-unreachable', message, { ...detail, hint, broken: silentNode(node) });
+    new ApiError('node-unreachable', message, { ...detail, hint, outage: silentNode(node) });
   if (/certificate|tls_/i.test(apiMessage))
     return unreachable(
       phrase`Node ${name} can't be reached: the nodes do not trust each other's certificates, or the node name is wrong${why}.`,

@@ -70,7 +70,7 @@ function parseListedStorage(row: Raw, isNodeOnline: boolean): ListedStorage | un
 }
 
 function throwIfNodeSilent(thrown: unknown): undefined {
-  const { kind, broken: outage } = toApiError(thrown);
+  const { kind, outage } = toApiError(thrown);
   if (kind === 'unreachable' || outage !== undefined) throw thrown;
 }
 
@@ -90,7 +90,7 @@ export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): 
   const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }, maxAgeMs).catch((thrown: unknown) =>
     toApiError(thrown),
   );
-  return outcome instanceof Error && (lacksResponse(outcome) || outcome.broken !== undefined) ? outcome : undefined;
+  return outcome instanceof Error && (lacksResponse(outcome) || outcome.outage !== undefined) ? outcome : undefined;
 }
 
 /** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */

@@ -23,7 +23,7 @@ export function createQuorumGate(now: () => number): Gate {
       });
       if (quorateIn(status?.data) !== false) return undefined;
       throw new ApiError('upstream', 'The cluster has no quorum, and without it this read would only wait for a lock.', {
-        broken: NO_QUORUM,
+        outage: NO_QUORUM,
       });
     },
   };

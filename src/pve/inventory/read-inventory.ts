@@ -462,11 +462,11 @@ export function staleInventoryGaps(inventory: Inventory, onlyNodes?: ReadonlySet
     if (isStale(member)) {
       const age = formatDuration(member.reportedAgo);
       const message = `Its usage data and guest status are ${age} old.`;
-      return [{ where: { node }, kind: 'timeout', message, broken: notReporting(node, age) }];
+      return [{ where: { node }, kind: 'timeout', message, outage: notReporting(node, age) }];
     }
     if (reports) return [];
     const message = "Online, but not reporting: its guests' names, status and usage are missing.";
-    return [{ where: { node }, kind: 'timeout', message, broken: notReporting(node) }];
+    return [{ where: { node }, kind: 'timeout', message, outage: notReporting(node) }];
   });
   return mergeGaps(offlineGaps(inventory, onlyNodes), {
     problems,

@@ -9,7 +9,9 @@ import { devicePath, parseSmart } from './read-smart.ts';
 import { parseZfsDetail, parseZfsPools, readZfsPools } from './read-zfs.ts';
 
 function faultsOf(detail: unknown) {
-  return parseZfsPools([{ name: 'tank' }]).flatMap((pool) => judgePool({ ...pool, detail: parseZfsDetail(detail) }).faults);
+  return parseZfsPools([{ name: 'tank' }]).flatMap(
+    (pool) => judgePool({ ...pool, detail: parseZfsDetail(detail) }).faultyDevices,
+  );
 }
 
 test.each([

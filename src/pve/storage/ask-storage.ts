@@ -102,7 +102,7 @@ function isStorageSuspect({ call, where, storages, sharedRows }: NodeChoice): bo
 
 /** Whether the request failed because of the node rather than the storage. */
 function isFaultOfNode(thrown: unknown, choice: NodeChoice): boolean {
-  const { broken: outage, isUnsent } = toApiError(thrown);
+  const { outage, isUnsent } = toApiError(thrown);
   if (outage !== undefined) return true;
   // `WouldHang` means that we held the request back, and `sign` names what seemed to hang. Only an earlier lost request
   // leaves the culprit open.

@@ -29,7 +29,7 @@ export interface LiveState {
    * and pools keep a reserve.
    */
   readonly free: ReadonlyMap<Storage, number>;
-  readonly silent: readonly SilentStorage[];
+  readonly silentStorages: readonly SilentStorage[];
   /** Whether every node that was needed has answered. */
   readonly isConfirmed: boolean;
 }
@@ -55,21 +55,21 @@ export async function readVerifiedState(
     }),
   );
   const free = new Map<Storage, number>();
-  const silent: SilentStorage[] = [];
+  const silentStorages: SilentStorage[] = [];
   for (const { storage, node } of assignments) {
     const row = perNode.byItem.get(node)?.get(storage.storage);
     if (row?.free !== undefined) free.set(storage, row.free);
-    if (row?.isInactive === true) silent.push({ node, how: 'inactive', suspects: [storage] });
+    if (row?.isInactive === true) silentStorages.push({ node, how: 'inactive', suspects: [storage] });
   }
-  // Look for suspects only where no known outage (`broken`) or dead storage explains why the node didn't answer.
-  const timeouts = perNode.gaps.problems.filter(({ kind, broken }) => kind === 'timeout' && broken === undefined);
+  // Look for suspects only where no known outage or dead storage explains why the node didn't answer.
+  const timeouts = perNode.gaps.problems.filter(({ kind, outage }) => kind === 'timeout' && outage === undefined);
   const lateNodes = [...timeouts.flatMap(({ where }) => where.node ?? []), ...perNode.left];
   const suspicions = lateNodes
     .filter((node) => !hasDeadStorage(node, inventory))
     .flatMap((node) => findSuspects(call, node, inventory, nodesWithStuckStatd.has(node)) ?? []);
-  silent.push(...(await withoutSlowNodes(call, suspicions)));
+  silentStorages.push(...(await withoutSlowNodes(call, suspicions)));
   const isConfirmed = perNode.gaps.problems.length === 0 && perNode.gaps.why === undefined;
-  return withGaps({ free, silent, isConfirmed }, perNode.gaps);
+  return withGaps({ free, silentStorages, isConfirmed }, perNode.gaps);
 }
 
 /** Drops the suspected hangs on nodes that are slow as a whole, where no storage is to blame. */
@@ -122,8 +122,8 @@ export function hasDeadStorage(node: string, { storages }: Inventory): boolean {
 }
 
 /** Corrects the inventory's state of a storage by what its nodes have just said. */
-export function withLiveState(storage: Storage, silent: readonly SilentStorage[]): Storage {
-  const silence = silent.find(
+export function withLiveState(storage: Storage, silentStorages: readonly SilentStorage[]): Storage {
+  const silence = silentStorages.find(
     ({ node, suspects }) => storage.nodes.includes(node) && suspects.some((suspect) => suspect.storage === storage.storage),
   );
   if (silence === undefined) return storage;

@@ -13,7 +13,7 @@ import { isTaskType } from './task-types.ts';
  */
 export interface Takeover extends Recovery {
   /** The guest's first start on the new node. */
-  readonly start: Task;
+  readonly startTask: Task;
 }
 
 /** HA needs longer than this to recover a guest from a node that has died. */
@@ -59,7 +59,7 @@ function findTakeoversOfGuest(vmid: number, tasks: readonly Task[]): readonly Ta
     // Only the first attempt on the new node counts, even if it fails.
     const isOnNewNode = node !== nodeOfLastSuccess && node !== nodeOfLastAttempt;
     if (nodeOfLastSuccess !== undefined && isOnNewNode)
-      takeovers.push({ vmid, from: nodeOfLastSuccess, to: node, time, start: task });
+      takeovers.push({ vmid, from: nodeOfLastSuccess, to: node, time, startTask: task });
     nodeOfLastAttempt = node;
     if (hasSucceeded(task)) nodeOfLastSuccess = node;
   }

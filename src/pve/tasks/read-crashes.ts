@@ -63,8 +63,8 @@ export async function readCrashes(
       completeSince: now - CRASH_SPAN,
       maxPerNode: MAX_TASKS,
     });
-    const { tasks, more: hasOlderTasks } = reading.data;
-    const lacksTasksBeforeBoot = hasOlderTasks && tasks.every(({ start = 0 }) => start >= boot);
+    const { tasks, mayHaveOlder } = reading.data;
+    const lacksTasksBeforeBoot = mayHaveOlder && tasks.every(({ start = 0 }) => start >= boot);
     const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
     return withGaps(
       crashes,

@@ -75,7 +75,7 @@ describe('failed tasks in the last 24 hours', () => {
     const long = task('a', now - 100 * HOUR, 'job errors', { end: now - HOUR });
     const { call } = clusterOf([long, ...many(3, 'a', 50 * HOUR, 'x')]);
     const { data } = await readTasks(call, inventory, { since: now - 2 * HOUR, maxPerNode: 4 });
-    expect([data.tasks.map(({ upid }) => upid), data.more]).toEqual([[long.upid], false]);
+    expect([data.tasks.map(({ upid }) => upid), data.mayHaveOlder]).toEqual([[long.upid], false]);
   });
 
   test('are incomplete if a busy node does not respond or exceeds the task limit', async () => {

@@ -78,7 +78,7 @@ async function readProblemTasks(
   const nodeLists = await Promise.all(
     findBusyNodes(clusterTasks, since).map(async (node) => {
       const reading = await readTasks(call, inventory, { node, since, states: PROBLEM_STATES, maxPerNode: MAX_TASKS_PER_NODE });
-      return { node, reading, isComplete: reading.data.answered > 0 && !reading.data.more };
+      return { node, reading, isComplete: reading.data.answered > 0 && !reading.data.mayHaveOlder };
     }),
   );
   const fromNodes = nodeLists.flatMap(({ reading }) => reading.data.tasks);

@@ -26,16 +26,16 @@ describe('a task list with a limit per node', () => {
   test('ends at the oldest finished task of a truncated node, so it has no gaps', async () => {
     const { data } = await readTasks(call, inventory, { maxPerNode: 4 });
     expect(data.tasks.map((t) => t.start)).toEqual([900, 890]);
-    expect(data.more).toBe(true);
+    expect(data.mayHaveOlder).toBe(true);
   });
   test('contains every task if no node was truncated', async () => {
     const { data } = await readTasks(call, inventory, { maxPerNode: 5 });
     expect(data.tasks.map((t) => t.start)).toEqual([900, 890, 500, 20, 10]);
-    expect(data.more).toBe(false);
+    expect(data.mayHaveOlder).toBe(false);
   });
   test('ends at the oldest running task if a truncated node has only running tasks', async () => {
     const { data } = await readTasks(call, inventory, { maxPerNode: 1 });
-    expect(data.more).toBe(true);
+    expect(data.mayHaveOlder).toBe(true);
     const only = stubCall((path) => (path === '/nodes/{node}/tasks' ? [running('pve1', 20), running('pve1', 10)] : {}));
     expect((await readTasks(only, inventory, { node: 'pve1', maxPerNode: 2 })).data.tasks.map((t) => t.start)).toEqual([20, 10]);
   });

@@ -153,7 +153,7 @@ export interface TaskList {
   /** Number of nodes that responded. If none did, an empty list doesn't mean that there are no tasks. */
   readonly answered: number;
   /** True if the nodes may have older matching tasks. The list is complete as far back as it goes. */
-  readonly more: boolean;
+  readonly mayHaveOlder: boolean;
   /** By node, when its oldest remaining task ended. Undefined unless the node was found to drop older tasks. */
   readonly keptSince: ReadonlyMap<string, number | undefined>;
 }
@@ -179,9 +179,9 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
   // A query without a start needs no history, so no dropped task is a gap.
   const historyNeededFrom = query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY;
   const droppedGaps = droppedTaskGaps(keptSince, historyNeededFrom, call.now());
-  const { tasks, more } = selectTasks(allTasks, query, findCutoff(lists, query.maxPerNode));
+  const { tasks, mayHaveOlder } = selectTasks(allTasks, query, findCutoff(lists, query.maxPerNode));
   return {
-    data: { tasks, answered: readings.length, more, keptSince },
+    data: { tasks, answered: readings.length, mayHaveOlder, keptSince },
     ...mergeGaps(
       nodeReads.gaps,
       offlineGaps(inventory, nodesInScope),
@@ -203,7 +203,7 @@ function selectTasks(
   allTasks: readonly Task[],
   { states, since = 0 }: TaskQuery,
   cutoff: number,
-): Pick<TaskList, 'tasks' | 'more'> {
+): Pick<TaskList, 'tasks' | 'mayHaveOlder'> {
   const isPeriodCut = cutoff > since;
   const hasWantedState = (task: Task): boolean => states === undefined || states.includes(task.state);
   const isInPeriod = (task: Task): boolean =>
@@ -211,7 +211,7 @@ function selectTasks(
   const distinctTasks = [...new Map(allTasks.map((task) => [task.upid, task])).values()];
   return {
     tasks: distinctTasks.filter((task) => hasWantedState(task) && isInPeriod(task)).sort(newestTaskFirst),
-    more: isPeriodCut,
+    mayHaveOlder: isPeriodCut,
   };
 }
 

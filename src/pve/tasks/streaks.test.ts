@@ -16,7 +16,11 @@ function history(...runs: readonly string[]) {
 }
 
 const rows = (runs: readonly string[], states: readonly TaskState[] = ['failed']) =>
-  taskStreaks(history(...runs), states).map(({ last, count, since = 0 }) => [last.upid, count, (NIGHT - since) / 86_400]);
+  taskStreaks(history(...runs), states).map(({ lastFailure, count, since = 0 }) => [
+    lastFailure.upid,
+    count,
+    (NIGHT - since) / 86_400,
+  ]);
 
 test.each([
   ['repeated failures of the same task form one row', ['qmstart 100 bad', 'qmstart 100 worse'], [['0', 2, 1]]],
@@ -56,7 +60,7 @@ test.each([
 
 test("a guest's task that later succeeded says so, on whichever node it ran", () => {
   const tasks = history('qmstart 100 OK', 'qmstart 100 OK', 'qmstart 100 bad').map((task, i) => ({ ...task, node: `n${i}` }));
-  expect(taskStreaks(tasks, ['failed']).map(({ recovery }) => recovery?.upid)).toEqual(['1']);
+  expect(taskStreaks(tasks, ['failed']).map(({ laterSuccess }) => laterSuccess?.upid)).toEqual(['1']);
 });
 
 test.each([
@@ -69,6 +73,6 @@ test.each([
     start: (task.start ?? 0) + i * 3_600,
   }));
   const streaks = taskStreaks(tasks, ['failed']);
-  const causes = new Map(joinableStreaks(streaks).map(({ last: { upid } }) => [upid, logs[Number(upid)] ?? '']));
+  const causes = new Map(joinableStreaks(streaks).map(({ lastFailure: { upid } }) => [upid, logs[Number(upid)] ?? '']));
   expect(joinByCause(streaks, causes, tasks).map(({ count }) => count)).toEqual(counts);
 });

@@ -16,14 +16,14 @@ export const MAX_START_DELAY_S = 120;
 /** Repeated runs of the same task that all had a problem. */
 export interface Streak {
   /** The newest run. */
-  readonly last: Task;
+  readonly lastFailure: Task;
   readonly count: number;
   /** Who started the runs, the newest first. */
   readonly users: readonly string[];
   /** When the oldest run began, in seconds since the epoch. */
   readonly since: number | undefined;
   /** The first run that succeeded after the newest one. */
-  readonly recovery?: Task | undefined;
+  readonly laterSuccess?: Task | undefined;
 }
 
 /**
@@ -34,7 +34,7 @@ export interface Streak {
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   return [...groupBy(tasks, subjectKey).values()]
     .flatMap((runs) => streaksOfSubject(runs, states))
-    .sort((a, b) => newestTaskFirst(a.last, b.last));
+    .sort((a, b) => newestTaskFirst(a.lastFailure, b.lastFailure));
 }
 
 /** Like `taskStreaks`, for separate lists of problem tasks and of the latest tasks, whose successes can end a streak. */
@@ -50,7 +50,7 @@ function subjectKey(task: Task): string {
 /** A streak that is still being collected. Its failures are newest first. */
 interface DraftStreak {
   readonly failures: [Task, ...Task[]];
-  recovery?: Task;
+  laterSuccess?: Task;
 }
 
 /** Goes through one subject's runs, oldest first. Several streaks can be open at once, as a node can have several backup jobs. */
@@ -67,11 +67,11 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
       } else streak.failures.unshift(task);
     } else if (hasSucceeded(task)) {
       const endedStreaks = openStreaks.filter(({ failures }) => isNextRun(task, failures));
-      for (const streak of endedStreaks) streak.recovery = task;
-      openStreaks = openStreaks.filter((streak) => streak.recovery === undefined);
+      for (const streak of endedStreaks) streak.laterSuccess = task;
+      openStreaks = openStreaks.filter((streak) => streak.laterSuccess === undefined);
     }
   }
-  return streaks.map(({ failures, recovery }) => ({ ...streakOf(failures), recovery }));
+  return streaks.map(({ failures, laterSuccess }) => ({ ...streakOf(failures), laterSuccess }));
 }
 
 /** Returns the streak on the failed task's node that is of the same job, or else has the same error. */
@@ -83,8 +83,10 @@ function findStreakToExtend(task: Task, openStreaks: readonly DraftStreak[]): Dr
 
 /** Returns the streaks whose logs `joinByCause` needs: those of backup jobs, where a node has more than one. */
 export function joinableStreaks(streaks: readonly Streak[]): readonly Streak[] {
-  const jobStreaks = streaks.filter(({ last }) => isMultiGuestBackup(last));
-  return [...groupBy(jobStreaks, ({ last }) => last.node).values()].filter((sameNode) => sameNode.length > 1).flat();
+  const jobStreaks = streaks.filter(({ lastFailure }) => isMultiGuestBackup(lastFailure));
+  return [...groupBy(jobStreaks, ({ lastFailure }) => lastFailure.node).values()]
+    .filter((sameNode) => sameNode.length > 1)
+    .flat();
 }
 
 /**
@@ -98,15 +100,15 @@ export function joinByCause(
   causes: ReadonlyMap<string, string>,
   tasks: readonly Task[],
 ): readonly Streak[] {
-  const causeKey = ({ last }: Streak): string => {
-    const cause = causes.get(last.upid);
+  const causeKey = ({ lastFailure }: Streak): string => {
+    const cause = causes.get(lastFailure.upid);
     // Without a known cause, a streak gets a unique key, and so stays separate.
-    if (cause === undefined) return last.upid;
+    if (cause === undefined) return lastFailure.upid;
     // Two streaks have the same next success only if none lies between them, so that goes into the key.
     const nextSuccess = tasks.findLast(
-      (task) => task.state === 'ok' && subjectKey(task) === subjectKey(last) && newestTaskFirst(task, last) < 0,
+      (task) => task.state === 'ok' && subjectKey(task) === subjectKey(lastFailure) && newestTaskFirst(task, lastFailure) < 0,
     );
-    return [subjectKey(last), nextSuccess?.upid, cause].join(' ');
+    return [subjectKey(lastFailure), nextSuccess?.upid, cause].join(' ');
   };
   return [...groupBy(streaks, causeKey).values()].map((sameCause) => ({
     ...sameCause[0],
@@ -118,7 +120,12 @@ export function joinByCause(
 
 /** @param runs newest first */
 export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
-  return { last: runs[0], count: runs.length, users: unique(runs.flatMap(({ user }) => user ?? [])), since: runs.at(-1)?.start };
+  return {
+    lastFailure: runs[0],
+    count: runs.length,
+    users: unique(runs.flatMap(({ user }) => user ?? [])),
+    since: runs.at(-1)?.start,
+  };
 }
 
 /**

@@ -48,7 +48,7 @@ function scrubConfigLine(line: string): Scrubbed {
     }
   }
   return applyScrubbers(line, [
-    (all) => hideAfterPrefix(all, ROUTER_SECRET, ({ value, rest }) => !isHarmless(value, rest)),
+    (all) => hideAfterPrefix(all, ROUTER_SECRET, ({ value, restOfLine }) => !isHarmless(value, restOfLine)),
     scrubFreeText,
   ]);
 }

@@ -76,11 +76,11 @@ const PIPED = new RegExp(
 /** Matches `chpasswd <<< root:x`. */
 const HERE_STRING = new RegExp(String.raw`(\b${READS_PASSWORD}[^\n|<]{0,100}<<< ?["']?(?:[\w.-]{1,32}:)?)([^\s"']+)`, 'g');
 
-function isSecretOption({ value, rest, before }: Candidate): boolean {
+function isSecretOption({ value, restOfLine, before }: Candidate): boolean {
   const option = before.replace(/["']$/, '').trim();
   // Only four or more digits count as a PIN, because options also pin versions and processors.
   if (option.endsWith('-pin')) return /^\d{4,}$/.test(value);
-  return isSecretName(option) && !isHarmless(value, rest);
+  return isSecretName(option) && !isHarmless(value, restOfLine);
 }
 
 function isPassword({ value }: Candidate): boolean {

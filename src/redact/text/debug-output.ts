@@ -48,8 +48,8 @@ const FIXED_FORMATS: readonly RegExp[] = [
 const REMARK =
   /^(?:[a-z]+(?:ed|ing|[ai]ble|ly|tion)|Encryption\S*|[Ff]iles?|found|given|read|sent|error|timeout|prompt|policy|format|length|change|check|cache|store|short|long|weak|correct|again|E[A-Z]{2,12}|-?\d{1,5}|['"]?(?:\/[\w.@-]+){2,}|--[a-z-]+)[.!?:'")]*$/;
 
-function mayBeSecret({ value, rest }: Candidate): boolean {
-  return !value.includes(REDACTED) && !isHarmless(value, rest) && !REMARK.test(value);
+function mayBeSecret({ value, restOfLine }: Candidate): boolean {
+  return !value.includes(REDACTED) && !isHarmless(value, restOfLine) && !REMARK.test(value);
 }
 
 /**

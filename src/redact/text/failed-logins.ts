@@ -38,9 +38,9 @@ const COMMON_NAME =
 
 const ABOUT_LOGIN = /sshd|dropbear|\bpam_|\blog-?in|\bauth|password|\bsu(?:do)?\b/i;
 
-function shouldHideUnknownName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
+function shouldHideUnknownName({ value, restOfLine }: Candidate, isAboutLogin: boolean): boolean {
   // Keep the reason in errors that have nothing to do with log-ins: `unknown user 'ceph' in statoverride file`.
-  const endsLine = value === rest;
+  const endsLine = value === restOfLine;
   if (endsLine && !isAboutLogin) return false;
   return !COMMON_NAME.test(value);
 }

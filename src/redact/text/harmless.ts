@@ -45,17 +45,17 @@ const MAX_REMARK_CHARS = 500;
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
 const FIRST_WORD = /^[\p{L}']+(?=[\s.,;)]|$)/u;
 
-/**
- * Whether a value is safe to show.
- * @param rest the text from the value to the end of its line
- */
-export function isHarmless(value: string, rest: string = value): boolean {
+/** Whether a value is safe to show. `restOfLine` starts at the value. */
+export function isHarmless(value: string, restOfLine: string = value): boolean {
   if (value === '' || value.startsWith(REDACTED)) return true;
   if (value.length > MAX_LENGTH) return false;
   if (STATES.has(value.replace(TRAILING_PUNCTUATION, '').toLowerCase())) return true;
-  if (KEY_FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || ERROR_MESSAGE.test(rest)) return true;
-  const [firstWord = ''] = FIRST_WORD.exec(rest) ?? [];
-  return SENTENCE_WORDS.has(firstWord.toLowerCase()) && !rest.slice(0, MAX_REMARK_CHARS).split(/\s+/).some(looksLikePassword);
+  if (KEY_FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(restOfLine) || ERROR_MESSAGE.test(restOfLine))
+    return true;
+  const [firstWord = ''] = FIRST_WORD.exec(restOfLine) ?? [];
+  return (
+    SENTENCE_WORDS.has(firstWord.toLowerCase()) && !restOfLine.slice(0, MAX_REMARK_CHARS).split(/\s+/).some(looksLikePassword)
+  );
 }
 
 /**

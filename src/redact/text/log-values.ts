@@ -36,7 +36,7 @@ const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-
 /** From this length, what looks like both a reference and a token is treated as a token. */
 const MIN_PATH_LIKE_TOKEN_CHARS = 20;
 
-function mayBeSecret({ value, rest: restOfLine }: Candidate): boolean {
+function mayBeSecret({ value, restOfLine }: Candidate): boolean {
   const readsFile = /^cat \//.test(restOfLine);
   if (readsFile || isHarmless(value, restOfLine)) return false;
   return !REFERENCE.test(value) || looksLikeToken(value, MIN_PATH_LIKE_TOKEN_CHARS);
@@ -49,7 +49,7 @@ function leadingName(nameAndSeparator: string): string {
 const USER_AND_PASSWORD = /^[\w.@-]+:[^:]+$/;
 
 function isSecretAssignment(candidate: Candidate): boolean {
-  const { before: nameAndSeparator, rest: restOfLine, value } = candidate;
+  const { before: nameAndSeparator, restOfLine, value } = candidate;
   const name = leadingName(nameAndSeparator);
   // A name is `secret` (password), `suspect` (key, session), an `identifier` (digest, serial) or `unknown`.
   const meaning = classifyValueName(name);

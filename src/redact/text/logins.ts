@@ -36,7 +36,7 @@ const DEFAULT_PASSWORD =
  */
 const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i');
 
-function isPasswordInPair({ value, rest: restOfLine, before: account, lead: textBeforeAccount }: Candidate): boolean {
+function isPasswordInPair({ value, restOfLine, before: account, lead: textBeforeAccount }: Candidate): boolean {
   if (isHarmless(value, restOfLine) || NO_PASSWORD.test(value)) return false;
   const isKnownAccount = KNOWN_ACCOUNT.test(account);
   if (ENDS_IN_LOGIN_LABEL.test(textBeforeAccount) || (isKnownAccount && MENTIONS_LOGIN.test(textBeforeAccount)))
@@ -74,7 +74,7 @@ const WEAK_PASSWORD = /\d.{3}|.{3}\d|^(?:root|test)$/i;
  * Whether a word in a sentence looks like a password. The test is looser after `is` or `set to`, where well-known passwords and
  * most words with a digit qualify.
  */
-function isProsePassword({ value, rest: restOfLine, before: label }: Candidate): boolean {
+function isProsePassword({ value, restOfLine, before: label }: Candidate): boolean {
   const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(label);
   if (isHarmless(value, restOfLine)) return false;
   if (looksLikePassword(value)) return true;
@@ -90,7 +90,7 @@ export function scrubLogins(text: string): Scrubbed {
       hideAfterPrefix(
         part,
         WITH_USER,
-        ({ value, rest: restOfLine }) => !isHarmless(value, restOfLine) && standsAlone(value, restOfLine),
+        ({ value, restOfLine }) => !isHarmless(value, restOfLine) && standsAlone(value, restOfLine),
       ),
     (part) => hideAfterPrefix(part, PROSE_PASSWORD, isProsePassword),
   ]);

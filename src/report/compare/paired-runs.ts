@@ -10,7 +10,7 @@ import { rankOf, type Severity } from '../../findings/severity.ts';
 import type { CarriedFinding, CurrentRun, SavedRun } from '../runs.ts';
 import { isLoggedState } from './lasting-states.ts';
 import { type EarlierRelease, type KeyOf, type Pairing, pairFindings } from './pair-findings.ts';
-import { gradingDataVisibility, hadPrivilege, type Visibility, visibilityOf, withheldDataIds } from './run-visibility.ts';
+import { hadPrivilege, optionalDataVisibility, type Visibility, visibilityOf, withheldDataIds } from './run-visibility.ts';
 
 /** What a comparison must know besides the two runs. */
 export interface ComparisonContext {
@@ -54,10 +54,8 @@ function collectEarlierFindings(
   now: CurrentRun,
   visibleBefore: Visibility,
 ): Pick<PairedRuns, 'earlier' | 'carriedBefore'> {
-  // Grading data only names a finding, sets its severity or excuses it.
-  const gradingDataBefore = gradingDataVisibility(before);
-  // `withheld` is the grading data that the token may not read. Earlier releases didn't save it, so assume the same as
-  // today.
+  const optionalDataBefore = optionalDataVisibility(before);
+  // Earlier releases didn't save which optional data was hidden, so assume the same as today.
   const assumedWithheld = before.hiddenOptionalData === undefined ? now.hiddenOptionalData : [];
   const carriedBefore = new Set<CarriedFinding>(
     before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldDataIds(old, assumedWithheld)] })),
@@ -71,7 +69,7 @@ function collectEarlierFindings(
     seenAt: before.asOf,
     despite: [
       ...visibleBefore.restrictionsOn(finding),
-      ...gradingDataBefore.restrictionsOn(finding),
+      ...optionalDataBefore.restrictionsOn(finding),
       ...withheldDataIds(finding, before.hiddenOptionalData ?? assumedWithheld),
     ],
     newestBackup: hasLostBackupList ? undefined : finding.newestBackup,

@@ -70,13 +70,13 @@ function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: str
   return !isOldGap;
 }
 
-/** Like `visibilityOf`, for grading data, which only names a finding, sets its severity or excuses it. */
-export function gradingDataVisibility(run: SavedRun): Visibility {
+/** Like `visibilityOf`, for optional data. */
+export function optionalDataVisibility(run: SavedRun): Visibility {
   const { optionalDataGaps = [] } = run;
   return visibilityOf({ ...run, mainDataGaps: optionalDataGaps });
 }
 
-/** Returns the ids of the grading data that the finding's check uses and the token isn't allowed to read. */
+/** Returns the ids of the optional data that the finding's check uses and the token isn't allowed to read. */
 export function withheldDataIds({ check }: SavedFinding, withheld: readonly WithheldData[] = []): readonly string[] {
   return withheld.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
 }

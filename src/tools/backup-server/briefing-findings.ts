@@ -41,7 +41,7 @@ export async function judgeReports(
   now: number,
   claimsOn: ClaimsOn,
 ): Promise<Judgement<CheckOn<ServerFacts>>> {
-  const { entries: acceptances } = await entriesFor(health, undefined);
+  const { acceptances } = await entriesFor(health, undefined);
   const facts: ServerFacts = { reports, unread, retired: (group) => whyRetired(claimsOn(group)) };
   return runChecks(CHECKS, facts, {
     context: checkContext(now * 1000, health.thresholds),

@@ -48,7 +48,7 @@ export const datastoresTable = table({
 export function datastoreRows(report: ServerReport, now: number): RowOf<typeof datastoresTable.columns>[] {
   const { datastores, groups, survey } = report;
   return datastores.map((store) => {
-    const { datastore, state, space, collection: garbageCollection, namespaces } = store;
+    const { datastore, state, space, garbageCollection, namespaces } = store;
     const ownGroups = groups.filter(({ group }) => group.datastore === datastore);
     const wereGroupsListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
     const { figures, last, nextRun } = garbageCollection?.job ?? {};
@@ -96,7 +96,7 @@ function largestGroups(
   { withNamespace }: { readonly withNamespace: boolean },
 ): readonly string[] {
   return groups
-    .flatMap(({ group, usable }) => (usable?.size === undefined ? [] : [{ group, size: usable.size }]))
+    .flatMap(({ group, newestUsable }) => (newestUsable?.size === undefined ? [] : [{ group, size: newestUsable.size }]))
     .sort((a, b) => b.size - a.size)
     .slice(0, limit)
     .map(({ group, size }) => `${withNamespace ? group.namespace : ''} ${groupName(group)} ${formatBytes(size)}`.trim());
@@ -195,14 +195,14 @@ function settingsOf(job: Job): readonly string[] {
   }
 }
 
-function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly GroupVerdict[]): string | undefined {
+function remarkOn({ job, state, errorLines, damaged }: JobVerdict, groups: readonly GroupVerdict[]): string | undefined {
   if (state === 'cannot-start') return job.last?.status === 'OK' ? 'the server still shows its old OK' : undefined;
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
   const groupsToVerify = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
   const missedCount = isScheduled(job) && job.last !== undefined ? countByVerification(groupsToVerify, 'never') : 0;
   const remarks = [
-    reasonText(job.last?.status, reasons),
+    reasonText(job.last?.status, errorLines),
     missedCount > 0 && `${counted(missedCount, 'snapshot')} older than its last run never verified`,
     state === 'unconfirmed-ok' && 'an unread snapshot may have failed even so',
   ];

@@ -59,8 +59,8 @@ const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: Grou
 };
 
 const GROUP_FILTERS: Partial<Record<State, (verdict: GroupVerdict, survey: Survey) => boolean>> = {
-  stale: ({ isOverdue, usable, snapshots, state }) =>
-    isOverdue || (snapshots !== undefined && usable === undefined && state !== 'running'),
+  stale: ({ isOverdue, newestUsable, snapshots, state }) =>
+    isOverdue || (snapshots !== undefined && newestUsable === undefined && state !== 'running'),
   uncopied: ({ copies, group }, survey) => group.count > 0 && secondCopyOf(copies, survey) !== 'yes',
 };
 

@@ -185,10 +185,10 @@ function explainValues(verdicts: readonly GroupVerdict[], { survey, claimsOn }: 
       'Where guest names several clusters, they share a namespace and a user, so it is unknown whose backups those are.',
     verdicts.some(({ copies }) => secondCopyOf(copies, survey) === 'none') &&
       "second_copy=none doesn't count a cluster's other storages, or a server that pulls and isn't configured here.",
-    verdicts.some(({ doubtful }) => doubtful.size > 0) &&
+    verdicts.some(({ doubtfulSnapshots }) => doubtfulSnapshots.size > 0) &&
       "doubtful: it may need a chunk that was found bad or missing, and hasn't passed verification since.",
     ...sharedChunkNotes(verdicts),
-    verdicts.some(({ usable, verified }) => usable !== undefined && verified.get(usable) === 'elsewhere') &&
+    verdicts.some(({ newestUsable, verified }) => newestUsable !== undefined && verified.get(newestUsable) === 'elsewhere') &&
       'elsewhere: the result came with a sync; nobody has verified this copy.',
     countByVerification(verdicts, 'failed-elsewhere') > 0 &&
       'failed-elsewhere: the result came with a sync. This copy may be intact: verify it without skipping verified snapshots.',

@@ -100,7 +100,7 @@ function identityCells({ group, name }: GroupVerdict, { survey }: RowContext) {
 }
 
 export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<typeof groupsTable.columns> {
-  const { group, state, usable, snapshots } = verdict;
+  const { group, state, newestUsable, snapshots } = verdict;
   const oldest = snapshots?.findLast(isUsable)?.time;
   const pruneJobs = context.survey.servers.get(group.server)?.pruneJobs ?? [];
   const claims = context.claimsOn(verdict.copies.origin?.group ?? group);
@@ -112,12 +112,12 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
     ...identityCells(verdict, context),
     guest: claims.length === 0 ? undefined : claims.map(claimText),
     state,
-    last_usable: usable?.time,
-    usable_verified: usable && verificationLabel(usable, verdict),
+    last_usable: newestUsable?.time,
+    usable_verified: newestUsable && verificationLabel(newestUsable, verdict),
     snapshots: group.count,
     restorable_days: oldest && Math.floor((context.survey.now - oldest) / DAY),
-    size: usable?.size,
-    encryption: usable?.encryption,
+    size: newestUsable?.size,
+    encryption: newestUsable?.encryption,
     second_copy: showsCopies ? secondCopy : undefined,
     copies: showsCopies ? nonEmpty(copies) : undefined,
     remark: remarksOn(verdict, context.survey.now).join('; ') || undefined,
@@ -131,9 +131,12 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
 }
 
 /** Returns the `verified` cell. Known or suspected damage takes precedence over the result of verification. */
-function verificationLabel(snapshot: Snapshot, { doubtful, verified: verificationResults }: GroupVerdict): string | undefined {
+function verificationLabel(
+  snapshot: Snapshot,
+  { doubtfulSnapshots, verified: verificationResults }: GroupVerdict,
+): string | undefined {
   if (snapshot.hasDamagedManifest) return 'damaged';
-  return doubtful.has(snapshot) ? 'doubtful' : verificationResults.get(snapshot);
+  return doubtfulSnapshots.has(snapshot) ? 'doubtful' : verificationResults.get(snapshot);
 }
 
 function lastVerified({ snapshots, verified: verificationResults }: GroupVerdict): Snapshot | undefined {
@@ -193,10 +196,11 @@ function remarkWithDates(label: string, snapshots: readonly Snapshot[]): Remark 
 }
 
 function remarksOnDamage(verdict: GroupVerdict): readonly Remark[] {
-  const { snapshots = [], failed, damaged, newestWritten, usable } = verdict;
+  const { snapshots = [], failed, damaged, newestWritten, newestUsable } = verdict;
   const damagedIn = (part: 'chunk' | 'manifest') => damaged.filter((snapshot) => damageOf(snapshot) === part);
   const failedElsewhere = snapshots.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
-  const sharesBadChunks = usable !== undefined && verdict.doubtful.has(usable) && !damaged.includes(usable);
+  const sharesBadChunks =
+    newestUsable !== undefined && verdict.doubtfulSnapshots.has(newestUsable) && !damaged.includes(newestUsable);
   return [
     remarkWithDates('failed verification', failed),
     remarkWithDates('only its original failed verification, so verify this copy', failedElsewhere),
@@ -218,15 +222,15 @@ function remarksOnRuns({ snapshots = [], writing, longTask, failedTask }: GroupV
 }
 
 function otherRemarks(verdict: GroupVerdict, now: number): readonly Remark[] {
-  const { group, snapshots, hasOtherOwner, usable } = verdict;
+  const { group, snapshots, hasOtherOwner, newestUsable } = verdict;
   const isScheduleUnknown = verdict.state === 'ok' && verdict.interval === undefined;
-  const mayBeOverdue = isScheduleUnknown && usable !== undefined && now - usable.time > SUSPICIOUS_AGE_S;
+  const mayBeOverdue = isScheduleUnknown && newestUsable !== undefined && now - newestUsable.time > SUSPICIOUS_AGE_S;
   const newestVerified = lastVerified(verdict);
   const isUnread = snapshots === undefined;
   return [
     mayBeOverdue && 'too few backups to tell if one is overdue',
     hasOtherOwner && "another owner than the namespace's current backups",
-    newestVerified !== undefined && newestVerified !== usable && remarkWithDates('newest verified', [newestVerified]),
+    newestVerified !== undefined && newestVerified !== newestUsable && remarkWithDates('newest verified', [newestVerified]),
     remarkWithDates('protected', snapshots?.filter((snapshot) => snapshot.protected) ?? []),
     isUnread && group.lastFinished !== undefined && `its newest is ${formatDuration(now - group.lastFinished)} old`,
   ];

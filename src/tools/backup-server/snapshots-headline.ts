@@ -64,11 +64,11 @@ function namesOf(verdicts: readonly GroupVerdict[]): string {
 
 /** Describes the newest usable backup with its place, because the same id can belong to different guests. */
 function usableText(verdicts: readonly GroupVerdict[], now: number): string {
-  const [newest] = verdicts.toSorted((a, b) => (b.usable?.time ?? 0) - (a.usable?.time ?? 0));
-  if (newest?.usable === undefined) return 'No usable backup was found';
-  const { group, usable, verified, doubtful } = newest;
+  const [newest] = verdicts.toSorted((a, b) => (b.newestUsable?.time ?? 0) - (a.newestUsable?.time ?? 0));
+  if (newest?.newestUsable === undefined) return 'No usable backup was found';
+  const { group, newestUsable, verified, doubtfulSnapshots } = newest;
   const place = [group.datastore, group.namespace].filter(Boolean).join('/');
-  const verification = verified.get(usable) === 'ok' ? 'verified' : 'without a current verification';
-  const age = formatDuration(Math.max(0, now - usable.time));
-  return `The newest usable backup of ${namesOf([newest])} is ${age} old, on ${place}, ${doubtful.has(usable) ? 'in doubt' : verification}`;
+  const verification = verified.get(newestUsable) === 'ok' ? 'verified' : 'without a current verification';
+  const age = formatDuration(Math.max(0, now - newestUsable.time));
+  return `The newest usable backup of ${namesOf([newest])} is ${age} old, on ${place}, ${doubtfulSnapshots.has(newestUsable) ? 'in doubt' : verification}`;
 }

@@ -15,7 +15,7 @@ const night = (ago: number): number => MIDNIGHT - ago * DAY + 2 * 3_600;
 
 function guest(times: readonly number[], more: Partial<GuestCoverage> = {}): GuestCoverage {
   const none = judge({ everywhere: { backups: [], places: [place('nas')] } });
-  return { ...none, good: times.map((time) => backup(0, { time })), ...more };
+  return { ...none, usableCopies: times.map((time) => backup(0, { time })), ...more };
 }
 
 const ok = (ago: number): GuestRun => ({ task: task('vzdump'), time: night(ago), ok: true, why: undefined, storage: undefined });

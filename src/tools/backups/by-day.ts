@@ -36,7 +36,7 @@ const TODAY_LETTERS: Readonly<Record<Restorable, string>> = { fresh: 'f', old: '
  */
 export function statusByDay(coverage: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
   const backupTimes = listBackupTimes(coverage);
-  const unconfirmed = coverage.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
+  const unconfirmed = coverage.usableCopies.filter(({ mayBeUnfinished }) => mayBeUnfinished);
   const maxAge = coverage.allowed ?? UNKNOWN_SCHEDULE;
   const historyStart = knownSince(history, coverage.guest.node);
   return eachDay(now, (dayStart) => {
@@ -48,7 +48,7 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
     if (isToday) return TODAY_LETTERS[today];
     if (dayEnd - lastBackupAt <= maxAge) return 'f';
     const isHistoryTooShort = historyStart > dayEnd - maxAge;
-    if (isHistoryTooShort || mayHaveUnreadSnapshot(dayStart, coverage.good)) return '?';
+    if (isHistoryTooShort || mayHaveUnreadSnapshot(dayStart, coverage.usableCopies)) return '?';
     if (madeOn(dayStart, unconfirmed).length > 0) return '?';
     if (Number.isFinite(lastBackupAt)) return 'o';
     return mayHaveUnseen(coverage) ? '?' : 'n';
@@ -57,7 +57,7 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
 
 /** Returns when the guest's finished backups were made, going by both its good copies and the logs of successful runs. */
 function listBackupTimes(coverage: GuestCoverage): readonly number[] {
-  const finishedCopies = coverage.good.filter(({ mayBeUnfinished }) => !mayBeUnfinished);
+  const finishedCopies = coverage.usableCopies.filter(({ mayBeUnfinished }) => !mayBeUnfinished);
   const runs = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
   // `fate` says what became of a run's backup, if that is known.
   const countedRuns = runs.filter(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
@@ -78,8 +78,8 @@ function knownSince(history: BackupHistory, node: string): number {
  * Whether a run went to a storage that has a good backup of the guest. If only logs are known, a run to a plain directory or
  * to a storage that is gone must not pass for a backup.
  */
-function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCoverage): boolean {
-  return isOutside !== true && good.some((copy) => storage === undefined || copy.storage === storage);
+function isToKnownStorage({ isOutside, storage }: GuestRun, { usableCopies }: GuestCoverage): boolean {
+  return isOutside !== true && usableCopies.some((copy) => storage === undefined || copy.storage === storage);
 }
 
 /**

@@ -155,7 +155,7 @@ async function buildAnswer(
   now: number,
 ): Promise<Answer<typeof output>> {
   const { args, inventory, matching } = selection;
-  const { covered: verdicts, scan, part: snapshotBatch, keys: sortKeys, orphans } = coverageData;
+  const { verdicts, scan, part: snapshotBatch, keys: sortKeys, orphans } = coverageData;
   // If the snapshots are read in batches, the guests outside this batch get their rows on other pages.
   const batchGuests = snapshotBatch && new Set(snapshotBatch.guests);
   const listedVerdicts = verdicts
@@ -196,7 +196,7 @@ async function buildAnswer(
 }
 
 function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection, coverageData: CoverageData): FirstLines {
-  const { covered: verdicts, scan, maxAge, orphans, guestGaps } = coverageData;
+  const { verdicts, scan, maxAge, orphans, guestGaps } = coverageData;
   const noun = `${visiblePrefix(guestGaps)}guest`;
   const isOnePage = scan.unfinished === undefined && !scan.continued;
   const [summary, ...problems] = coverageSentences(verdicts, noun, args.state);
@@ -246,10 +246,7 @@ function totalsText(guests: string, withoutJob: number | undefined): string {
   return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no enabled backup job`}`;
 }
 
-function buildNotes(
-  { clusterBackups, covered: verdicts, scan }: CoveragePage,
-  orphans: readonly LabelledOrphan[],
-): readonly string[] {
+function buildNotes({ clusterBackups, verdicts, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
   const { places, byGuest: scannedServers } = clusterBackups;
   const notes: string[] = [];
   if (verdicts.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);

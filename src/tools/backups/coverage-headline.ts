@@ -3,9 +3,6 @@
  * - `state`: how do its jobs and backups stand overall? See `STATE_WORDS`.
  * - `restorable`: is the best backup to restore from `fresh` or `old`, or is there `none`?
  * - `isRecent`: is a backup recent enough? By default, its jobs' schedules set the limit.
- *
- * `copies` are all its backups, and `good` those without a known defect, both newest first. A *concern* is worded here for
- * the headline. An *issue* comes from the guest's row in the table, and serves as the other possible reason.
  */
 
 import { sentences } from '../../answer/summary.ts';
@@ -92,7 +89,7 @@ function uncertainVerdict(coverage: GuestCoverage, concerns: string, firstIssue:
 
   const verdict = `Can't tell whether guest ${guest} can be restored`;
   const hasVanishedBackup = coverage.vanished !== undefined;
-  const hasOnlyOtherGuestsBackups = coverage.good.length === 0 && coverage.others.length > 0;
+  const hasOnlyOtherGuestsBackups = coverage.usableCopies.length === 0 && coverage.others.length > 0;
   const isUnreadAndWithoutJob = coverage.state === 'no-job' && coverage.hasUnreadStorage;
   const doConcernsExplainIt = hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob;
   if (doConcernsExplainIt) return withReason(verdict, concerns);
@@ -118,14 +115,14 @@ function concernsAboutBackups(coverage: GuestCoverage): readonly Sentence[] {
     ...doubtsOn(coverage.judged),
     error && `its last backup logged an error: ${error.means}`,
     !isRecent && runWhoseBackupIsGone && vanishedText(runWhoseBackupIsGone, coverage.runs),
-    coverage.good.length === 0 && othersText(otherGuestsBackups),
+    coverage.usableCopies.length === 0 && othersText(otherGuestsBackups),
     comingLossText(excludedVolumes),
   ];
 }
 
-function describeDamageToNewest({ copies, good, flaws }: GuestCoverage): string | undefined {
+function describeDamageToNewest({ copies, usableCopies, flaws }: GuestCoverage): string | undefined {
   if (failedNewest(copies) !== undefined) return 'the newest backup failed verification';
-  const isNewestGood = copies[0] === good[0];
+  const isNewestGood = copies[0] === usableCopies[0];
   return isNewestGood ? undefined : flaws[0];
 }
 
@@ -189,7 +186,10 @@ function problemSentences(verdicts: readonly GuestCoverage[]): Sentence[] {
   const failedVerification = guestsWhere(verdicts, ({ copies }) => failedNewest(copies) !== undefined);
   const withErrors = guestsWhere(verdicts, ({ errors }) => errors.some(isHarmful));
   const failedLastRun = guestsWhere(verdicts, ({ lastRun }) => lastRun?.ok === false);
-  const withoutSecondCopy = guestsWhere(verdicts, ({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
+  const withoutSecondCopy = guestsWhere(
+    verdicts,
+    ({ usableCopies, safety }) => usableCopies.length > 0 && safety?.hasSecond === 'no',
+  );
   return [
     failedVerification.length > 0 && `The newest backup of ${vmidsText(failedVerification)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,

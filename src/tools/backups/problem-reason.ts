@@ -55,11 +55,11 @@ function whyMissingOrLate(coverage: GuestCoverage): string | undefined {
     return lastFailure.why === undefined ? times : `${times}: ${lastFailure.why}`;
   }
   // `targets` has the enabled jobs that select the guest, and is undefined if jobs can't be read.
-  const { targets, copies: allBackups, good: goodBackups } = coverage;
+  const { targets, copies: allBackups, usableCopies } = coverage;
   if (targets?.length === 0) return 'not in any job';
   if (coverage.guest.lock !== undefined) return `locked (${coverage.guest.lock})`;
   // If the newest backup is damaged, give that as the reason, rather than an issue that all the backups share.
-  const isNewestDamaged = allBackups[0] !== goodBackups[0];
+  const isNewestDamaged = allBackups[0] !== usableCopies[0];
   const [issue] = isNewestDamaged ? coverage.flaws : listCoverageIssues(coverage);
   if (issue !== undefined) return issue;
   if (targets === undefined) return undefined;

@@ -39,7 +39,7 @@ const MAX_LOGS = 60;
 
 export interface CoveragePage {
   /** The verdict on each guest, whatever its state. */
-  readonly covered: readonly GuestCoverage[];
+  readonly verdicts: readonly GuestCoverage[];
   /** The sort key of each guest's row, by VMID. It is the same on every page. */
   readonly keys: ReadonlyMap<number, SortKey>;
   /** How many of all the guests asked for are in no job, on this page or another; undefined if jobs can't be read. */
@@ -89,7 +89,7 @@ export async function readCoveragePage(
   const verdicts = pageGuests.map(judgeGuest);
 
   const coveragePage = {
-    covered: verdicts,
+    verdicts,
     part: snapshotBatch,
     scan,
     clusterBackups,
@@ -168,7 +168,7 @@ async function attachGaps(
   historyGaps: Gaps,
 ): Promise<Reading<CoveragePage>> {
   const { listing } = coveragePage.clusterBackups;
-  const [onlyGuest] = coveragePage.covered;
+  const [onlyGuest] = coveragePage.verdicts;
   if (onlyGuest !== undefined && guests.length === 1)
     return withGaps(coveragePage, await backupGapsForGuest(call, onlyGuest, listing, [...gaps, historyGaps]));
   const detailGaps = await hiddenDetails(call, coveragePage.allBackups);
@@ -209,7 +209,7 @@ function buildSortKeys(verdicts: readonly GuestCoverage[], { isSortedByVmid }: S
       coverage.guest.vmid,
       isSortedByVmid
         ? [SCAN_KEY_PREFIX, coverage.guest.vmid]
-        : [coverageRank(coverage), coverage.good[0]?.time ?? 0, coverage.guest.vmid],
+        : [coverageRank(coverage), coverage.usableCopies[0]?.time ?? 0, coverage.guest.vmid],
     ]),
   );
 }

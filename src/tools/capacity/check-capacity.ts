@@ -218,12 +218,12 @@ async function readOverview(
     thinPools: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
   });
   const { model, thinPools = [] } = data;
-  const { free, silent: unresponsive } = data.space;
-  const wantedWithLiveState = wanted.map((entry) => withLiveState(entry, unresponsive));
+  const { free, silentStorages } = data.space;
+  const wantedWithLiveState = wanted.map((entry) => withLiveState(entry, silentStorages));
   const writeFailures = await readWriteStops(call, inventory, {
     storages: wantedWithLiveState,
     free,
-    silent: unresponsive,
+    silentStorages,
     node: onNode,
   });
 
@@ -232,7 +232,7 @@ async function readOverview(
     model === undefined ? [] : listNodeOutlooks(model).filter((outlook) => onNode === undefined || outlook.node === onNode);
   const storageRows = forecasts
     .filter((entry) => entry.storage.total !== undefined || reportsNoSize(entry.storage))
-    .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, unresponsive) }, writeFailures.data));
+    .map((entry) => storageRow({ ...entry, storage: withLiveState(entry.storage, silentStorages) }, writeFailures.data));
   return {
     onNode,
     includesNodes,

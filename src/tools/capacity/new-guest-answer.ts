@@ -94,13 +94,13 @@ export async function newGuestAnswer(
     live: readFreeSpace(call, disk === undefined ? [] : storages, inventory),
   });
   const { model } = data;
-  const { free, silent: unresponsive } = data.live;
+  const { free, silentStorages } = data.live;
   // The storages are ranked twice. First by their reported free space, to find those on which the disk fits or may just fit
   // (`isTight`). Only these are checked for failing writes and missing mounts.
   const withRoom = rankStoragesForDisk(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
     fits || isTight ? [storage] : [],
   );
-  const writeFailures = await readWriteStops(call, inventory, { storages: withRoom, silent: unresponsive, node: onNode });
+  const writeFailures = await readWriteStops(call, inventory, { storages: withRoom, silentStorages, node: onNode });
   const zfsPools = allStorages.flatMap((storage) => zfsPoolOf(storage) ?? []);
   const unmounted = withRoom.filter((storage) => nodesWithoutMount(storage, zfsPools, inventory.nodes).length > 0);
   const writable = writableBytes(free, withRoom, unmounted, writeFailures.data);

@@ -32,7 +32,7 @@ export interface GuestFacts {
   readonly inventory: Inventory;
   readonly config?: GuestConfig | undefined;
   /** What the running guest reports about itself. Its `why` gives the reason if it reports nothing. */
-  readonly inside?: Inside | undefined;
+  readonly selfReport?: Inside | undefined;
   readonly snapshots?: readonly Snapshot[] | undefined;
   readonly backups?: GuestCoverage | undefined;
   readonly vnets?: readonly VlanOfVnet[] | undefined;
@@ -85,7 +85,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
   os: configColumn(text('marked as reported or configured'), osOf, 'os'),
   kernel: configColumn(
     text("as a VM's agent reports it"),
-    (config, { inside: selfReport }) => agentValue(config, selfReport, selfReport?.os?.kernel),
+    (config, { selfReport }) => agentValue(config, selfReport, selfReport?.os?.kernel),
     'os',
   ),
   hostname: configColumn(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
@@ -226,7 +226,7 @@ function unknownText(selfReport: Inside | undefined): string {
  *
  * @param nic only the addresses of this network card
  */
-export function addressesOf({ config, inside: selfReport }: GuestFacts, nic?: GuestNic): readonly string[] {
+export function addressesOf({ config, selfReport }: GuestFacts, nic?: GuestNic): readonly string[] {
   const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, selfReport?.live);
   const labelledAddresses = addresses
     .filter((address) => nic === undefined || address.nic === nic.key)
@@ -243,7 +243,7 @@ export function addressesOf({ config, inside: selfReport }: GuestFacts, nic?: Gu
   return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(selfReport)];
 }
 
-function osOf(config: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
+function osOf(config: GuestConfig, { selfReport }: GuestFacts): string | undefined {
   const os = guestOs(config, selfReport?.os);
   return os && `${os.name} (${os.source})`;
 }
@@ -252,11 +252,11 @@ function agentValue({ type }: GuestConfig, selfReport: Inside | undefined, value
   return type === 'lxc' ? NOT_APPLICABLE : (value ?? unknownText(selfReport));
 }
 
-function hostNameOf(config: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
+function hostNameOf(config: GuestConfig, { selfReport }: GuestFacts): string | undefined {
   return config.type === 'lxc' ? config.values.get('hostname') : agentValue(config, selfReport, selfReport?.hostName);
 }
 
-function agentOf({ type, values }: GuestConfig, { inside: selfReport }: GuestFacts): string | undefined {
+function agentOf({ type, values }: GuestConfig, { selfReport }: GuestFacts): string | undefined {
   if (type === 'lxc') return NOT_APPLICABLE;
   if (!values.has('agent')) return undefined;
   if (!agentEnabled(values.get('agent'))) return 'disabled';
@@ -304,7 +304,7 @@ function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string |
 }
 
 function lastBackupOf({ backups }: GuestFacts): string {
-  const newest = backups?.good[0] ?? backups?.best;
+  const newest = backups?.usableCopies[0] ?? backups?.best;
   if (newest !== undefined) return isoTime(newest.time ?? 0) ?? UNKNOWN;
   return backups?.restorable === 'none' ? 'none found' : UNKNOWN;
 }

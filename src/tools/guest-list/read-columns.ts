@@ -108,7 +108,7 @@ export function factsReader(call: Call, inventory: Inventory, needs: readonly Ne
       guest,
       inventory,
       config: config.data,
-      inside: inside.data,
+      selfReport: inside.data,
       snapshots: tree.data?.snapshots,
       vnets: vnets.data,
       firewall: firewall.data,
@@ -129,8 +129,8 @@ async function readFirewallState(call: Call, guest: Guest, config: GuestConfig):
 
 /** Names the running guests that report nothing, since a configured address or OS may not be the real one. */
 export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
-  const silentGuests = facts.filter(({ guest, inside }) => guest.status === 'running' && inside?.why !== undefined);
-  const clauses = [...groupBy(silentGuests, ({ inside }) => inside?.why)].map(([why, group]) => {
+  const silentGuests = facts.filter(({ guest, selfReport }) => guest.status === 'running' && selfReport?.why !== undefined);
+  const clauses = [...groupBy(silentGuests, ({ selfReport }) => selfReport?.why)].map(([why, group]) => {
     const vmids = group.map(({ guest }) => guest.vmid);
     return `only the configuration is known of ${shortList(vmids, MAX_NAMED_GUESTS)} (${why})`;
   });
@@ -147,7 +147,7 @@ async function readBackups(
   const page = { after: undefined, limit: undefined, fields: undefined, asked: askedAt };
   const { data, ...gaps } = await readCoveragePage(call, inventory, { guests, maxAge: undefined, byDay: false }, page);
   const unverified = `verification was read for ${data.part?.guests.length} of ${guests.length} guests' backups`;
-  const byVmid = new Map(data.covered.map((coverage) => [coverage.guest.vmid, coverage]));
+  const byVmid = new Map(data.verdicts.map((coverage) => [coverage.guest.vmid, coverage]));
   const isVerificationPartlyRead = data.part !== undefined;
   return withGaps(byVmid, gaps, unreadGaps(isVerificationPartlyRead, unverified));
 }

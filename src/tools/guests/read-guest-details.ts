@@ -116,9 +116,9 @@ export async function readLiveGuest(call: Call, listedGuest: Guest, cachedInvent
     statusReading.data === undefined ? cachedInventory : withLiveGuests(cachedInventory, new Map([[vmid, statusReading.data]]));
   const guest = liveInventory.guests.find((candidate) => candidate.vmid === vmid) ?? listedGuest;
   const stale = staleInventoryGaps(liveInventory, new Set([node]));
-  // With the live status to fall back on, a stale cache is still mentioned, but no longer as an outage (`broken`).
+  // With the live status to fall back on, a stale cache is still mentioned, but no longer as an outage.
   const problems = stale.problems.map((problem) =>
-    statusReading.data === undefined ? problem : { ...problem, broken: undefined, hasFallback: true },
+    statusReading.data === undefined ? problem : { ...problem, outage: undefined, hasFallback: true },
   );
   // Only the guests are updated, so that the node isn't marked as stale either.
   const inventory = { ...cachedInventory, guests: liveInventory.guests };

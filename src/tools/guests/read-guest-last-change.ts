@@ -68,7 +68,7 @@ async function resolveHaOrRoot(
  * this read fails, the health checks report that.
  */
 async function confirmBootTime(call: Call, facts: PowerFacts): Promise<PowerFacts> {
-  const coincidesWithBoot = lastChangeOf(facts)?.beside === 'boot';
+  const coincidesWithBoot = lastChangeOf(facts)?.circumstance === 'boot';
   if (!coincidesWithBoot) return facts;
   const { node } = facts.guest;
   const uptime = (await attempt({ node }, () => readNodeStatus(call, node))).data?.uptime;

@@ -199,7 +199,7 @@ async function readGuestJournal(
     isUnasked: stoppedUnexpectedly(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
   };
-  return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.list }, past);
+  return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.dependencies }, past);
 }
 
 /** Returns the periods in which the guest had a problem, so that its node's journal lines from those times can be shown. */

@@ -76,10 +76,10 @@ function failureInJob({ ok, task, why }: GuestRun): readonly LoggedProblem[] {
 }
 
 /** The guest's part of a backup's log gives a mode or a downtime only if the guest was suspended or stopped. */
-function findInterruption({ part, task }: GuestRun): Logged['backupInterruption'] {
-  if (part === undefined) return undefined;
-  const wasInterrupted = part.mode !== undefined || part.downtime !== undefined;
-  return wasInterrupted ? { ...part, upid: task.upid } : undefined;
+function findInterruption({ log, task }: GuestRun): Logged['backupInterruption'] {
+  if (log === undefined) return undefined;
+  const wasInterrupted = log.mode !== undefined || log.downtime !== undefined;
+  return wasInterrupted ? { ...log, upid: task.upid } : undefined;
 }
 
 /** Whether the problem belongs in a headline. */

@@ -112,7 +112,7 @@ export async function examineServers(
     context,
     focus: { node: undefined, vmid: undefined },
     guests: NO_GUESTS,
-    acceptances: acceptedFindings.entries,
+    acceptances: acceptedFindings.acceptances,
     skipped: acceptedFindings.skipped,
   });
   return {

@@ -59,16 +59,16 @@ export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, has
 /** Drops the gaps that an outage caused, or whose nodes are all cut off by one. */
 function withoutOutageGaps(gaps: readonly CheckGap[], outages: readonly Outage[]): readonly CheckGap[] {
   const cutOffNodes = nodesLostTo(outages);
-  const isExplained = ({ broken: causingOutage, nodes }: CheckGap): boolean =>
-    causingOutage !== undefined || nodes?.every((node) => cutOffNodes.has(node)) === true;
+  const isExplained = ({ outage, nodes }: CheckGap): boolean =>
+    outage !== undefined || nodes?.every((node) => cutOffNodes.has(node)) === true;
   return gaps.filter((gap) => !isExplained(gap));
 }
 
-function lacksPrivilege({ needs }: CheckGap): boolean {
-  return needs !== undefined;
+function lacksPrivilege({ missingPrivilege }: CheckGap): boolean {
+  return missingPrivilege !== undefined;
 }
 
-function toHiddenData({ needs: missingPrivilege, what }: CheckGap): Gaps['hidden'] {
+function toHiddenData({ missingPrivilege, what }: CheckGap): Gaps['hidden'] {
   return missingPrivilege && what ? [{ ...missingPrivilege, what }] : [];
 }
 
@@ -117,7 +117,7 @@ function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet
 /** Names the nodes, guests and storages that weren't read at all, and then the kinds of data that are missing elsewhere. */
 function namePlacesAndData(gaps: readonly CheckGap[]): string {
   const places = nameUnreadPlaces(gaps);
-  const dataGaps = gaps.filter(({ isDown, problem: storageError }) => !isDown && storageError === undefined);
+  const dataGaps = gaps.filter(({ isDown, storageProblem }) => !isDown && storageProblem === undefined);
   const concernsAllNodes = ({ nodes }: CheckGap): boolean => nodes === undefined;
   if (places.length > 0 || dataGaps.some(concernsAllNodes)) return joinNames([...places, ...nameMissingData(dataGaps)]);
   // Every gap is on particular nodes, so those are named too.
@@ -129,7 +129,7 @@ function nameUnreadPlaces(gaps: readonly CheckGap[]): readonly string[] {
   const downNodeGaps = gaps.filter(({ isDown }) => isDown);
   const nodes = downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)];
   const guests = nameMissingData(gaps.filter(countsUnreadGuests));
-  const storages = gaps.flatMap(({ problem: storageError }) => placeName({ storage: storageError?.where.storage }) ?? []);
+  const storages = gaps.flatMap(({ storageProblem }) => placeName({ storage: storageProblem?.where.storage }) ?? []);
   return [...nodes, ...guests, ...storages];
 }
 

@@ -142,10 +142,10 @@ export function healthAnswer(result: HealthResult, options: AnswerOptions): Heal
     },
     inText: {
       ...(splitsByObject && { findings: paged(explainedRows(splitGroupsByObject(groups), context, 'titles'), options) }),
-      // The text has this table only if the call named its checks, or none ran. Gaps for lack of a privilege (`needs`) are
+      // The text has this table only if the call named its checks, or none ran. Gaps for lack of a privilege are
       // left out, because the answer's "Hidden" lines name them.
       incomplete_checks: hasEssentialGaps
-        ? uncheckedRows(incompleteChecks.filter(({ needs }) => needs === undefined))
+        ? uncheckedRows(incompleteChecks.filter(({ missingPrivilege }) => missingPrivilege === undefined))
         : undefined,
     },
     inView: {

@@ -21,7 +21,7 @@ import { nameMissingData, type Outcome } from './gap-sentences.ts';
 const MAX_NAMES_PER_REASON = 3;
 const MAX_NAMES_PER_AGE = 2;
 
-const lacksPrivilege = ({ needs }: CheckGap): boolean => needs !== undefined;
+const lacksPrivilege = ({ missingPrivilege }: CheckGap): boolean => missingPrivilege !== undefined;
 const isInapplicable = ({ skipped }: CheckGap): boolean => skipped === 'not-applicable';
 const isLeftToCheckHealth = ({ skipped }: CheckGap): boolean => skipped === 'spared';
 
@@ -66,8 +66,8 @@ function describeExpectedGaps(expectedGaps: readonly CheckGap[]): readonly Expec
   const programLimits = expectedGaps.filter((gap) => !lacksPrivilege(gap) && !isLeftToCheckHealth(gap));
   // Everything that is hidden for lack of VM.Config.Options follows from the guest's settings, so only those are named.
   const deniedGaps = expectedGaps.flatMap((gap) => {
-    if (gap.needs === undefined) return [];
-    return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
+    if (gap.missingPrivilege === undefined) return [];
+    return gap.missingPrivilege.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
   });
   const toExpectedGap = (name: string): ExpectedGap => ({ what: clearerName(name) });
   return [

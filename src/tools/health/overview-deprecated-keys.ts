@@ -92,8 +92,8 @@ function findWriteStops({ inventory, facts, verdict }: Examination): readonly Wr
       groups: facts.volumeGroups.data?.get(node),
     };
     const parts = { inventory, definitions: facts.definitions.data ?? [], ...pools };
-    const list = dependenciesOf({ node, storages: 'all' }, parts);
-    return writeStopsOf({ list, parts }, [...verdict.findings, ...verdict.accepted]);
+    const dependencies = dependenciesOf({ node, storages: 'all' }, parts);
+    return writeStopsOf({ dependencies, parts }, [...verdict.findings, ...verdict.accepted]);
   });
 }
 

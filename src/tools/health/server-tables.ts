@@ -58,16 +58,16 @@ function namedJobRows(report: ServerReport) {
 }
 
 function groupRows({ groups, survey }: ServerReport) {
-  return groups.map(({ group, name, state, usable, verified }) => ({
+  return groups.map(({ group, name, state, newestUsable, verified }) => ({
     datastore: group.datastore,
     namespace: group.namespace,
     group: groupName(group),
     name,
     state,
-    last_usable: usable?.time,
-    usable_verified: usable && verified.get(usable),
+    last_usable: newestUsable?.time,
+    usable_verified: newestUsable && verified.get(newestUsable),
     snapshots: group.count,
-    size: usable?.size,
+    size: newestUsable?.size,
     finding_on: findingName(survey.server, groupText(group)),
   }));
 }

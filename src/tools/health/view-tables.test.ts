@@ -16,11 +16,11 @@ function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
 }
 
 test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
-  [{ needs: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
-  [{ needs: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
-  [{ needs: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
-  [{ needs: { privilege: 'VM.Backup', or: ['VM.Audit'], path: '/vms' } }, true, [false]],
-  [{ needs: { privilege: 'Sys.Audit', path: '/' } }, true, [false]],
+  [{ missingPrivilege: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
+  [{ missingPrivilege: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
+  [{ missingPrivilege: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
+  [{ missingPrivilege: { privilege: 'VM.Backup', or: ['VM.Audit'], path: '/vms' } }, true, [false]],
+  [{ missingPrivilege: { privilege: 'Sys.Audit', path: '/' } }, true, [false]],
   [{ skipped: 'unable' }, false, [true]],
   [{ skipped: 'budget' }, false, [false]],
   [{ kind: 'timeout' }, false, [false]],
@@ -36,7 +36,7 @@ test.each<[Partial<FactGap>, boolean, readonly boolean[]]>([
 
 test('a privilege has one row for all its paths and data', () => {
   const checkGaps = ['a', 'b'].flatMap((what) =>
-    gapsOf({ what, why: what, needs: { privilege: 'Sys.Audit', path: `/${what}` } }),
+    gapsOf({ what, why: what, missingPrivilege: { privilege: 'Sys.Audit', path: `/${what}` } }),
   );
   expect(checkGapRows({ checkGaps })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
 });

@@ -140,9 +140,9 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
   };
 }
 
-/** Returns the kind of error if the read failed. Undefined if it lacked a privilege (`needs`) or was skipped. */
-function findErrorKind({ kind, needs, skipped }: CheckGap): CheckGap['kind'] {
-  return needs === undefined && skipped === undefined ? kind : undefined;
+/** Returns the kind of error if the read failed. Undefined if it lacked a privilege or was skipped. */
+function findErrorKind({ kind, missingPrivilege, skipped }: CheckGap): CheckGap['kind'] {
+  return missingPrivilege === undefined && skipped === undefined ? kind : undefined;
 }
 
 /** Whether a node is down, or a read failed on particular nodes. */
@@ -155,18 +155,19 @@ export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
-  const causeOf = ({ needs, why }: CheckGap): string => (needs === undefined ? String(why) : privilegesText(needs));
+  const causeOf = ({ missingPrivilege, why }: CheckGap): string =>
+    missingPrivilege === undefined ? String(why) : privilegesText(missingPrivilege);
   return [...groupBy(gaps, causeOf).values()].map((sameCause) => {
     const [firstGap] = sameCause;
-    const { needs, why } = firstGap;
+    const { missingPrivilege, why } = firstGap;
     const collect = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
     return {
       what: collect(({ what = [] }) => what),
       why: String(why),
       kind: findErrorKind(firstGap),
       storages: collect(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
-      privilege: needs && privilegesText(needs),
-      paths: collect((gap) => gap.needs?.path ?? []),
+      privilege: missingPrivilege && privilegesText(missingPrivilege),
+      paths: collect((gap) => gap.missingPrivilege?.path ?? []),
       by_design: !sameCause.some((gap) => isUnexpectedGap(gap)),
     };
   });

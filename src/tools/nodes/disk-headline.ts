@@ -183,13 +183,13 @@ function thinProblems(pool: ThinPool, isOver: IsOver): readonly string[] {
 }
 
 function poolProblems(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): readonly string[] {
-  const { badState, dataErrors, faults, unprotected } = judgePool(pool);
-  const names = (devices: typeof faults): string => devices.map((device) => deviceName(device, disks)).join(' and ');
+  const { badState, dataErrors, faultyDevices, unprotected } = judgePool(pool);
+  const names = (devices: typeof faultyDevices): string => devices.map((device) => deviceName(device, disks)).join(' and ');
   const used = shareOf(pool.used, pool.size);
   return [
     ...(badState === undefined ? [] : [`is ${stateInWords(badState)}`]),
     ...(dataErrors === undefined ? [] : ['has data errors']),
-    ...(badState !== undefined || faults.length === 0 ? [] : [`has faults on ${names(faults)}`]),
+    ...(badState !== undefined || faultyDevices.length === 0 ? [] : [`has faults on ${names(faultyDevices)}`]),
     ...(unprotected.length === 0 ? [] : [`has no redundancy on ${names(unprotected)}`]),
     ...(isOver(used, 'zfs-warning') ? [`is ${formatPercent(used)} full`] : []),
   ];

@@ -327,7 +327,9 @@ function hasFault({ disks = [], zfs = [], groups = [] }: NodeDisks): boolean {
   if (groups.some((group) => missingDevices(group) > 0)) return true;
   return zfs
     .map(judgePool)
-    .some(({ badState, dataErrors, faults }) => badState !== undefined || dataErrors !== undefined || faults.length > 0);
+    .some(
+      ({ badState, dataErrors, faultyDevices }) => badState !== undefined || dataErrors !== undefined || faultyDevices.length > 0,
+    );
 }
 
 function guestsOn({ guests }: Inventory, hosts: readonly NodeDisks[]) {
@@ -418,7 +420,7 @@ function zfsRow(pool: ZfsPool) {
 
 function faultRows({ zfs = [], disks = [] }: NodeDisks) {
   const rows = zfs.flatMap((pool) =>
-    judgePool(pool).faults.map((fault) => ({
+    judgePool(pool).faultyDevices.map((fault) => ({
       ...fault,
       pool: pool.name,
       device: fault.name,

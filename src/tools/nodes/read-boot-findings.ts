@@ -55,7 +55,7 @@ function nameUnexplainedGaps(checkGaps: readonly CheckGap[]) {
  * Whether a gap comes from a failed read or from the request budget, and so casts doubt on a reboot plan. What the token or
  * the settings rule out is missing from every plan, and is only reported.
  */
-function cutsChecksShort({ needs: missingPrivilege, isDown, skipped }: CheckGap): boolean {
+function cutsChecksShort({ missingPrivilege, isDown, skipped }: CheckGap): boolean {
   return missingPrivilege === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
 }
 

@@ -96,7 +96,7 @@ async function completeBackups(call: Call, inventory: Inventory, guests: readonl
   return {
     serverLookups,
     gaps: [afterSnapshots, afterLogs],
-    findBest: (guest: Guest) => bestCopy(backupsOf(guest).own.filter(isUsable)),
+    findBest: (guest: Guest) => bestCopy(backupsOf(guest).ownCopies.filter(isUsable)),
     wasSkippedOnServer: ({ vmid }: Guest): boolean =>
       serversNeedingLookups.length > 0 && (!serverLookups.asked.has(vmid) || serverLookups.failed.has(vmid)),
     /** Whether only task logs show the guest's backups on some storage. The latest logs are on the node that is down. */

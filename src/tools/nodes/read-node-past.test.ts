@@ -30,7 +30,7 @@ test("a node shows its journal's faults and its boot, and nothing if it was quie
 });
 
 test('a clean reboot takes one line, and no section', () => {
-  const boot = { time: 1_000, after: 'clean', lastSeen: 900, askedBy: undefined, lastLines: [] } as const;
+  const boot = { time: 1_000, previousEnd: 'clean', lastSeen: 900, askedBy: undefined, lastLines: [] } as const;
   const past = { history: [], journal: { lines: [], boots: [boot], isWhole: true } };
   expect(pastSections(past, 2_000_000).journal).toBeUndefined();
   expect(lastBootText(past)).toBe(bootText(boot));

@@ -66,7 +66,7 @@ export function lastBootText({ journal }: NodePast): string | undefined {
 
 function findLoneCleanBoot({ lines, boots }: LastDayJournal): Boot | undefined {
   const [boot, secondBoot] = boots;
-  return lines.length === 0 && secondBoot === undefined && boot?.after === 'clean' ? boot : undefined;
+  return lines.length === 0 && secondBoot === undefined && boot?.previousEnd === 'clean' ? boot : undefined;
 }
 
 export function historyText(history: readonly Explained[], nowMs: number): string | undefined {
@@ -80,7 +80,7 @@ export function hasCpuRisen({ history }: NodePast): boolean {
 
 /** Returns two candidates for the headline: the last crash, and the most significant error. */
 export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clauses[] {
-  const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
+  const crash = journal?.boots.findLast(({ previousEnd }) => previousEnd === 'abrupt');
   const error = journal?.lines.find(({ level }) => level === 'error');
   return [
     toClauses(crash && `it booted ${formatAge(crash.time, nowMs)} after an abrupt end`),

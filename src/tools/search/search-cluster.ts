@@ -209,7 +209,7 @@ function scopeNotes(plan: Plan, data: SearchData, hitCount: number): readonly st
   return [
     ...(nameless === undefined ? [] : [nameless]),
     ...externalIpamNotes(plan.address, addressSources?.data),
-    ...searchNotes({ ...plan, scan, liveScan, hasServers: definitions?.data !== undefined }, hitCount),
+    ...searchNotes({ ...plan, configScan: scan, liveScan, hasServers: definitions?.data !== undefined }, hitCount),
   ];
 }
 

@@ -17,7 +17,7 @@ interface Searched {
   /** What running guests were asked for. */
   readonly live: LiveQuery | undefined;
   /** The guests' configurations. Undefined if none were searched. */
-  readonly scan: ConfigScan | undefined;
+  readonly configScan: ConfigScan | undefined;
   /** What running guests answered to `live`. Undefined if none were queried. */
   readonly liveScan: LiveScan | undefined;
   /** Whether the storages' servers were compared. */
@@ -30,7 +30,7 @@ const MAX_VALUES = 6;
 const VALUE_CHARS = 40;
 
 export function searchNotes(searched: Searched, hitCount: number): readonly string[] {
-  const { search, scan: configScan } = searched;
+  const { search, configScan } = searched;
   const { setting, os, inConfigs: isOnlyInConfigs } = search;
   if (setting !== undefined) return hitCount === 0 ? [settingNote(setting, configScan)] : [];
   const lacksGuestsToolset = !search.matchesKeys;
@@ -42,7 +42,7 @@ export function searchNotes(searched: Searched, hitCount: number): readonly stri
   ];
 }
 
-function comparedNote({ search, address, live, scan: configScan, liveScan, hasServers }: Searched): string {
+function comparedNote({ search, address, live, configScan, liveScan, hasServers }: Searched): string {
   const wereConfigsSearched = configScan !== undefined;
   const textKind = search.os === undefined ? 'text' : 'text and as an OS';
   const kind = address === undefined ? textKind : ADDRESS_KINDS[address.kind];
@@ -79,7 +79,7 @@ function settingNote(setting: Setting, configScan: ConfigScan | undefined): stri
   return `Compared with the setting or option ${name} of each guest: ${outcome}.${hidden} Notes were compared as text.`;
 }
 
-function osNotes({ scan: configScan, liveScan }: Searched): readonly string[] {
+function osNotes({ configScan, liveScan }: Searched): readonly string[] {
   const reported = new Set(liveScan?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
   const unreportedGuests = configScan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
   if (unreportedGuests.length === 0) return [];

@@ -142,7 +142,7 @@ async function readStorages(call: Call, { node, content, state }: Args): Promise
   const sharedStorages = storages.filter(({ shared }) => shared);
   const liveWithSpace = needsFreeSpace ? await readFreeSpace(call, storages, inventory) : undefined;
   const live = liveWithSpace ?? (await readVerifiedState(call, sharedStorages, inventory));
-  const candidates = storages.map((storage) => withLiveState(storage, live.data.silent));
+  const candidates = storages.map((storage) => withLiveState(storage, live.data.silentStorages));
   return { inventory, definitions, allStorages, candidates, live, cephMap: liveWithSpace?.data.map };
 }
 

@@ -27,7 +27,7 @@ export function successfulJobRuns(events: BackupEvents | undefined, tasks: reado
 }
 
 /**
- * Corrects the `recovery` of the streaks of failed backups. A backup task doesn't name its job, so only the history of
+ * Corrects the `laterSuccess` of the streaks of failed backups. A backup task doesn't name its job, so only the history of
  * backups knows which run made up for it.
  */
 export async function withBackupRecoveries(
@@ -35,12 +35,12 @@ export async function withBackupRecoveries(
   inventory: Inventory,
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
-  const failedBackups = streaks.filter(({ last }) => isTaskType(last, 'backup') && last.state === 'failed');
+  const failedBackups = streaks.filter(({ lastFailure }) => isTaskType(lastFailure, 'backup') && lastFailure.state === 'failed');
   // A run ends with "job errors" if it failed for some guests. It can be a recovery only through `successfulJobRuns`, whose
   // log has already shown that it saved this guest, so it needs no look-up.
-  const streaksToLookUp = failedBackups.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
+  const streaksToLookUp = failedBackups.filter(({ laterSuccess }) => laterSuccess?.status !== 'job errors').slice(0, MAX_STREAKS);
   if (streaksToLookUp.length === 0) return withGaps(streaks);
-  const nodes = streaksToLookUp.map(({ last }) => last.node);
+  const nodes = streaksToLookUp.map(({ lastFailure }) => lastFailure.node);
   const { data, problems } = await readBackupHistory(
     call,
     inventory,
@@ -48,7 +48,7 @@ export async function withBackupRecoveries(
     nodes,
   );
   const updatedStreaks = streaks.map((streak) =>
-    streaksToLookUp.includes(streak) ? { ...streak, recovery: findRecoveringRun(data, streak) } : streak,
+    streaksToLookUp.includes(streak) ? { ...streak, laterSuccess: findRecoveringRun(data, streak) } : streak,
   );
   return withGaps(updatedStreaks, problemGaps(problems));
 }

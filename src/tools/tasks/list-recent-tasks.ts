@@ -1,6 +1,6 @@
 /**
  * The tool list_recent_tasks. A *run* is one execution of a task. A *streak* is a series of runs that ended alike and share
- * a row, and its *recovery* is the later run that succeeded. The *quoted* task is the one whose log gets an excerpt.
+ * a row. The *quoted* task is the one whose log gets an excerpt.
  */
 
 import { z } from 'zod';
@@ -117,7 +117,7 @@ export const listRecentTasks = defineTool({
         reading,
         ...grouping.gaps,
         ...diagnosis.gaps,
-        capGaps(reading.data.more, 'older tasks', `only the newest ${ALL_TASKS_LIMIT} tasks of each node were read`),
+        capGaps(reading.data.mayHaveOlder, 'older tasks', `only the newest ${ALL_TASKS_LIMIT} tasks of each node were read`),
       ),
       notes: [...buildNotes(call, selection, diagnosis, page), ...cutStreakNotes(selection, grouping)],
       next: await suggestNextSteps(call, selection, grouping, diagnosis, page),
@@ -143,7 +143,7 @@ async function groupRuns(call: Call, selection: TaskSelection, page: PageRequest
     ? await groupProblemRuns(call, selection)
     : groupRoutineRuns(selection, page.asked);
   const entries = streaks
-    .map((streak) => ({ ...streak, ...streak.last }))
+    .map((streak) => ({ ...streak, ...streak.lastFailure }))
     .sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
   const { after, limit } = page;
   const pageEntries = entries
@@ -164,10 +164,10 @@ async function groupProblemRuns(call: Call, selection: TaskSelection): Promise<G
   const { args, inventory, reading, backupEvents, candidates: runsInAnyState, isInPeriod } = selection;
   // The successful runs are needed too, because they end a streak.
   const runs = [...runsInAnyState, ...successfulJobRuns(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
-  const periodStreaks = taskStreaks(runs, statesMeant(args.state) ?? []).filter(({ last }) => isInPeriod(last));
+  const periodStreaks = taskStreaks(runs, statesMeant(args.state) ?? []).filter(({ lastFailure }) => isInPeriod(lastFailure));
   const { data: streaks, ...recoveryGaps } = await withBackupRecoveries(call, inventory, periodStreaks);
   // These logs are read for every page, so that all pages join the same rows.
-  const joinableRuns = joinableStreaks(streaks).map(({ last }) => last);
+  const joinableRuns = joinableStreaks(streaks).map(({ lastFailure }) => lastFailure);
   const causes = guestBackupCauses(selection) ?? (await readCauses(call, joinableRuns, inventory.guests, MAX_LOGS));
   return { streaks: joinByCause(streaks, causes.data, runs), causes, gaps: [recoveryGaps] };
 }
@@ -210,12 +210,12 @@ async function diagnose(
   const isDefaultFirstPage = page.after === undefined && page.fields === undefined;
   const quotedTask = isDefaultFirstPage ? pickTaskToQuote(pageEntries, args.state) : undefined;
   const evidence = await readEvidence(call, inventory.guests, { explain: withoutCause, max: MAX_LOGS, quote: quotedTask });
-  const isUnresolved = quotedTask !== undefined && FAILURES.includes(quotedTask.state) && quotedTask.recovery === undefined;
+  const isUnresolved = quotedTask !== undefined && FAILURES.includes(quotedTask.state) && quotedTask.laterSuccess === undefined;
   const examined = isUnresolved && !isOverview ? await examineListedTask(call, inventory, quotedTask) : NOT_ASKED;
   const lockHolder = isUnresolved ? await readLockHolderClause(call, quotedTask, reading.data.tasks) : NOT_ASKED;
   return {
     causeOf: ({ upid }) => knownCauses.get(upid) ?? evidence.data.causes.get(upid),
-    recoveries: new Map(entries.map(({ last, recovery }) => [last, recovery])),
+    recoveries: new Map(entries.map(({ lastFailure, laterSuccess }) => [lastFailure, laterSuccess])),
     stuckTasks: findStuckTasks(call, selection, page.asked),
     lockHolderClause: lockHolder.data,
     hasMergedRows: entries.length < tasks.length,
@@ -229,7 +229,9 @@ async function diagnose(
 
 /** Returns the newest task that failed or warned. A failure that is over counts only in a search for problems. */
 function pickTaskToQuote(entries: readonly Entry[], state: StateFilter | undefined): Entry | undefined {
-  const withProblems = entries.filter((entry) => hasProblem(entry) && (asksForProblems(state) || entry.recovery === undefined));
+  const withProblems = entries.filter(
+    (entry) => hasProblem(entry) && (asksForProblems(state) || entry.laterSuccess === undefined),
+  );
   return withProblems.toSorted(newestTaskFirst)[0];
 }
 
@@ -255,18 +257,18 @@ function buildSections(
   page: PageRequest,
 ): Pick<Answer<typeof output>, 'sections' | 'inText' | 'inExport'> {
   const guestNames = new Map(inventory.guests.map((guest) => [guest.vmid, guest.name]));
-  const toRow = ({ count, since, recovery, users, ...task }: Entry) => ({
+  const toRow = ({ count, since, laterSuccess, users, ...task }: Entry) => ({
     ...task,
     user: users.join(', ') || undefined,
     took: task.end === undefined || task.start === undefined ? undefined : task.end - task.start,
     guest: guestNames.get(taskVmid(task) ?? -1),
     status: task.state === 'ok' || task.state === 'running' ? undefined : task.status,
     why: causeOf(task),
-    succeeded_later: recovery?.start,
+    succeeded_later: laterSuccess?.start,
     ...(count === 1 ? {} : { times: count, since }),
   });
   const rows = entries.map(toRow);
-  const everyRun = tasks.map((task) => toRow({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
+  const everyRun = tasks.map((task) => toRow({ ...task, ...streakOf([task]), laterSuccess: recoveries.get(task) }));
   // In a search for problems, the text drops the `user` column: it explains no failure, and the upid includes it.
   const omitsUser = asksForProblems(args.state) && page.fields === undefined;
   return {
@@ -339,7 +341,7 @@ async function suggestNextSteps(
   diagnosis: Diagnosis,
   page: PageRequest,
 ): Promise<readonly Words[]> {
-  const unresolved = pageEntries.filter(({ recovery }) => recovery === undefined);
+  const unresolved = pageEntries.filter(({ laterSuccess }) => laterSuccess === undefined);
   return [
     ...(omitsJobRuns(args)
       ? [suggestCall('check_backup_coverage', `vmid=${args.vmid} shows its last backup, whichever run made it.`)]

@@ -65,7 +65,7 @@ export function linesOfTask(
   digest: Digest,
   task: Task,
   guests: readonly LoggedGuest[],
-  nodeTasks: Pick<TaskList, 'tasks' | 'more'>,
+  nodeTasks: Pick<TaskList, 'tasks' | 'mayHaveOlder'>,
 ): readonly LineGroup[] {
   const period = timeOfTask(task);
   const linesByGuest = guests.map((guest) => linesAboutGuest(digest, guest));
@@ -80,13 +80,13 @@ export function linesOfTask(
 function linesOfSuspectBoot(
   digest: Digest,
   task: Task,
-  { tasks, more: isListCut }: Pick<TaskList, 'tasks' | 'more'>,
+  { tasks, mayHaveOlder }: Pick<TaskList, 'tasks' | 'mayHaveOlder'>,
 ): readonly LineGroup[] {
   const { from: taskStart } = timeOfTask(task);
   const bootTime = digest.boots.findLast(({ time }) => time <= taskStart)?.time;
   if (bootTime === undefined) return [];
   // If the list doesn't reach back to the boot, a start that worked may be missing from it.
-  if (isListCut && bootTime < reachesBackTo(tasks)) return [];
+  if (mayHaveOlder && bootTime < reachesBackTo(tasks)) return [];
   const guestTasks = tasks.filter(({ id }) => id === task.id);
   const failedStarts = failedStartsSince(bootTime, guestTasks);
   return failedStarts === undefined ? [] : linesOfBoot(digest, bootTime, failedStarts);

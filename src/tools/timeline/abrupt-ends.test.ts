@@ -4,8 +4,8 @@ import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { describeAbruptEndPatterns, withTasksBefore } from './abrupt-ends.ts';
 
-function end(lastSeen: number, node = 'n1', after: 'abrupt' | 'clean' = 'abrupt'): TimelineEvent {
-  return { time: lastSeen + 200, lastSeen, source: 'boot', grade: 'error', node, vmid: undefined, what: '', after };
+function end(lastSeen: number, node = 'n1', previousEnd: 'abrupt' | 'clean' = 'abrupt'): TimelineEvent {
+  return { time: lastSeen + 200, lastSeen, source: 'boot', grade: 'error', node, vmid: undefined, what: '', previousEnd };
 }
 
 function task(start: number, more: Partial<Task> = {}): Task {

@@ -33,8 +33,8 @@ export function describeAbruptEndPatterns(events: readonly TimelineEvent[], task
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
 }
 
-function followsAbruptEnd({ after }: TimelineEvent): boolean {
-  return after === 'abrupt';
+function followsAbruptEnd({ previousEnd }: TimelineEvent): boolean {
+  return previousEnd === 'abrupt';
 }
 
 /** Returns the time of the node's last journal line before the boot or, failing that, of the boot. */

@@ -21,7 +21,7 @@ const eventsOf = (runs, running) => jobBackupEvents({ runs, running, deletions: 
 
 test("a guest's backups stand once, at the longest, with its own length", () => {
   const backups = [run(1, '00:01:00'), run(2, '01:30:05'), run(3, '00:00:40')].flat();
-  expect(backups.map(({ part }) => part.took)).toEqual([60, 5_405, 40]);
+  expect(backups.map(({ log }) => log.took)).toEqual([60, 5_405, 40]);
   expect(eventsOf(backups)).toMatchObject([
     { time: NOW - 2 * DAY, grade: 'info', vmid: 201, what: expect.stringMatching(/3 times.*1\.5 h/) },
   ]);

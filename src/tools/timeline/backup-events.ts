@@ -29,8 +29,7 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
   });
   const failedRuns = runs.filter(({ ok }) => !ok);
   const successfulRuns = runs.filter(({ ok }) => ok);
-  // A run's `part` is the guest's own share of the job.
-  const [longest] = successfulRuns.toSorted((a, b) => (b.part?.took ?? 0) - (a.part?.took ?? 0));
+  const [longest] = successfulRuns.toSorted((a, b) => (b.log?.took ?? 0) - (a.log?.took ?? 0));
   return [
     ...(running === undefined ? [] : [toEvent(running, 'info', `a job is still backing up ${vmid}`)]),
     ...failedRuns.map(({ task, why }) => ({
@@ -43,7 +42,7 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
 }
 
 function describeSuccesses(vmid: number, longestRun: GuestRun, successfulRuns: readonly GuestRun[]): string {
-  const { took: seconds, downtime } = longestRun.part ?? {};
+  const { took: seconds, downtime } = longestRun.log ?? {};
   const runs = successfulRuns.map(({ task }) => task);
   const upTo = runs.length === 1 ? '' : 'up to ';
   const last = minuteOf(Math.max(...runs.map(({ start = 0 }) => start)));

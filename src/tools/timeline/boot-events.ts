@@ -14,7 +14,7 @@ import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** A boot's grade, by how the node had gone down before it. */
-const BOOT_GRADES: Readonly<Record<Boot['after'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
+const BOOT_GRADES: Readonly<Record<Boot['previousEnd'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
 
 export interface KnownBoots {
   /** From the node's journal. */
@@ -39,13 +39,13 @@ export function nodeBootEvents({ node, status, uptime }: Node, knownBoots: Known
     .map((boot) => toBootEvent(node, boot, bootText(boot)));
   const fromTasks = crashes
     .filter((time) => !hasBootAt(fromJournal, time))
-    .map((time) => toBootEvent(node, { time, after: 'abrupt' }, 'started, with no shutdown task before'));
+    .map((time) => toBootEvent(node, { time, previousEnd: 'abrupt' }, 'started, with no shutdown task before'));
   const events = [...fromJournal, ...fromTasks];
 
   if (status !== 'online' || uptime === undefined) return events;
   const lastBootTime = Math.round(readAt - uptime);
   if (hasBootAt(events, lastBootTime)) return events;
-  return [...events, toBootEvent(node, { time: lastBootTime, after: 'unknown' }, 'started')];
+  return [...events, toBootEvent(node, { time: lastBootTime, previousEnd: 'unknown' }, 'started')];
 }
 
 function isSameBoot(time: number, otherTime: number): boolean {
@@ -56,13 +56,24 @@ function hasBootAt(boots: readonly TimelineEvent[], time: number): boolean {
   return boots.some((boot) => isSameBoot(boot.time, time));
 }
 
-function toBootEvent(node: string, boot: Pick<Boot, 'time' | 'after'> & Partial<Boot>, words: string): TimelineEvent {
-  const { time, after, wasQuiet, lastSeen, askedBy: shutdownTrigger } = boot;
+function toBootEvent(node: string, boot: Pick<Boot, 'time' | 'previousEnd'> & Partial<Boot>, words: string): TimelineEvent {
+  const { time, previousEnd, wasQuiet, lastSeen, askedBy: shutdownTrigger } = boot;
   const wasShutdownForced =
     shutdownTrigger !== undefined && (shutdownTrigger.fault !== undefined || shutdownTrigger.family === 'power');
   const name = wasShutdownForced ? problemName(shutdownTrigger) : undefined;
   const what = `node ${node} ${words}`;
-  return { time, source: 'boot', grade: BOOT_GRADES[after], node, vmid: undefined, what, name, after, wasQuiet, lastSeen };
+  return {
+    time,
+    source: 'boot',
+    grade: BOOT_GRADES[previousEnd],
+    node,
+    vmid: undefined,
+    what,
+    name,
+    previousEnd,
+    wasQuiet,
+    lastSeen,
+  };
 }
 
 /** Guests that start on the same node within this many seconds of each other are reported as one event. */

@@ -32,7 +32,7 @@ const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
 /** Returns a short name, such as `fenced` or `reboot`. The name quotes no log, so a report can save it. */
 export function incidentName(incident: Incident): string {
   if (incident.events.some(({ fencing }) => fencing !== undefined)) return 'fenced';
-  const howNodeWentDown = incident.boot?.after;
+  const howNodeWentDown = incident.boot?.previousEnd;
   return howNodeWentDown === undefined ? causeName(incident) : BOOT_NAMES[howNodeWentDown];
 }
 
@@ -56,10 +56,10 @@ export function incidentTitle(incident: Incident): string {
   const { lead, boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
   if (fencing !== undefined) return `Node ${fencing.node} was ${fencing.isLogged ? '' : 'probably '}fenced`;
-  if (boot?.after !== undefined) {
+  if (boot?.previousEnd !== undefined) {
     // A boot leads its incident if no problem preceded it. Its own `name` then says what forced the shutdown, if anything did.
     const cause = boot === lead ? boot.name : causeName(incident);
-    return `Node ${boot.node} ${BOOT_VERBS[boot.after]}${cause === undefined ? '' : `, after ${cause}`}`;
+    return `Node ${boot.node} ${BOOT_VERBS[boot.previousEnd]}${cause === undefined ? '' : `, after ${cause}`}`;
   }
   return titleFromLead(incident);
 }

@@ -159,8 +159,8 @@ function buildGuestPast(digest: NodeDigest, focus: GuestInFocus, guestLines: rea
 }
 
 /** Returns the problems that may have crashed the node. They concern all its guests, although they name none. */
-function problemsBeforeCrash({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
-  if (after !== 'abrupt' || lastSeen === undefined) return [];
+function problemsBeforeCrash({ previousEnd, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
+  if (previousEnd !== 'abrupt' || lastSeen === undefined) return [];
   const candidates = problemLinesIn(lines).filter(
     (group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen,
   );

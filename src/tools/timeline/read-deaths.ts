@@ -82,9 +82,9 @@ async function readLoggedDeaths(
   const stops = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
   if (stops.length === 0) return withGaps([]);
   const taskList = await readTasks(call, inventory, { node, since: from, until: to, maxPerNode: TASKS_PER_NODE });
-  const { tasks: nodeTasks, answered: nodesAnswered, more: hasOlderTasks, keptSince } = taskList.data;
+  const { tasks: nodeTasks, answered: nodesAnswered, mayHaveOlder, keptSince } = taskList.data;
   // "No task" can be said only of a time whose tasks were all read. If the node didn't answer, there is no such time.
-  const oldestRead = hasOlderTasks ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;
+  const oldestRead = mayHaveOlder ? Math.min(...nodeTasks.map((task) => timeOfTask(task).to)) : 0;
   const oldestKeptByNode = keptSince.get(node) ?? 0;
   const tasksKnownSince = nodesAnswered === 0 ? to : Math.max(oldestRead, oldestKeptByNode);
   const deaths = stops.filter(({ end, guest }) => {

@@ -67,7 +67,7 @@ async function readOnNode(
     runsThere && namesProcess ? attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestStatus(call, guest)) : NOT_ASKED,
     readDependencies(call, inventory, needsOfGuest(guestOnNode, config)),
   ]);
-  const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.list };
+  const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.dependencies };
   const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
   const lacksAgent = network.expectedGaps !== undefined;

@@ -151,7 +151,7 @@ export async function readTimelineSources(
     data: {
       ...otherSources,
       tasks: taskList.data?.tasks,
-      moreTasks: taskList.data?.more ?? false,
+      moreTasks: taskList.data?.mayHaveOlder ?? false,
       causes: evidence.causes,
       excerpt: evidence.excerpt,
       digests: focusedDigests,
@@ -201,7 +201,7 @@ function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery,
 function readTaskLogs(call: Call, inventory: Inventory, { from, to, guest }: TimelineQuery, tasks: readonly Task[]) {
   const oldestFirst = foldRoutine(tasks, to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   return readEvidence(call, inventory.guests, {
-    explain: oldestFirst.map(({ last }) => last),
+    explain: oldestFirst.map(({ lastFailure }) => lastFailure),
     max: MAX_CAUSES,
     quote: guest && tasks.find(hasProblem),
   });

@@ -58,16 +58,17 @@ function toTaskEvent(
   causes: ReadonlyMap<string, string>,
   origins: TaskOrigins,
 ): TimelineEvent | undefined {
-  const { last: task, count, recovery: laterSuccess } = runs;
-  const { start, upid } = task;
+  const { lastFailure, count, laterSuccess } = runs;
+  const { start, upid } = lastFailure;
   if (start === undefined) return undefined;
-  const subject = describeTask(task, origins);
-  const commonFields = { source: 'task', node: task.node, vmid: taskVmid(task), upid } as const;
-  if (count === 1 && ranThroughout(task, span))
+  const subject = describeTask(lastFailure, origins);
+  const commonFields = { source: 'task', node: lastFailure.node, vmid: taskVmid(lastFailure), upid } as const;
+  if (count === 1 && ranThroughout(lastFailure, span))
     return { ...commonFields, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` };
 
-  const { time, occurrences, outcome } = count === 1 ? summariseRun(task, start, span) : summariseSeries(runs, start, span);
-  const grade = TASK_GRADES[task.state];
+  const { time, occurrences, outcome } =
+    count === 1 ? summariseRun(lastFailure, start, span) : summariseSeries(runs, start, span);
+  const grade = TASK_GRADES[lastFailure.state];
   const reason = findFailureReason(runs, causes);
   const reasonText = reason === undefined ? '' : `: ${reason}`;
   const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${minuteOf(laterSuccess.start ?? 0)})`;
@@ -77,7 +78,7 @@ function toTaskEvent(
     runs: count,
     keepsFailing: count > 1 && grade === 'error' && laterSuccess === undefined,
     what: shortenError(`${subject} ${outcome}${recoveryText}${reasonText}`, MAX_STATUS_CHARS),
-    name: `${actionName(task)} ${RESULTS[task.state]}`,
+    name: `${actionName(lastFailure)} ${RESULTS[lastFailure.state]}`,
     reason: reason && `${reason}${recoveryText}`,
     time,
     grade,
@@ -114,21 +115,21 @@ function summariseRun(task: Task, start: number, span: Period): RunSummary {
 }
 
 /** Dates a series of runs to the start of the first. */
-function summariseSeries({ last, count, since, repeats }: FoldedRuns, lastStart: number, span: Period): RunSummary {
+function summariseSeries({ lastFailure, count, since, repeats }: FoldedRuns, lastStart: number, span: Period): RunSummary {
   const time = Math.max(since ?? lastStart, span.from);
   const howOften = repeats === undefined ? `${count} times` : `${timesText(repeats)}${longestText(repeats)}`;
   return {
     time,
-    occurrences: [time, Math.min(last.end ?? lastStart, span.to)],
-    outcome: `${RESULTS[last.state]} ${howOften}, last at ${minuteOf(lastStart)}`,
+    occurrences: [time, Math.min(lastFailure.end ?? lastStart, span.to)],
+    outcome: `${RESULTS[lastFailure.state]} ${howOften}, last at ${minuteOf(lastStart)}`,
   };
 }
 
 /** Returns the cause from a run's log or, failing that, the status of a failed task. */
-function findFailureReason({ last, repeats }: FoldedRuns, causes: ReadonlyMap<string, string>): string | undefined {
-  const [loggedCause] = (repeats ?? [last]).flatMap((run) => causes.get(run.upid) ?? []);
+function findFailureReason({ lastFailure, repeats }: FoldedRuns, causes: ReadonlyMap<string, string>): string | undefined {
+  const [loggedCause] = (repeats ?? [lastFailure]).flatMap((run) => causes.get(run.upid) ?? []);
   if (loggedCause !== undefined) return loggedCause;
-  return FAILURES.includes(last.state) ? (last.status ?? 'no reason given') : undefined;
+  return FAILURES.includes(lastFailure.state) ? (lastFailure.status ?? 'no reason given') : undefined;
 }
 
 function ranThroughout(task: Task, { from, to }: Period): boolean {
@@ -140,13 +141,13 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
 
 /** Replaces the newest run of a task that ran many times with the whole series, and drops its other runs. */
 function foldRepeats(allRuns: readonly Runs[]): readonly FoldedRuns[] {
-  const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ last }) => last));
+  const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ lastFailure }) => lastFailure));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));
   const folded = new Set(groups.flat());
   return allRuns.flatMap((runs) => {
-    const repeats = byNewest.get(runs.last);
+    const repeats = byNewest.get(runs.lastFailure);
     if (repeats !== undefined) return [{ ...runs, ...streakOf(repeats), repeats }];
-    return folded.has(runs.last) ? [] : [runs];
+    return folded.has(runs.lastFailure) ? [] : [runs];
   });
 }
 

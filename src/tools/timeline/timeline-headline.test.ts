@@ -47,7 +47,7 @@ test("lines that aren't quoted count as no errors only if their priority says so
 
 test("a node's crash counts among its guest's own incidents, unlike its other errors", () => {
   const events: TimelineEvent[] = [
-    { ...ROUTINE, time: 1_000, grade: 'error', after: 'abrupt' },
+    { ...ROUTINE, time: 1_000, grade: 'error', previousEnd: 'abrupt' },
     { ...ROUTINE, time: 40_000, grade: 'error', vmid: 100 },
     { ...ROUTINE, time: 80_000, grade: 'error' },
     { ...ROUTINE, time: 120_000, vmid: 100, outage: 'down' },

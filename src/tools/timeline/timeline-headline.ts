@@ -1,7 +1,7 @@
 /**
  * Words the headline and subline of a timeline: its worst incident or, if there is none, how far the period is known to be
  * quiet. An incident is a group of related events, and its `lead` is the most informative of them. Only a node's boot has
- * `after`, which says how the node had gone down, and only an event from the journal has `lines`.
+ * a `previousEnd`, and only an event from the journal has `lines`.
  */
 
 import { sentences } from '../../answer/summary.ts';
@@ -169,14 +169,14 @@ function isProblemOf(vmid: number, event: TimelineEvent): boolean {
   return event.vmid === vmid && !showsNoHarm(event);
 }
 
-function isNodeLoss({ after, fencing }: TimelineEvent): boolean {
-  return after === 'abrupt' || fencing !== undefined;
+function isNodeLoss({ previousEnd, fencing }: TimelineEvent): boolean {
+  return previousEnd === 'abrupt' || fencing !== undefined;
 }
 
 /** True for info events, and for warnings that show only that a node booted, or that a program logged more than usual. */
-function showsNoHarm({ grade, lines, after }: TimelineEvent): boolean {
+function showsNoHarm({ grade, lines, previousEnd }: TimelineEvent): boolean {
   if (grade !== 'warning') return grade === 'info';
-  const isBoot = after !== undefined;
+  const isBoot = previousEnd !== undefined;
   if (lines === undefined) return isBoot;
   const isOnlyCounted = lines.example === undefined;
   const isMilderThanError = (lines.priority ?? 0) > PRIORITIES.indexOf('err');
@@ -191,8 +191,8 @@ function describeIncident(incident: Incident, formatTime: FormatTime): { readonl
   const lead = mostInformativeEvent(incident);
   const { time, lines, reason, what, outage } = lead;
   const quote = lines?.example && `"${shortenError(lines.example, QUOTE_CHARS)}"`;
-  if (boot?.after !== undefined) {
-    const bootText = `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}`;
+  if (boot?.previousEnd !== undefined) {
+    const bootText = `Node ${boot.node} ${BOOT_PHRASES[boot.previousEnd]} at ${formatTime(boot.time)}`;
     const quietRemark = boot.wasQuiet && 'It logged nothing unusual just before it went down';
     return { story: sentences([bootText, quote && `It had logged ${quote}`, quietRemark]) };
   }
@@ -280,12 +280,12 @@ function restartSentence({ restarts = [] }: Context): Sentence {
 
 /** Names the last abrupt boot, or else the last one, unless the first line has a boot. */
 function bootSentence(events: readonly TimelineEvent[], worst: Incident | undefined, formatTime: FormatTime): Sentence {
-  const boots = events.filter(({ after }) => after !== undefined);
+  const boots = events.filter(({ previousEnd }) => previousEnd !== undefined);
   const isBootInHeadline = worst?.boot !== undefined && worst.events.every(({ fencing }) => fencing === undefined);
   if (isBootInHeadline) return boots.length > 1 && `${boots.length} boots in all`;
-  const boot = boots.findLast(({ after }) => after === 'abrupt') ?? boots.at(-1);
-  if (boot?.after === undefined) return undefined;
+  const boot = boots.findLast(({ previousEnd }) => previousEnd === 'abrupt') ?? boots.at(-1);
+  if (boot?.previousEnd === undefined) return undefined;
   if (boot === worst?.boot) return `Node ${boot.node} booted at ${formatTime(boot.time)}`;
   const cause = boot.name === undefined ? '' : `, which followed ${boot.name}`;
-  return `Node ${boot.node} ${BOOT_PHRASES[boot.after]} at ${formatTime(boot.time)}${cause}${boots.length === 1 ? '' : ` (${boots.length} boots in all)`}`;
+  return `Node ${boot.node} ${BOOT_PHRASES[boot.previousEnd]} at ${formatTime(boot.time)}${cause}${boots.length === 1 ? '' : ` (${boots.length} boots in all)`}`;
 }

@@ -113,7 +113,7 @@ function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<t
     touched: touched.length === 0 ? undefined : touched,
     times: Math.max(episodes.length, lead.runs ?? 1),
     occurrences: episodes.flatMap((episode) => isoTime(episode.from) ?? []),
-    boot: boot?.after,
+    boot: boot?.previousEnd,
     cause: toPublishedWording(cause),
     title: incidentTitle(incident),
     reason: incidentReason(incident),

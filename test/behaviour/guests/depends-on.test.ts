@@ -317,8 +317,8 @@ describe('a storage that is away', () => {
     const { call, sent } = open({ nodes: { n1: { unreachable: ['tank'] } } }, {});
     const inventory = await readInventory(call);
     const away = mergeStorages(inventory, []).filter(({ storage }) => storage === 'tank');
-    const silent = [{ node: 'n1', how: 'hangs', suspects: away }] as const;
-    const { data } = await examineStorages(call, inventory, { storages: away, silent, node: undefined });
+    const silentStorages = [{ node: 'n1', how: 'hangs', suspects: away }] as const;
+    const { data } = await examineStorages(call, inventory, { storages: away, silentStorages, node: undefined });
     expect(sent.filter((path) => path.startsWith('/nodes/'))).toEqual([]);
     expect(data.findings.map(({ check }) => check.id)).toContain('PVE-S20');
   });

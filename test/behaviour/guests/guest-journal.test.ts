@@ -33,7 +33,7 @@ function starts(...rows: readonly (readonly [ago: number, status: string])[]): r
   );
 }
 
-const whole = (tasks: readonly Task[]) => ({ tasks, more: false });
+const whole = (tasks: readonly Task[]) => ({ tasks, mayHaveOlder: false });
 
 describe("a node's fault", () => {
   const hang = (ago: number): Row => [ago, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
@@ -91,7 +91,7 @@ describe('a boot that went wrong', () => {
   test('is not if the list of tasks was cut after the boot', () => {
     const [task] = failures;
     const long = starts([DAY, 'OK']).map((old) => ({ ...old, id: '141', end: NOW - HOUR }));
-    const listed = { tasks: [...failures.slice(0, 1), ...long], more: true };
+    const listed = { tasks: [...failures.slice(0, 1), ...long], mayHaveOlder: true };
     expect(task && linesOfTask(digest(boot), task, [{ vmid: 140 }], listed)).toEqual([]);
   });
 

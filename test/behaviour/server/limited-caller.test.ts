@@ -6,7 +6,7 @@ import { openHarness } from '../../support/harness.ts';
 
 const FAULT = 'hr-database';
 const single = await openHarness({
-  settings: { health: { ignore: [], thresholds: {}, accepted: async () => ({ entries: [], fault: FAULT }) } },
+  settings: { health: { ignore: [], thresholds: {}, accepted: async () => ({ acceptances: [], fault: FAULT }) } },
 });
 const [cluster] = single.runtime.settings.clusters.values();
 if (cluster === undefined) throw new Error('the harness has no cluster');

@@ -76,7 +76,7 @@ const moreDamage = changed(({ groups }) => ({
 const anotherGroupFails = changed(({ jobs }) => ({
   jobs: jobs.map((verdict) =>
     verdict.job.id === 'copy-customers'
-      ? { ...verdict, reasons: [...verdict.reasons, 'sync group vm/999 failed - locked'] }
+      ? { ...verdict, errorLines: [...verdict.errorLines, 'sync group vm/999 failed - locked'] }
       : verdict,
   ),
 }));
@@ -84,12 +84,12 @@ const anotherGroupFails = changed(({ jobs }) => ({
 /** The garbage collection of `main` has lost its schedule, and has never run. */
 const uncollected = reports.map((report) => ({
   ...report,
-  datastores: report.datastores.map(({ collection, ...store }) => ({
+  datastores: report.datastores.map(({ garbageCollection, ...store }) => ({
     ...store,
-    collection:
-      collection && store.datastore === 'main'
-        ? { ...collection, job: { ...collection.job, schedule: undefined, figures: undefined } }
-        : collection,
+    garbageCollection:
+      garbageCollection && store.datastore === 'main'
+        ? { ...garbageCollection, job: { ...garbageCollection.job, schedule: undefined, figures: undefined } }
+        : garbageCollection,
   })),
 }));
 

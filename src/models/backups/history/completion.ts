@@ -97,7 +97,7 @@ function judgeCompletion(snapshot: Backup, runs: readonly BackupRun[], guest: Gu
 interface Candidate {
   readonly run: BackupRun;
   /** The part of its log about the snapshot's guest, if there is one. */
-  readonly guestPart: GuestRun['part'];
+  readonly guestPart: GuestRun['log'];
   /** Whether that part names this very snapshot. */
   readonly namesSnapshot: boolean;
 }

@@ -1,8 +1,6 @@
 /**
  * Decides the fate of each backup that a run (a backup task) has logged. A `kept` backup can become `deleted`,
  * `pruned` or `unsure`. A run that made no backup has no fate.
- *
- * A run's `part` is the guest's section of the task log, if that was read. It names the new archive and what was pruned.
  */
 
 import { vmidOf } from '../../../api/lenient.ts';
@@ -84,7 +82,7 @@ function judgePruning(
 ): 'pruned' | 'unsure' | undefined {
   // A log lists the volumes that its run pruned. If it doesn't name them, a marker replaces the list: `all` if the retention
   // keeps only one backup, and otherwise `unnamed`.
-  const prunedPerRun = laterBackups.map(({ part: log }) => log?.pruned ?? []);
+  const prunedPerRun = laterBackups.map(({ log }) => log?.pruned ?? []);
   const namedVolumes = prunedPerRun.filter((pruned) => pruned !== 'all' && pruned !== 'unnamed').flat();
   if (prunedPerRun.includes('all') || namedVolumes.some((volume) => isVolumeOf(run, volume))) return 'pruned';
   // A prune keeps the newest backup, so it can only have removed this one after a later one was made.
@@ -93,7 +91,7 @@ function judgePruning(
   return prunedPerRun.includes('unnamed') || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
-function isVolumeOf({ part: log }: GuestRun, volume: string | undefined): boolean {
+function isVolumeOf({ log }: GuestRun, volume: string | undefined): boolean {
   return volume?.endsWith(`/${log?.archive}`) === true;
 }
 
@@ -101,7 +99,7 @@ function isVolumeOf({ part: log }: GuestRun, volume: string | undefined): boolea
  * Whether the deletion of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
  * the volume is a later backup, the unread run that made it may have pruned this one.
  */
-function castsDoubt(volume: string | undefined, { part: log }: GuestRun): boolean {
+function castsDoubt(volume: string | undefined, { log }: GuestRun): boolean {
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
   if (log?.archive === undefined) return true;

@@ -57,7 +57,7 @@ export interface GuestRun {
   /** Why the backup failed. */
   readonly why: string | undefined;
   /** The guest's part of the log. Undefined if the log wasn't read, or the run never came to the guest. */
-  readonly part?: GuestPart | undefined;
+  readonly log?: GuestPart | undefined;
   /** The storage that holds its backup or, failing that, the run's target. */
   readonly storage: string | undefined;
   /** True if the run wrote to a plain directory or to another program, and not to a storage. */
@@ -116,7 +116,7 @@ export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): rea
 
 /** Returns a guest's results, without those of earlier guests that had its VMID. */
 export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Guest, created = 0): readonly GuestRun[] {
-  const isOwnRun = ({ time, part }: GuestRun): boolean => time >= created && (part?.type === undefined || part.type === type);
+  const isOwnRun = ({ time, log }: GuestRun): boolean => time >= created && (log?.type === undefined || log.type === type);
   return history?.byGuest.get(vmid)?.filter(isOwnRun) ?? [];
 }
 

@@ -112,7 +112,7 @@ function findRestoredBackupTime(
   );
   if (wasMadeByThisCluster) return archive?.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
-  const formerName = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
+  const formerName = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.log?.name;
   const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;
   if (hadOtherName) return undefined;
   return archive?.time ?? backupTimes.find((time) => time < start) ?? 0;

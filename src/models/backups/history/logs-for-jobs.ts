@@ -89,7 +89,7 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
 
 /** Searches a failed run, and then the earliest and the latest successes on its node that may have made up for it. */
 export function searchRecovery(streak: Streak): Search {
-  const { last: lastFailure, recovery: presumedRecovery } = streak;
+  const { lastFailure, laterSuccess } = streak;
   return (history) => {
     if (!history.records.has(lastFailure.upid)) return [lastFailure];
     const isRecoveryConfirmed = history.records.has(findRecoveringRun(history, streak)?.upid ?? '');
@@ -97,7 +97,7 @@ export function searchRecovery(streak: Streak): Search {
     const laterSuccesses = endedSince(lastFailure.end ?? 0, tasksOf(runsOn(history, lastFailure.node))).filter(hasSucceeded);
     return [
       ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),
-      ...(presumedRecovery === undefined ? [] : [presumedRecovery]),
+      ...(laterSuccess === undefined ? [] : [laterSuccess]),
       ...laterSuccesses.slice(0, SPOT_CHECK_RUNS),
     ];
   };

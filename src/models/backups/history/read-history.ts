@@ -233,7 +233,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
       { node },
     );
     gaps.push(record === undefined && ms <= 0 ? lateGaps('time ran out while reading the logs of backups') : failure);
-    if (failure.problems.some(({ kind, broken: outage }) => kind === 'timeout' || kind === 'forbidden' || outage)) giveUpOn(node);
+    if (failure.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage)) giveUpOn(node);
     if (record === undefined) return;
     records.set(upid, record);
     budget.lines -= record.length;
