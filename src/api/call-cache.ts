@@ -110,7 +110,7 @@ export function sharingResponses<E extends Endpoints>(
 
     const cached = find();
     if (cached !== undefined) return cached;
-    // The session gets both functions too, because it may hold the request back while another reader fetches the same data.
+    // The session gets both functions too, because it may make the request wait while another reader fetches the same data.
     // It calls `find` again just before sending, and `save` the moment that a new response arrives.
     const store = { find, save };
     const response = await call.get(path, params, query, { store, ...options }).catch(recordAndRethrow);

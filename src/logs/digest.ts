@@ -21,8 +21,12 @@ export interface Fault extends NamedFault {
   readonly last: number;
 }
 
+/** How bad we judge lines or an event to be, worst first. */
+export const LEVELS = ['error', 'warning', 'info'] as const;
+export type Level = (typeof LEVELS)[number];
+
 /** Why lines are shown: they are an unmistakable fault, or unlike this node's ordinary days, or an error that is there every day. */
-export type Category = 'fault' | 'new' | 'rare' | 'burst' | 'chronic';
+export type WhyShown = 'fault' | 'new' | 'rare' | 'burst' | 'chronic';
 
 /** How long a kind of line has been logged. */
 export interface History {
@@ -51,7 +55,7 @@ export interface LineGroup {
   readonly isMixed?: boolean;
   readonly first: number;
   readonly last: number;
-  readonly category: Category;
+  readonly whyShown: WhyShown;
   /** Each stretch of time in which they came, oldest first. */
   readonly episodes: readonly Period[];
   /** True for lines that are nothing new: logged on most days, at the previous boot, or for hours before an abrupt end. */
@@ -61,7 +65,7 @@ export interface LineGroup {
   /** Set for a problem that began before the period, or that comes daily. */
   readonly history?: History | undefined;
   /** `info` is for lines that are unusual, but don't report a problem. */
-  readonly level: 'error' | 'warning' | 'info';
+  readonly level: Level;
   /** True for a warning whose words report no problem. */
   readonly isVague?: boolean;
   /** True for a new line that doesn't sound like a problem, but came without any activity that would explain it. */

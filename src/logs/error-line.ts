@@ -3,7 +3,7 @@
 import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from '../util/words/cut.ts';
 
-/** What one product's logs say besides the wording that all programs share. Patterns see a message without its time and level. */
+/** What one product's logs say besides the wording that all programs share. Patterns see a message without its time and label. */
 export interface LogWording {
   /** Lines that sound like errors, but that successful runs and clean-ups print too. */
   readonly harmless: readonly RegExp[];
@@ -53,12 +53,12 @@ const VAGUE: readonly RegExp[] = [
 /** Matches a percentage. An error that is followed by progress didn't end the run. */
 const PROGRESS = /(?:^|[\s(])\d+(?:\.\d+)? ?%/;
 
-const TIME_AND_LEVEL =
+const TIME_AND_LABEL =
   /^(?:\s+|\d{4}-\d\d-\d\d[ T][\d:.]+(?:Z|[+-]\d\d:?\d\d)?:?|\w{3} [ \d]\d \d\d:\d\d:\d\d |\[\w{3} \w{3} [^\]]*\]|(?:TASK )?ERROR:|INFO:|E:|std(?:err|out):|-->)+/;
 
-/** A log line without its time and level. */
+/** A log line without its time and label, such as `INFO:`. */
 export function messageOf(line: string): string {
-  return line.replace(TIME_AND_LEVEL, '').trim();
+  return line.replace(TIME_AND_LABEL, '').trim();
 }
 
 const QUOTED_TEXT = /(?<!\w)(['"`])[^'"`]*\1(?!\w)/g;

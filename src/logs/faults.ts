@@ -15,7 +15,7 @@ export interface FaultType {
    * - `suspect`: an error, but healthy nodes log it now and then, so its finding is an info
    * - `mild`: a warning, and an info
    */
-  readonly grade: 'serious' | 'suspect' | 'mild';
+  readonly seriousness: 'serious' | 'suspect' | 'mild';
   /** What is at fault. The node's `memory` concerns all its guests. For a `disk`, its use can raise or lower the finding. */
   readonly part: 'memory' | 'guest' | 'disk' | 'array' | 'sectors' | 'thin pool' | 'network' | 'kernel' | 'machine';
   /**
@@ -40,21 +40,21 @@ const BLOCK_ERROR =
 const TABLE = {
   'host-oom': {
     name: 'a process killed because the host was out of memory',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'memory',
     course: 'fatal',
     patterns: { kernel: [/^Out of memory(?: \(\w+\))?: Kill/] },
   },
   'limit-oom': {
     name: 'a process killed at the memory limit of a container or service',
-    grade: 'mild',
+    seriousness: 'mild',
     part: 'guest',
     course: 'lasting',
     patterns: { kernel: [/^Memory cgroup out of memory: Kill/] },
   },
   'failed-write': {
     name: 'failed writes',
-    grade: 'suspect',
+    seriousness: 'suspect',
     part: 'disk',
     course: 'lasting',
     patterns: {
@@ -69,14 +69,14 @@ const TABLE = {
   },
   'disk-link': {
     name: "resets of a disk's link",
-    grade: 'mild',
+    seriousness: 'mild',
     part: 'disk',
     course: 'lasting',
     patterns: { kernel: [/^(ata\d+)[.\d]*: (?:hard|soft) resetting link/, /\[(sd[a-z]+)\] tag#\d+ uas_eh_abort_handler/] },
   },
   disk: {
     name: 'disk errors',
-    grade: 'suspect',
+    seriousness: 'suspect',
     part: 'disk',
     course: 'lasting',
     patterns: {
@@ -95,7 +95,7 @@ const TABLE = {
   },
   'raid-member': {
     name: 'the loss of a RAID member',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'disk',
     course: 'lasting',
     patterns: {
@@ -107,7 +107,7 @@ const TABLE = {
   },
   'raid-failed': {
     name: 'a RAID array that has failed',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'array',
     course: 'state',
     patterns: {
@@ -119,7 +119,7 @@ const TABLE = {
   },
   'raid-degraded': {
     name: 'a degraded RAID array',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'array',
     course: 'state',
     patterns: {
@@ -129,21 +129,21 @@ const TABLE = {
   },
   'missing-member': {
     name: 'a btrfs file system that lacks a member',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'array',
     course: 'state',
     patterns: { kernel: [/^BTRFS (?:warning|error) \(device ([\w-]+)[^)]*\): devid \d+ uuid \S+ is missing/] },
   },
   'bad-sectors': {
     name: 'unreadable sectors',
-    grade: 'mild',
+    seriousness: 'mild',
     part: 'sectors',
     course: 'background',
     patterns: { storage: [/^Device: \/dev\/(\w+).*, \d+ \w+ (?:unreadable \(pending\)|(?:offline )?uncorrectable) sectors/] },
   },
   'read-only': {
     name: 'a file system that stopped taking writes',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'disk',
     course: 'state',
     patterns: {
@@ -156,7 +156,7 @@ const TABLE = {
   },
   'file-system': {
     name: 'file system errors',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'disk',
     course: 'lasting',
     patterns: {
@@ -169,28 +169,28 @@ const TABLE = {
   },
   'pool-full': {
     name: 'a full thin pool',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'thin pool',
     course: 'lasting',
     patterns: { kernel: [/^device-mapper: thin: [\d:]+ switching pool to out-of-data-space/] },
   },
   'pool-read-only': {
     name: 'a thin pool that went read-only',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'thin pool',
     course: 'state',
     patterns: { kernel: [/^device-mapper: thin: (\d+:\d+): switching pool to read-only/] },
   },
   'pool-failed': {
     name: 'a thin pool that has failed',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'thin pool',
     course: 'state',
     patterns: { kernel: [/^device-mapper: thin: (\d+:\d+): switching pool to fail/] },
   },
   hardware: {
     name: 'hardware errors',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'machine',
     course: 'lasting',
     patterns: {
@@ -202,7 +202,7 @@ const TABLE = {
   },
   'corrected-error': {
     name: 'hardware errors that were corrected',
-    grade: 'mild',
+    seriousness: 'mild',
     part: 'machine',
     course: 'lasting',
     patterns: {
@@ -211,28 +211,28 @@ const TABLE = {
   },
   overheating: {
     name: 'overheating',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'machine',
     course: 'lasting',
     patterns: { kernel: [/critical temperature reached|HARDWARE PROTECTION shutdown/] },
   },
   hang: {
     name: 'a hang in the kernel',
-    grade: 'suspect',
+    seriousness: 'suspect',
     part: 'kernel',
     course: 'late',
     patterns: { kernel: [/^INFO: task .* blocked for more than|BUG: soft lockup|hard LOCKUP|rcu_\w+ (?:self-)?detected stall/] },
   },
   'kernel-crash': {
     name: 'a crash in the kernel',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'kernel',
     course: 'lasting',
     patterns: { kernel: [/^(?:BUG: |Oops: |Kernel panic - |kernel BUG at |general protection fault|PANIC(?::| at) )/] },
   },
   'guest-crash': {
     name: 'a crash of QEMU',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'guest',
     course: 'fatal',
     patterns: {
@@ -242,21 +242,21 @@ const TABLE = {
   },
   'network-card': {
     name: 'a hung network card',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'network',
     course: 'lasting',
     patterns: { kernel: [/(\w+): Detected (?:Hardware|Tx) Unit Hang/, /(\w+): NETDEV WATCHDOG|NETDEV WATCHDOG: (?!CPU)(\w+)/] },
   },
   'lost-network-card': {
     name: 'the loss of a network card',
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'network',
     course: 'lasting',
     patterns: { kernel: [/(\w+): PCIe link lost, device now detached/] },
   },
   watchdog: {
     name: "the expiry of HA's watchdog",
-    grade: 'serious',
+    seriousness: 'serious',
     part: 'machine',
     course: 'final',
     patterns: { proxmox: [/^client (?:\(PID \d+\) )?watchdog expired/] },

@@ -122,16 +122,16 @@ function isErrorOfOtherPart({ level, names, fault }: LineGroup, kept: readonly C
 
 /** Adds the report's most severe line if all the kept ones are milder. */
 function withMostSevere(kept: readonly Candidate[], report: NonEmptyCandidates): readonly Candidate[] {
-  const highest = Math.max(...kept.map(severityOf));
-  const worst = report.reduce((worstSoFar, other) => (severityOf(other) > severityOf(worstSoFar) ? other : worstSoFar));
-  return severityOf(worst) > highest ? [...kept, worst] : kept;
+  const highest = Math.max(...kept.map(rankOf));
+  const worst = report.reduce((worstSoFar, other) => (rankOf(other) > rankOf(worstSoFar) ? other : worstSoFar));
+  return rankOf(worst) > highest ? [...kept, worst] : kept;
 }
 
 /** Ranks lines from 0 (info) to 5 (a lasting bad state). Among errors that aren't faults, the priority decides. */
-function severityOf({ group }: Candidate): number {
+function rankOf({ group }: Candidate): number {
   const fault = faultTypeOf(group);
   if (fault?.course === 'state') return 5;
-  if (fault?.grade === 'serious') return 4;
+  if (fault?.seriousness === 'serious') return 4;
   if (group.level !== 'error') return group.level === 'warning' ? 1 : 0;
   const isCritical = group.priority !== undefined && group.priority < ERROR_PRIORITY;
   return fault !== undefined || isCritical ? 3 : 2;

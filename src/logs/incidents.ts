@@ -7,14 +7,14 @@
 
 import { MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
-import type { LineGroup } from './digest.ts';
+import type { Level, LineGroup } from './digest.ts';
 import { isHaReport } from './digest-lines.ts';
 import { faultTypeOf } from './faults.ts';
 import { SYSTEMD_UNIT } from './fold-lines.ts';
 
 /** One time that something went wrong. */
 export interface Symptom extends Period {
-  readonly level: LineGroup['level'];
+  readonly level: Level;
   /** The guest that it concerns. Undefined if it concerns the node, or the guest isn't known. */
   readonly vmid: number | undefined;
   /** Undefined if it isn't from the journal. */
@@ -73,7 +73,7 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
 /** Puts the likeliest cause first, and then its worst consequences. */
 function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
   const [lead, ...others] = incident.sort((a, b) => rankOfKind(a) - rankOfKind(b));
-  const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.grade === 'serious';
+  const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.seriousness === 'serious';
   const errors = others.filter(({ level }) => level === 'error');
   return [lead, ...new Set([...others.filter(isSerious), ...errors, ...others])];
 }
@@ -82,10 +82,10 @@ function orderSymptoms<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
 export function rankOfIncident(incident: Symptoms<Symptom>): number {
   const [lead] = incident;
   const hasError = incident.some(({ level }) => level === 'error');
-  let severityRank = hasError ? 0 : 1;
+  let levelRank = hasError ? 0 : 1;
   // A chronic error ranks with the warnings, and a chronic warning after them.
-  if (isChronic(lead.lines)) severityRank += 1;
-  return severityRank * KINDS.length + rankOfKind(lead);
+  if (isChronic(lead.lines)) levelRank += 1;
+  return levelRank * KINDS.length + rankOfKind(lead);
 }
 
 /** The first of each list, then the second of each, and so on, so that the effects of one incident don't hide another. */

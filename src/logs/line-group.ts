@@ -6,7 +6,7 @@
 import type { SealedText } from '../redact/sealed-text.ts';
 import { DAY, HOUR } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
-import type { Category, LineGroup } from './digest.ts';
+import type { Level, LineGroup, WhyShown } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
@@ -34,7 +34,7 @@ const MAX_EPISODE_PAUSE_SECONDS = 1.5 * HOUR;
 
 /** Details that are dropped from an example: times, mail delays, memory addresses and sizes. */
 const FIGURES: readonly RegExp[] = [
-  // Ceph repeats the time, and adds its thread and level.
+  // Ceph repeats the time, and adds its thread and priority.
   /^\d{4}-\d\d-\d\dT[\d:.+-]+ [\da-f]+ +-?\d+ /,
   / delays?=[\d./]+,| dsn=[\d.]+,| \(in reply to [\w ]+ command\)/g,
   / ip:? ?[\da-f]{8,} sp:? ?[\da-f]{8,}/,
@@ -44,14 +44,14 @@ const FIGURES: readonly RegExp[] = [
 const APPARMOR_FIGURES = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
 
 /** @param buckets oldest first */
-export function toLineGroup(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
+export function toLineGroup(buckets: Buckets, whyShown: WhyShown, vmid: number | undefined): LineGroup {
   const [{ template, message, process, task, isProvoked = false }] = buckets;
   const { program, family, priority, fault } = template;
   const quote = quoteOf(template, message);
   const count = countLines(buckets);
   const first = buckets.reduce((time, bucket) => Math.min(time, bucket.first), Number.POSITIVE_INFINITY);
   const last = buckets.reduce((time, bucket) => Math.max(time, bucket.last), 0);
-  const level = levelOf(template, { count, first, last, category });
+  const level = levelOfGroup(template, { count, first, last, whyShown });
   return {
     program,
     family,
@@ -62,7 +62,7 @@ export function toLineGroup(buckets: Buckets, category: Category, vmid: number |
     isMixed: buckets.some((bucket) => bucket.template.isMixed),
     first,
     last,
-    category,
+    whyShown,
     episodes: episodesOf(buckets.map(({ first, last }) => ({ from: first, to: last }))),
     level,
     isVague: level === 'warning' && fault === undefined && !reportsProblem(template.text),
@@ -121,15 +121,15 @@ export function countLines(buckets: readonly { readonly count: number }[]): numb
   return buckets.reduce((lines, { count }) => lines + count, 0);
 }
 
-/** Grades lines by their tone (how their words sound; `plain` is neutral), and by how often they came. */
-function levelOf(
+/** Goes by the lines' tone, and by how often they came. */
+function levelOfGroup(
   { tone, family, fault, text }: Template,
-  { count, first, last, category }: Pick<LineGroup, 'count' | 'first' | 'last' | 'category'>,
-): LineGroup['level'] {
-  if (fault !== undefined) return FAULTS[fault.kind].grade === 'mild' ? 'warning' : 'error';
+  { count, first, last, whyShown }: Pick<LineGroup, 'count' | 'first' | 'last' | 'whyShown'>,
+): Level {
+  if (fault !== undefined) return FAULTS[fault.kind].seriousness === 'mild' ? 'warning' : 'error';
   const isQuoted = family !== undefined;
   const perHour = count / Math.max((last - first) / HOUR, 1);
-  const isSudden = (category === 'new' || category === 'burst') && perHour >= MIN_SUSPECT_LINES;
+  const isSudden = (whyShown === 'new' || whyShown === 'burst') && perHour >= MIN_SUSPECT_LINES;
   // What suddenly repeats is suspect, whatever its words.
   if (isSudden && tone === 'plain' && isQuoted) return 'warning';
   if (isSudden && startsContainer({ family, text })) return 'warning';
@@ -139,7 +139,7 @@ function levelOf(
   // A transient problem, such as a mistyped password, matters only if it keeps coming.
   if (isTransient(text)) {
     const perDay = count / Math.max((last - first) / DAY, 1);
-    const lines = category === 'chronic' ? perDay : count;
+    const lines = whyShown === 'chronic' ? perDay : count;
     return lines < MIN_SUSPECT_LINES ? 'info' : 'warning';
   }
   if (isQuoted) return tone;

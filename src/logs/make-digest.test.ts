@@ -19,7 +19,7 @@ describe('what is news', () => {
 
   test('a line that suddenly repeats stands once, whatever its words', () => {
     const { unusual } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
-    expect(unusual).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, category: 'new', level: 'warning' }]);
+    expect(unusual).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, whyShown: 'new', level: 'warning' }]);
     expect(unusual.map(({ first, last }) => last - first)).toEqual([390]);
   });
 
@@ -63,23 +63,23 @@ describe('what is news', () => {
   test('an error of every day stays a row, behind what is new', () => {
     const absent = (storage: string) => `pvestatd[9]: storage '${storage}' is not online`;
     const daily = repeated(5, 4 * DAY + HOUR, DAY, () => absent('nas1'));
-    expect(digest(...daily)).toMatchObject({ unusual: [{ count: 1, level: 'error', category: 'chronic' }], chronic: [] });
-    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).unusual).toMatchObject([{ category: 'burst' }]);
+    expect(digest(...daily)).toMatchObject({ unusual: [{ count: 1, level: 'error', whyShown: 'chronic' }], chronic: [] });
+    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).unusual).toMatchObject([{ whyShown: 'burst' }]);
     expect(digest(...daily, [500, absent('nas2')]).unusual).toMatchObject([
-      { category: 'new', names: ["storage 'nas2'"] },
-      { category: 'chronic' },
+      { whyShown: 'new', names: ["storage 'nas2'"] },
+      { whyShown: 'chronic' },
     ]);
   });
 
   test('trouble that began shortly before the period is still news', () => {
     const { unusual } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
-    expect(unusual).toMatchObject([{ category: 'new' }]);
+    expect(unusual).toMatchObject([{ whyShown: 'new' }]);
   });
 
   test('a fault is shown however long it has lasted, behind what is new', () => {
     const old = repeated(100, 4 * DAY + HOUR, HOUR, () => 'kernel: I/O error, dev sdc2, sector 8 op 0x0:(READ)');
     const { unusual, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
-    expect(unusual.map(({ category }) => category)).toEqual(['new', 'fault']);
+    expect(unusual.map(({ whyShown }) => whyShown)).toEqual(['new', 'fault']);
     expect(faults).toMatchObject([{ kind: 'disk', device: 'sdc' }]);
   });
 
@@ -96,7 +96,7 @@ describe('what is news', () => {
 
   test('a flood is a burst, however harmless', () => {
     expect(digest(...repeated(1_000, 900, 0.5, () => 'kernel: perf: interrupt took 9 ns')).unusual).toMatchObject([
-      { category: 'burst' },
+      { whyShown: 'burst' },
     ]);
   });
 
@@ -113,7 +113,7 @@ describe('what is news', () => {
 
   test('without earlier days nothing is called new, and the counts say so', () => {
     const alone = digestOfRows([[500, 'pvestatd[9]: mount error: refused']]);
-    expect(alone).toMatchObject({ unusual: [{ category: 'rare' }], hasBaseline: false, linesRead: 1 });
+    expect(alone).toMatchObject({ unusual: [{ whyShown: 'rare' }], hasBaseline: false, linesRead: 1 });
   });
 });
 

@@ -120,16 +120,16 @@ function asOld(candidate: Candidate): Candidate {
  * Whether everyday lines belong under `chronic`. A quoted line that plainly reports a failure doesn't, however often it came
  * before, unless it is a denial by AppArmor.
  */
-function isBackground({ category, level, example, isVague }: LineGroup): boolean {
-  if (category !== 'chronic') return false;
+function isBackground({ whyShown, level, example, isVague }: LineGroup): boolean {
+  if (whyShown !== 'chronic') return false;
   const isQuoted = example !== undefined;
   return level === 'info' || !isQuoted || isVague === true || isAppArmorDenial(example);
 }
 
 /** Whether the lines deserve a row. Those of a program that isn't quoted do only as a complaint or a flood. */
-function isWorthShowing({ example, level, category, priority }: LineGroup): boolean {
+function isWorthShowing({ example, level, whyShown, priority }: LineGroup): boolean {
   const isQuoted = example !== undefined;
-  if (isQuoted || level !== 'info' || category === 'burst') return true;
+  if (isQuoted || level !== 'info' || whyShown === 'burst') return true;
   return priority !== undefined && priority <= WARNING_PRIORITY;
 }
 

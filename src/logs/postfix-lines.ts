@@ -42,7 +42,7 @@ const EVENTS: readonly string[] = [
 ];
 
 /**
- * Warnings and errors. These must follow a severity, which debug lines lack. What a capture group matches is left out of the
+ * Warnings and errors. These must follow a label, which debug lines lack. What a capture group matches is left out of the
  * quote.
  */
 const COMPLAINTS: readonly string[] = [
@@ -80,10 +80,10 @@ const COMPLAINTS: readonly string[] = [
 
 /** The optional id of a message before the text: `4F2A1B: `. */
 const QUEUE_ID = String.raw`(?:(?:[\dA-F]+|\d[\dA-Za-z]{9,19}|NOQUEUE): )?`;
-const SEVERITY = '(?:warning|error|fatal|panic): ';
+const PROBLEM_LABEL = '(?:warning|error|fatal|panic): ';
 const QUOTABLE_STARTS: readonly RegExp[] = [
-  ...EVENTS.map((source) => new RegExp(`^(?:${SEVERITY})?${QUEUE_ID}(?:${source})`)),
-  ...COMPLAINTS.map((source) => new RegExp(`^${QUEUE_ID}${SEVERITY}${QUEUE_ID}(?:${source})`)),
+  ...EVENTS.map((source) => new RegExp(`^(?:${PROBLEM_LABEL})?${QUEUE_ID}(?:${source})`)),
+  ...COMPLAINTS.map((source) => new RegExp(`^${QUEUE_ID}${PROBLEM_LABEL}${QUEUE_ID}(?:${source})`)),
 ];
 
 /** Matches a command with its arguments, which are cut. A mail alias can be such a command. */

@@ -33,7 +33,7 @@ function rankInfos(candidates: readonly Candidate[]): readonly LineGroup[] {
   const unexplained = infos.filter(createUnexplainedTest(candidates)).slice(0, MAX_UNEXPLAINED);
   // Best first. A line that is in several of these lists keeps its first position.
   const infosInOrder = new Set([
-    ...infos.filter(({ group }) => group.category === 'burst'),
+    ...infos.filter(({ group }) => group.whyShown === 'burst'),
     ...unexplained,
     ...infos.filter(({ bucket, group }) => bucket.template.tone !== 'harmless' && group.example !== undefined),
     ...infos,
@@ -53,7 +53,7 @@ function createUnexplainedTest(all: readonly Candidate[]): (candidate: Candidate
   );
   return (candidate) => {
     const { tone, family } = candidate.bucket.template;
-    if (tone !== 'plain' || candidate.group.category !== 'new') return false;
+    if (tone !== 'plain' || candidate.group.whyShown !== 'new') return false;
     const isQuoted = family !== undefined;
     const logsWhatPeopleAndTimersDo = family === 'proxmox' || family === 'systemd';
     if (!isQuoted || logsWhatPeopleAndTimersDo) return false;

@@ -151,7 +151,7 @@ function stateAfterFault({ layer, state, endedAt, stoppedAt }: DeviceHistory, ch
   const wasSeenHealthy = endedAt !== undefined;
   const isOnset = effect === 'begins' || wasSeenHealthy;
   const newState = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
-  if (state === undefined || severityOf(layer, kind) > severityOf(layer, state.kind)) return newState;
+  if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return newState;
   // What is logged after a restart is the state now, even if it is milder.
   const wasRestarted = stoppedAt !== undefined;
   if (wasRestarted && (effect === 'begins' || kind !== state.kind)) return newState;
@@ -167,7 +167,7 @@ function countLostMembers(before: State | undefined, { member, missing }: Change
   return { missing: missing ?? Math.max(missingBefore, 1), dropped: droppedBefore };
 }
 
-function severityOf(layer: Layer, kind: StateKind): number {
+function rankOf(layer: Layer, kind: StateKind): number {
   const kinds: readonly StateKind[] = STATES[layer];
   return kinds.indexOf(kind);
 }

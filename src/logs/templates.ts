@@ -106,7 +106,7 @@ function createFamilyFinder(): (entry: JournalEntry) => ProgramFamily | undefine
 /** Holds the templates of one journal, and keeps their number within the limits. */
 class TemplateRegistry {
   readonly #shapeIdOf = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
-  readonly #severityIdOf = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
+  readonly #roughToneIdOf = SealedText.sorter((raw) => roughToneOf(firstLineOf(raw)));
   readonly #templates = new Map<string, Template>();
   /** How many templates each shape and each program has used. */
   readonly #counts = new Map<string, number>();
@@ -133,7 +133,7 @@ class TemplateRegistry {
     else if (firstWording !== wording) template.isMixed = true;
   }
 
-  /** Returns the template that a program's lines of one severity share, if the program or the journal is over its limit. */
+  /** Returns the template that a program's lines of a similar tone share, if the program or the journal is over its limit. */
   #catchAllOfProgram(entry: JournalEntry, family: ProgramFamily | undefined): Template | undefined {
     const programLimit = isQuoted(family) ? MAX_PER_QUOTED_PROGRAM : MAX_PER_UNQUOTED_PROGRAM;
     const shareOfLimit = Math.max(this.#usedBy(entry.program) / programLimit, this.#templates.size / MAX_TEMPLATES);
@@ -142,7 +142,7 @@ class TemplateRegistry {
     // Endless different programs would need endless catch-alls, so in the end new programs are all called `others`.
     const keepsName = this.#counts.has(entry.program) || this.#templates.size < 2 * MAX_TEMPLATES;
     const program = keepsName ? entry.program : 'others';
-    const key = `rest of ${program} ${family} ${entry.priority} ${this.#severityIdOf(entry.message)}`;
+    const key = `rest of ${program} ${family} ${entry.priority} ${this.#roughToneIdOf(entry.message)}`;
     const catchAll = this.#getOrCreate(key, () => withoutNames(createTemplate({ ...entry, program }, family, key)));
     // The catch-all is as severe as the entry, so it shows whether the higher limit for problems or faults applies.
     return shareOfLimit >= limitFactorOf(catchAll) ? catchAll : undefined;
@@ -193,7 +193,7 @@ function limitFactorOf({ fault, tone }: Template): number {
   return isProblem(tone) ? PROBLEM_LIMIT_FACTOR : 1;
 }
 
-function severityKeyOf(message: string): string {
+function roughToneOf(message: string): string {
   return recogniseFault('kernel', message)?.kind ?? String(soundsBad(message));
 }
 

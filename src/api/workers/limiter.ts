@@ -85,16 +85,16 @@ export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
     const queue = queues.get(node);
     if (queue === undefined) return;
     queue.cancelPoll?.();
-    let held = ledger.list(node);
+    let recorded = ledger.list(node);
     for (const waiter of sortByPriority(queue.waiters.splice(0), queue)) {
-      let verdict = decideAdmission(waiter, held, ageOf);
+      let verdict = decideAdmission(waiter, recorded, ageOf);
       if (verdict === 'go') {
         const { blocking, clearance, key } = waiter;
         const slot = ledger.add(node, { ...clearance.detail, key, what: blocking.what, isBounded: blocking.isBounded });
         // Another process may have taken the slot at the same moment. Each records its request before it checks again, so at
         // least one of them sees the other, and gives the slot back.
-        held = ledger.list(node);
-        const others = held.filter(({ name }) => name !== slot.name);
+        recorded = ledger.list(node);
+        const others = recorded.filter(({ name }) => name !== slot.name);
         verdict = decideAdmission(waiter, others, ageOf);
         if (verdict === 'go') waiter.admit(advanceWhenEnded(waiter, queue, slot));
         else slot.end('answered');
@@ -143,23 +143,23 @@ function sortByPriority(waiters: readonly Waiter[], { spent }: Queue): readonly 
   );
 }
 
-/** Applies the rules at the top of this file. `held` lists the requests that hold the node's slots. */
+/** Applies the rules at the top of this file. `recorded` lists the requests that hold the node's slots. */
 function decideAdmission(
   claim: Claim,
-  held: readonly RecordedRequest[],
+  recorded: readonly RecordedRequest[],
   ageOf: (request: RecordedRequest) => number,
 ): 'go' | 'wait' | ApiError {
   const { blocking, clearance } = claim;
   if (claim.signal.aborted) return cancelledError();
-  const lost = held.filter(isLost);
-  const hasUnlostSlot = lost.length < SLOTS;
+  const lost = recorded.filter(isLost);
+  const hasSlotLeft = lost.length < SLOTS;
   const isCleared = lost.every(({ name }) => clearance.despite.includes(name));
-  const isAllowed = blocking.isBounded ? hasUnlostSlot || isCleared : hasUnlostSlot && isCleared;
+  const isAllowed = blocking.isBounded ? hasSlotLeft || isCleared : hasSlotLeft && isCleared;
   if (!isAllowed) return new ClearanceExpired();
   // The request waits if it would be the second unbounded one, or if no slot is free.
-  const pending = held.filter((request) => !isLost(request));
+  const pending = recorded.filter((request) => !isLost(request));
   const otherUnbounded = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
-  const lastSlotHolder = held.length >= SLOTS ? pending.at(-1) : undefined;
+  const lastSlotHolder = recorded.length >= SLOTS ? pending.at(-1) : undefined;
   const ahead = otherUnbounded ?? lastSlotHolder;
   if (ahead === undefined) return 'go';
   const givesUp = ageOf(ahead) >= claim.overdueMs || claim.shouldLeaveQueue?.() === true;

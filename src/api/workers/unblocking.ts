@@ -1,5 +1,5 @@
 /**
- * Words the advice for lifting a block. After a request has hung, further ones to that server are held back (see
+ * Words the advice for lifting a block. After a request is lost, further ones to that server are held back (see
  * limiter.ts). The administrator runs the `unblock` command to say that nothing hangs any more.
  */
 import { ownWord, stateCommand } from '../../util/words/own-command.ts';
@@ -19,7 +19,7 @@ export function unblockCommand(name: string): string {
 /**
  * Returns what to do to lift the block. The command works on files, so requests that have none need a restart.
  *
- * @param lost the unanswered requests to one server
+ * @param lost the lost requests to one server
  */
 export function clearingStep({ fileOf }: Pick<RequestFiles, 'fileOf'>, lost: readonly RecordedRequest[]): string {
   const written = lost.find(({ name }) => fileOf(name) !== undefined);

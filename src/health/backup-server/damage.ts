@@ -77,8 +77,9 @@ export const damageChecks: readonly ServerCheck[] = [
 function damageFindings(verdict: GroupVerdict, context: ServerCheckContext): readonly ServerFinding[] {
   const { damaged, newestUsable, doubtfulSnapshots, newestWritten } = verdict;
   if (damaged.length === 0) return [];
-  const isNewestSound = newestUsable !== undefined && newestUsable === newestWritten && !doubtfulSnapshots.has(newestUsable);
-  const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, context)}`;
+  const isNewestBeyondDoubt =
+    newestUsable !== undefined && newestUsable === newestWritten && !doubtfulSnapshots.has(newestUsable);
+  const fallback = isNewestBeyondDoubt ? '' : `; ${fallbackText(verdict, context)}`;
   const severity = damageSeverity(verdict, context);
   const firstLackingChunk = damaged.find(lacksChunk);
   const snapshotsToReport = damaged.filter((snapshot) => snapshot === firstLackingChunk || !lacksChunk(snapshot));

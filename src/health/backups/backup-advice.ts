@@ -19,7 +19,7 @@ const WITHOUT_SNAPSHOTS = " (if its storage can't take snapshots, it is copied t
 /**
  * Suggests a `vzdump` command for one backup like those of the guest's job, or undefined if none is safe to suggest. It
  * switches pruning off: `vzdump` would prune by the storage's retention rather than the job's, and could delete the last
- * good backups.
+ * usable backups.
  *
  * @param storage limits the choice of job to those that write there
  */

@@ -4,7 +4,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
-import { type BackupCopy, isSound } from '../../models/backups/copy.ts';
+import { type BackupCopy, isBeyondDoubt } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { GuestMirror } from '../../models/backups/guest-mirrors.ts';
 import { type Safety, syncJobsSkippingGuest } from '../../models/backups/safety.ts';
@@ -123,11 +123,11 @@ export const backupCopyChecks: readonly Check[] = [
   }),
 ];
 
-/** A backup that failed verification is critical if it is the newest on its storage, and no sound one is as recent. */
+/** A backup that failed verification is critical if it is the newest on its storage, and none as recent is beyond doubt. */
 export function gradeDamage({ storage, time = 0 }: BackupCopy, { usableCopies }: GuestCoverage): 'critical' | 'warning' {
   const hasLaterOnSameStorage = usableCopies.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
   if (hasLaterOnSameStorage) return 'warning';
-  return usableCopies.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
+  return usableCopies.some((copy) => isBeyondDoubt(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
 }
 
 /** Returns why it needs no action that a sync job leaves a guest out, or undefined if it may be an oversight. */

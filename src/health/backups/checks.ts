@@ -2,7 +2,7 @@ import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, onGuest, onStorage, sameFault } from '../../findings/finding.ts';
 import { type Flaw, findBackupFlaws, whyUnusable } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
-import { type BackupCopy, copiesByGuest, isSound } from '../../models/backups/copy.ts';
+import { type BackupCopy, copiesByGuest, isBeyondDoubt } from '../../models/backups/copy.ts';
 import type { GuestCoverage, LateJob } from '../../models/backups/coverage.ts';
 import { listCoverageIssues, unloggedText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
 import { awaitsAllJobs, isTargetJudgedByLogs, withoutAwaited } from '../../models/backups/job-targets.ts';
@@ -249,7 +249,7 @@ function firstRunOverrides(coverage: GuestCoverage): Partial<Finding> {
 }
 
 /**
- * Builds PVE-B10's finding. It is less than critical if there is a sound copy elsewhere, if only task logs were read, or if
+ * Builds PVE-B10's finding. It is less than critical if there is a copy beyond doubt elsewhere, if only task logs were read, or if
  * the guest is new.
  */
 function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
@@ -270,7 +270,7 @@ function noBackupFinding(coverage: GuestCoverage, usage: GuestUsage, now: number
   };
   if (bestCopyElsewhere !== undefined) {
     const evidence = `none on the cluster's storages; ${bestCopyText(bestCopyElsewhere, now)}`;
-    return { ...finding, evidence, severity: isSound(bestCopyElsewhere) ? 'warning' : 'critical' };
+    return { ...finding, evidence, severity: isBeyondDoubt(bestCopyElsewhere) ? 'warning' : 'critical' };
   }
   const isNewGuest = ageOfNewGuest !== undefined;
   if (!isNewGuest && targets.some(isTargetJudgedByLogs))

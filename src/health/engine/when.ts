@@ -3,7 +3,7 @@
  * A costly one is read only if something is wrong, and the fact could explain it.
  */
 
-import type { Dependencies } from '../../models/needs/read-dependencies.ts';
+import type { TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 
 /**
@@ -28,7 +28,7 @@ export const IF_CLOCK = [...IF_INFRASTRUCTURE, 'clock'] as const;
 export const IF_WRONG = [...IF_CLOCK, 'self-evident'] as const;
 
 /** What is known about a subject before any fact is read. */
-export interface SubjectOutline extends Dependencies {
+export interface SubjectOutline extends TracedDependencies {
   readonly inventory: Inventory;
   readonly guest: Guest | undefined;
   /** True if the subject is a node. */

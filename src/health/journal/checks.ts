@@ -53,7 +53,7 @@ function hasOwnFinding(fault: Fault): boolean {
 
 function faultFinding(node: string, fault: Fault, storageMap: StorageMap | undefined, now: number): Finding {
   const { kind, device, vmid, last } = fault;
-  const { name, grade, part, course } = FAULTS[kind];
+  const { name, seriousness, part, course } = FAULTS[kind];
   // Each death of a process is a finding of its own, told apart by its hour, e.g. `2025-01-31T14`.
   const isProcessDeath = course === 'fatal';
   const hour = new Date(last * 1000).toISOString().slice(0, 13);
@@ -66,7 +66,7 @@ function faultFinding(node: string, fault: Fault, storageMap: StorageMap | undef
     headline: part === 'memory' && vmid !== undefined ? 'Guest <label> was killed for lack of memory' : undefined,
     evidence: `${vmid === undefined ? '' : `${node} logged `}${what}, ${whenText(fault, now)}`,
     reason: kind,
-    severity: grade === 'serious' ? 'warning' : 'info',
+    severity: seriousness === 'serious' ? 'warning' : 'info',
     at: isProcessDeath ? last : undefined,
     causedBy: part === 'thin pool' ? fullThinPools(node, storageMap) : undefined,
   };

@@ -60,7 +60,7 @@ export function mayBeIdleVolume(errors: DeviceErrors): boolean {
 }
 
 export function harmsData({ faults }: DeviceErrors): boolean {
-  return faults.some(({ kind }) => kind === 'failed-write' || FAULTS[kind].grade === 'serious');
+  return faults.some(({ kind }) => kind === 'failed-write' || FAULTS[kind].seriousness === 'serious');
 }
 
 function isReset({ kind }: Fault): boolean {
@@ -96,7 +96,7 @@ export function describeErrors(errors: DeviceErrors, now: number): Pick<Finding,
 }
 
 function findWorstFault(faults: readonly Fault[]): Fault | undefined {
-  const serious = faults.find(({ kind }) => FAULTS[kind].grade === 'serious');
+  const serious = faults.find(({ kind }) => FAULTS[kind].seriousness === 'serious');
   const repeatedReset = faults.filter(isReset).find(keepsResetting);
   return serious ?? repeatedReset ?? faults.find((fault) => !isReset(fault)) ?? faults[0];
 }

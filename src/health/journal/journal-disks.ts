@@ -1,7 +1,7 @@
 /**
  * Turns the errors of disks and file systems in a journal into findings of PVE-N18. There are two difficulties:
  * - A USB stick that is pulled logs the same lines as a disk that dies.
- * - One failure is logged at several levels: the port, the disk, and the volumes and pools on it.
+ * - One failure is logged at several layers: the port, the disk, and the volumes and pools on it.
  *
  * A `Fault` is one kind of logged error. A *state* is a lasting condition, such as a degraded array, which has its own
  * finding.
@@ -135,7 +135,7 @@ function asInfo(finding: Finding, note: string): Finding {
 
 /**
  * Judges a port, a volume or a pool. Returns undefined if its errors began with those of a disk or a thin pool: most often they
- * are the same failure, seen from another level.
+ * are the same failure, seen from another layer.
  */
 function judgeOtherDevice(
   errors: DeviceErrors,

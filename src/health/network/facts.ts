@@ -36,7 +36,7 @@ export const networkFacts = {
     what: 'node network configuration',
     requestsPerNode: 1,
     isFreeOfLogText: true,
-    when: ({ isNode, parts }) => onlyIf(isNode || parts.network !== undefined),
+    when: ({ isNode, nodeLayout }) => onlyIf(isNode || nodeLayout.network !== undefined),
     passEvidence: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
     read: readNetworks,
   },
@@ -66,7 +66,7 @@ async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetw
 }
 
 /** For one subject, SDN is read only if it uses a bridge that its node doesn't list, which may be a VNet. */
-function ifBridgeIsUnlisted({ bridges, parts }: SubjectOutline): When {
-  const isListed = (bridge: string): boolean => parts.network?.interfaces.some(({ name }) => name === bridge) ?? true;
+function ifBridgeIsUnlisted({ bridges, nodeLayout }: SubjectOutline): When {
+  const isListed = (bridge: string): boolean => nodeLayout.network?.interfaces.some(({ name }) => name === bridge) ?? true;
   return onlyIf(!bridges.every(isListed));
 }

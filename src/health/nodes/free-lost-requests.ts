@@ -6,14 +6,14 @@
 import { withTimeout } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type HeldRequest, lostRequestsOn } from '../../pve/api/lost-requests.ts';
+import { lostRequestsOn, type UnboundedRequest } from '../../pve/api/lost-requests.ts';
 import { ifReadable, isStatdStopped } from '../../pve/api/node-signs.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readJournal } from '../../pve/logs/read-journal.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /** Retries a node's lost requests, even those that no other read depends on. Returns those that are still lost. */
-export async function retryLost({ session: { ledger }, readViaGate }: Call, node: string): Promise<readonly HeldRequest[]> {
+export async function retryLost({ session: { ledger }, readViaGate }: Call, node: string): Promise<readonly UnboundedRequest[]> {
   // `needsBoot`: only the node's boot time can show whether a recorded request went to it, or to a namesake in another cluster.
   if (lostRequestsOn(ledger, node).length > 0 || ledger.needsBoot(node)) await triggerReview(readViaGate, node);
   for (const { status, request } of lostRequestsOn(ledger, node))
@@ -38,7 +38,7 @@ const RESTART_SEARCH = { maxLines: 5_000, maxMs: LIMIT_MS.restartSearch };
  */
 export async function noticeRestarts(call: Call, { nodes, clockAhead }: Inventory): Promise<void> {
   const { ledger } = call.session;
-  const sentAtByClusterClock = ({ sentAt }: HeldRequest): number => sentAt / 1000 + clockAhead;
+  const sentAtByClusterClock = ({ sentAt }: UnboundedRequest): number => sentAt / 1000 + clockAhead;
   const searches = nodes.map(async ({ node, status }) => {
     const lostRequests = lostRequestsOn(ledger, node);
     const [oldest] = lostRequests;

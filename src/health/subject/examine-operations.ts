@@ -3,7 +3,7 @@
 import { capGaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
-import { type Needs, needsOfGuest } from '../../models/needs/needs.ts';
+import { type DirectDependencies, directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -26,7 +26,7 @@ export interface Operation {
   readonly isZfsOnly?: boolean | undefined;
 }
 
-interface Options extends Pick<Needs, 'withoutNode'> {
+interface Options extends Pick<DirectDependencies, 'withoutNode'> {
   /** The node that the answer is about. What is on another is shown with that node's name. */
   readonly home?: string | undefined;
 }
@@ -42,14 +42,14 @@ export async function examineOperations(
   operations: readonly Operation[],
   { home: answerNode = '', withoutNode = false }: Options = {},
 ): Promise<Reading<Examined>> {
-  const needsByNode = await readNeedsByNode(call, inventory, operations);
+  const directByNode = await readDirectDependencies(call, inventory, operations);
   const readings = await Promise.all(
-    needsByNode.data.map((nodeNeeds) =>
-      examineSubject(call, inventory, { needs: { ...nodeNeeds, withoutNode }, symptoms: ['unexplained'] }),
+    directByNode.data.map((direct) =>
+      examineSubject(call, inventory, { directDependencies: { ...direct, withoutNode }, symptoms: ['unexplained'] }),
     ),
   );
   const examinations = readings.map(({ data }) => data);
-  const gaps = mergeGaps(needsByNode, ...readings);
+  const gaps = mergeGaps(directByNode, ...readings);
   const checkGaps = examinations.flatMap((examination) => examination.checkGaps);
   return withGaps(mergeExaminations(examinations, answerNode), gaps, toAnswerGaps(checkGaps, gaps));
 }
@@ -59,7 +59,7 @@ function mergeExaminations(examinations: readonly SubjectExamination[], answerNo
   const dependencies = examinations.flatMap((examination) => examination.dependencies);
   const distinct = groupBy(dependencies, ({ kind, name, node }) => `${kind} ${name} ${node}`);
   return {
-    subject: { needs: { node: answerNode, storages: [] } },
+    subject: { directDependencies: { node: answerNode, storages: [] } },
     dependencies: [...distinct.values()].map(([first]) => first),
     findings: distinctFindings(examinations.flatMap((examination) => examination.findings)),
     isWrong: examinations.length > 0,
@@ -76,30 +76,30 @@ export function distinctFindings(findings: readonly RankedFinding[]): readonly R
 }
 
 /** Returns the storages and bridges that the operations use, with one entry for each node. */
-async function readNeedsByNode(
+async function readDirectDependencies(
   call: Call,
   inventory: Inventory,
   operations: readonly Operation[],
-): Promise<Reading<readonly Needs[]>> {
+): Promise<Reading<readonly DirectDependencies[]>> {
   const involvedGuests = new Set(operations.flatMap(({ guest }) => guest ?? []));
   const guests = [...involvedGuests].filter(({ node }) => isOnline(inventory.nodes, node));
   const { data: configs, ...gaps } = await readCurrentConfigs(call, guests.slice(0, MAX_GUESTS));
   const isZfs = (id: string): boolean => inventory.storages.some((row) => row.storage === id && row.plugin === 'zfspool');
   const storagesAndBridgesOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
-    const guestNeeds = needsOfGuest({ node }, configs.find((entry) => entry.guest === guest)?.config);
-    const guestStorages = isZfsOnly === true ? guestNeeds.storages.filter(isZfs) : guestNeeds.storages;
+    const ofGuest = directDependenciesOf({ node }, configs.find((entry) => entry.guest === guest)?.config);
+    const guestStorages = isZfsOnly === true ? ofGuest.storages.filter(isZfs) : ofGuest.storages;
     return {
       node,
       storages: [...storages, ...guestStorages],
       withRouteTo: storages,
-      bridges: usesNetwork === true ? guestNeeds.bridges : [],
+      bridges: usesNetwork === true ? ofGuest.bridges : [],
     };
   };
-  const byNode = [...groupBy(operations.map(storagesAndBridgesOf), ({ node }) => node)].map(([node, operationNeeds]) => ({
+  const byNode = [...groupBy(operations.map(storagesAndBridgesOf), ({ node }) => node)].map(([node, ofOperations]) => ({
     node,
-    storages: [...new Set(operationNeeds.flatMap(({ storages }) => storages))],
-    withRouteTo: operationNeeds.flatMap(({ withRouteTo }) => withRouteTo),
-    bridges: operationNeeds.flatMap(({ bridges }) => bridges),
+    storages: [...new Set(ofOperations.flatMap(({ storages }) => storages))],
+    withRouteTo: ofOperations.flatMap(({ withRouteTo }) => withRouteTo),
+    bridges: ofOperations.flatMap(({ bridges }) => bridges),
   }));
   return withGaps(
     byNode.slice(0, MAX_NODES),

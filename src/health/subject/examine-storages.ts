@@ -5,7 +5,7 @@
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type CheckFinding, checkContext, type RankedFinding } from '../../findings/check.ts';
-import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
+import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
@@ -122,11 +122,11 @@ export async function examineStorages(
 
 function collectWriteStops(
   findings: readonly CheckFinding[],
-  pools: ReadonlyMap<string, Dependencies>,
+  pools: ReadonlyMap<string, TracedDependencies>,
   examined: Examined,
 ): readonly WriteStop[] {
   return [
-    ...[...pools.values()].flatMap((dependencies) => writeStopsOf(dependencies, findings)),
+    ...[...pools.values()].flatMap((traced) => writeStopsOf(traced, findings)),
     ...examined.dependencies.flatMap(({ writeStop }) => writeStop ?? []),
   ];
 }
@@ -162,9 +162,12 @@ function storagesWithFindings(findings: readonly RankedFinding[], inventory: Inv
   );
 }
 
-function storagesOnFaultyPools(alarms: readonly RankedFinding[], pools: ReadonlyMap<string, Dependencies>): readonly Operation[] {
+function storagesOnFaultyPools(
+  alarms: readonly RankedFinding[],
+  pools: ReadonlyMap<string, TracedDependencies>,
+): readonly Operation[] {
   return alarms
-    .flatMap((alarm) => [...pools.values()].flatMap((dependencies) => storagesAffectedBy(alarm, dependencies)))
+    .flatMap((alarm) => [...pools.values()].flatMap((traced) => storagesAffectedBy(alarm, traced)))
     .map(({ node, storage }) => ({ node, storages: [storage] }));
 }
 
@@ -182,7 +185,7 @@ async function readPools(
   inventory: Inventory,
   storages: readonly Storage[],
   nodes: readonly string[],
-): Promise<Reading<ReadonlyMap<string, Dependencies>>> {
+): Promise<Reading<ReadonlyMap<string, TracedDependencies>>> {
   const readings = await Promise.all(
     nodes.map(async (node) => {
       const nodeStorages = storages.filter((storage) => storage.nodes.includes(node)).map(({ storage }) => storage);
@@ -200,7 +203,7 @@ async function screen(
   call: Call,
   inventory: Inventory,
   { silentStorages = [], free: freeBytesByStorage }: StorageList,
-  pools: ReadonlyMap<string, Dependencies>,
+  pools: ReadonlyMap<string, TracedDependencies>,
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };

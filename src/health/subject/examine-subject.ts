@@ -7,7 +7,7 @@ import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '
 import type { CheckContext } from '../../findings/check.ts';
 import { checkContext, type RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
-import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
+import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
@@ -82,14 +82,17 @@ export async function examineSubject(
 ): Promise<Reading<SubjectExamination>> {
   // Give up early on requests that can hang. `assumingFullView` saves the requests that ask whether objects are hidden.
   const call = failingFast(originalCall);
-  const [dependencies, { acceptances }, hasSysAudit] = await Promise.all([
-    readDependencies(assumingFullView(originalCall), inventory, subject.needs),
+  const [traced, { acceptances }, hasSysAudit] = await Promise.all([
+    readDependencies(assumingFullView(originalCall), inventory, subject.directDependencies),
     readAcceptedEntries(call, inventory),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: hasSysAudit.data ?? true };
-  const preloaded = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]]), dependencies), ...subject.preloadedFacts };
-  const outline = outlineOf(subject, dependencies.data);
+  const preloaded = {
+    ...poolFacts(new Map([[subject.directDependencies.node, traced.data]]), traced),
+    ...subject.preloadedFacts,
+  };
+  const outline = outlineOf(subject, traced.data);
   const context = checkContext(call.now(), call.session.health.thresholds);
   const setup: Setup = { call, base, subject, outline, preloaded, acceptances, context };
 
@@ -100,7 +103,7 @@ export async function examineSubject(
   const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
   const examination: SubjectExamination = {
     subject,
-    dependencies: withWriteStops(dependencies.data, [...findings, ...screening.accepted]),
+    dependencies: withWriteStops(traced.data, [...findings, ...screening.accepted]),
     findings,
     accepted: [...screening.accepted, ...verdict.accepted],
     symptoms,
@@ -108,9 +111,9 @@ export async function examineSubject(
     run,
     spared: FACT_NAMES.filter((name) => !(name in preloaded) && isDeferredFact(factDefinitionOf(name).when, outline, symptoms)),
     checkGaps,
-    dependencyGaps: mergeGaps(dependencies),
+    dependencyGaps: mergeGaps(traced),
   };
-  return withGaps(examination, dependencies, otherGuestGaps);
+  return withGaps(examination, traced, otherGuestGaps);
 }
 
 /** The first pass: runs the checks without their optional facts, and repeats while new symptoms call for further facts. */
@@ -170,11 +173,11 @@ function judge(
   };
 }
 
-function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {
-  const { inventory } = dependencies.parts;
-  const { withoutNode = false, bridges = [], hasVlan } = needs;
+function outlineOf({ guest, isNode = false, directDependencies }: Subject, traced: TracedDependencies): SubjectOutline {
+  const { inventory } = traced.nodeLayout;
+  const { withoutNode = false, bridges = [], hasVlan } = directDependencies;
   return {
-    ...dependencies,
+    ...traced,
     inventory,
     guest,
     isNode,
@@ -198,14 +201,14 @@ function essentialFacts({ needs, uses }: Check): readonly FactName[] {
  *
  * @param gaps those of the dependencies. The answer reports them itself, so here they only put alarms in doubt
  */
-export function poolFacts(byNode: ReadonlyMap<string, Dependencies>, gaps: Gaps = NO_GAPS): Partial<HealthFacts> {
+export function poolFacts(byNode: ReadonlyMap<string, TracedDependencies>, gaps: Gaps = NO_GAPS): Partial<HealthFacts> {
   const failedReads = toFactGaps(gaps)
     .filter(hasFailed)
     .map(({ why, kind, about }): FactGap => ({ why, kind, about, skipped: 'not-applicable' }));
   const unread = failedReads.length === 0 ? NOT_READ : { data: undefined, factGaps: failedReads };
-  function factOf<T>(pick: (parts: Dependencies['parts']) => T | undefined): Fact<PerNode<T>> {
-    const entries = [...byNode].flatMap(([node, { parts }]) => {
-      const data = pick(parts);
+  function factOf<T>(pick: (parts: TracedDependencies['nodeLayout']) => T | undefined): Fact<PerNode<T>> {
+    const entries = [...byNode].flatMap(([node, { nodeLayout }]) => {
+      const data = pick(nodeLayout);
       return data === undefined ? [] : [[node, data] as const];
     });
     return entries.length === 0 ? unread : { data: new Map(entries), factGaps: [] };
@@ -233,16 +236,16 @@ interface PassOptions {
 }
 
 async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstPass = false }: PassOptions) {
-  const { guest, needs, judgeReplicas } = subject;
+  const { guest, directDependencies, judgeReplicas } = subject;
   const scope = {
     base,
-    node: needs.node,
+    node: directDependencies.node,
     vmid: guest?.vmid,
     deep: false,
     judgeReplicas,
     budget: guest === undefined ? NO_BUDGET : undefined,
     advice: compareAdvice([], undefined),
-    subject: { storages: needs.storages, isFirstPass },
+    subject: { storages: directDependencies.storages, isFirstPass },
   };
   // The other guests (`peers`) are given as empty so that they aren't read here. `grade` adds those that it needs.
   return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], factGaps: [] } })).facts;

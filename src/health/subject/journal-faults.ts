@@ -1,8 +1,8 @@
 /** The API calls a storage active even if its RAID is degraded or its file system is read-only. Only the journal shows that. */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { dependenciesOf, neededStorages } from '../../models/needs/dependencies.ts';
-import type { Dependencies } from '../../models/needs/read-dependencies.ts';
+import { storagesDependedOn, traceDependencies } from '../../models/dependencies/dependencies.ts';
+import type { TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Operation } from './examine-operations.ts';
@@ -16,11 +16,11 @@ const MD_DEVICE = /^\/dev\/md/;
  */
 export async function readStoragesWithJournalFaults(
   call: Call,
-  byNode: ReadonlyMap<string, Dependencies>,
+  byNode: ReadonlyMap<string, TracedDependencies>,
 ): Promise<Reading<readonly Operation[]>> {
   const isOnlyNode = byNode.size === 1;
   const candidates = [...byNode]
-    .map(([node, dependencies]) => ({ node, storages: storagesNeedingJournal(node, dependencies, isOnlyNode) }))
+    .map(([node, traced]) => ({ node, storages: storagesNeedingJournal(node, traced, isOnlyNode) }))
     .filter(({ storages }) => storages.length > 0);
   const { data: digests, problems } = await readLastDayDigests(
     call,
@@ -43,13 +43,13 @@ export async function readStoragesWithJournalFaults(
  */
 function storagesNeedingJournal(
   node: string,
-  { dependencies, parts: nodeLayout }: Dependencies,
+  { dependencies, nodeLayout }: TracedDependencies,
   isOnlyNode: boolean,
 ): readonly string[] {
   const listed = dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
-  const local = neededStorages({ node, storages: listed }, nodeLayout).filter(({ shared }) => !shared);
+  const local = storagesDependedOn({ node, storages: listed }, nodeLayout).filter(({ shared }) => !shared);
   const atRisk = local.filter(({ storage, plugin }) => {
-    const beneath = dependenciesOf({ node, storages: [storage], withoutNode: true }, nodeLayout);
+    const beneath = traceDependencies({ node, storages: [storage], withoutNode: true }, nodeLayout);
     const pool = beneath.find(({ kind }) => kind === 'volume group' || kind === 'ZFS pool');
     if (pool === undefined && plugin === 'dir') return isOnlyNode || beneath.every(({ isOnRoot }) => isOnRoot !== true);
     if (pool === undefined) return plugin === 'btrfs';

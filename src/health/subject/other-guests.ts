@@ -53,12 +53,12 @@ export async function readOtherGuests(call: Call, guests: readonly Guest[], subj
 }
 
 /** Scores how likely another guest is to be involved in the subject's problem. The highest scores are read. */
-function relevance({ name, node, status }: Guest, { guest, needs }: Subject): number {
+function relevance({ name, node, status }: Guest, { guest, directDependencies }: Subject): number {
   // A restored or copied guest keeps its name.
   if (guest !== undefined && name === guest.name) return 3;
   // A guest that is down can be the server of an unreachable storage.
   if (guest === undefined && status !== 'running') return 2;
-  return node === needs.node ? 1 : 0;
+  return node === directDependencies.node ? 1 : 0;
 }
 
 /** Returns the facts as a health check of all these guests would have them. */

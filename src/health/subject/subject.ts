@@ -16,8 +16,8 @@
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
-import type { Needs } from '../../models/needs/needs.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
+import type { DirectDependencies } from '../../models/dependencies/direct-dependencies.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { healthChecks } from '../all-checks.ts';
@@ -26,8 +26,8 @@ import type { Check } from '../engine/define-check.ts';
 import type { SuspectedCause } from '../engine/when.ts';
 
 export interface Subject {
-  /** The node, storages and bridges that the subject depends on. For a task or a storage, they are all that is examined. */
-  readonly needs: Needs;
+  /** For a task or a storage, these are all that is examined. */
+  readonly directDependencies: DirectDependencies;
   /** Set if it is a guest. */
   readonly guest?: Guest | undefined;
   /** True if it is the node itself. */
@@ -145,21 +145,21 @@ export function symptomOf(checkFinding: CheckFinding, subject: Subject): Suspect
 }
 
 /** Whether a finding is about the subject itself, or a part of it. One about a pool also names the guests on it, but isn't theirs. */
-export function isOwn({ finding: { on }, check }: CheckFinding, { guest, isNode = false, needs }: Subject): boolean {
-  if (guest === undefined) return isNode && (on.node ?? on.runsOn) === needs.node;
+export function isOwn({ finding: { on }, check }: CheckFinding, { guest, isNode = false, directDependencies }: Subject): boolean {
+  if (guest === undefined) return isNode && (on.node ?? on.runsOn) === directDependencies.node;
   return on.vmid === guest.vmid || (!INFRASTRUCTURE_AREAS.has(check.area) && vmidsOf(on).includes(guest.vmid));
 }
 
 /** Whether a finding is about the subject or any of its dependencies. */
 export function concerns(
   checkFinding: CheckFinding,
-  { guest, isNode = false, needs }: Subject,
+  { guest, isNode = false, directDependencies }: Subject,
   dependencies: readonly Dependency[],
 ): boolean {
   const { on } = checkFinding.finding;
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
-  if (isNode && (on.node !== undefined || on.nodes !== undefined)) return appliesToNode(on, needs.node);
-  if (isNode && on.runsOn === needs.node) return true;
+  if (isNode && (on.node !== undefined || on.nodes !== undefined)) return appliesToNode(on, directDependencies.node);
+  if (isNode && on.runsOn === directDependencies.node) return true;
   return dependencies.some((dependency) => isAbout(checkFinding, dependency));
 }
 

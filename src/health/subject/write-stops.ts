@@ -4,8 +4,8 @@
  */
 
 import type { CheckFinding } from '../../findings/check.ts';
-import { type Dependency, dependenciesOf } from '../../models/needs/dependencies.ts';
-import type { Dependencies } from '../../models/needs/read-dependencies.ts';
+import { type Dependency, traceDependencies } from '../../models/dependencies/dependencies.ts';
+import type { TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import { STOPPED_STATES, type WriteStop, worstWriteStop } from '../../models/storage/write-stop.ts';
 import { isAbout } from './subject.ts';
 
@@ -18,9 +18,9 @@ export interface JudgedDependency extends Dependency {
  *
  * @param findings the accepted ones too, because accepting a fault doesn't end it
  */
-export function withWriteStops(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
-  const stops = writeStopsOf(dependencies, findings);
-  return dependencies.dependencies.map((dependency) => {
+export function withWriteStops(traced: TracedDependencies, findings: readonly CheckFinding[]): readonly JudgedDependency[] {
+  const stops = writeStopsOf(traced, findings);
+  return traced.dependencies.map((dependency) => {
     if (dependency.kind !== 'storage') return dependency;
     const writeStop = worstWriteStop({ storage: dependency.name, nodes: [dependency.node ?? ''] }, stops);
     if (writeStop === undefined) return dependency;
@@ -29,22 +29,22 @@ export function withWriteStops(dependencies: Dependencies, findings: readonly Ch
   });
 }
 
-export function writeStopsOf(dependencies: Dependencies, findings: readonly CheckFinding[]): readonly WriteStop[] {
+export function writeStopsOf(traced: TracedDependencies, findings: readonly CheckFinding[]): readonly WriteStop[] {
   return findings.flatMap((checkFinding) => {
     const extent = checkFinding.finding.stopsWrites;
     if (extent === undefined) return [];
-    return storagesAffectedBy(checkFinding, dependencies).map((place) => ({ ...place, extent, cause: checkFinding.finding }));
+    return storagesAffectedBy(checkFinding, traced).map((place) => ({ ...place, extent, cause: checkFinding.finding }));
   });
 }
 
 /** The active storages that a finding is about, or that rest on what it is about. */
 export function storagesAffectedBy(
   checkFinding: CheckFinding,
-  { dependencies, parts: nodeLayout }: Dependencies,
+  { dependencies, nodeLayout }: TracedDependencies,
 ): readonly Pick<WriteStop, 'storage' | 'node'>[] {
   return dependencies.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];
-    const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, nodeLayout);
+    const beneath = traceDependencies({ node, storages: [name], withoutNode: true }, nodeLayout);
     return beneath.some((dependency) => isAbout(checkFinding, dependency)) ? [{ storage: name, node }] : [];
   });
 }

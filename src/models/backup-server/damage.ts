@@ -50,22 +50,22 @@ export function doubtfulAmong<S extends SnapshotState>(snapshots: readonly S[]):
   const chunks = snapshots.flatMap(badChunksOf);
   if (chunks.length === 0) return new Set();
   const oldestFirst = snapshots.filter(({ finished }) => finished).sort((a, b) => a.time - b.time);
-  return new Set(chunks.flatMap((chunk) => snapshotsInDoubt(chunk, oldestFirst)));
+  return new Set(chunks.flatMap((chunk) => doubtfulBecauseOf(chunk, oldestFirst)));
 }
 
 /**
  * Returns the snapshots that may need one bad chunk. A new backup takes over the chunks of the one before it, unless that is
  * marked as failed. So the doubt is handed on.
  */
-function snapshotsInDoubt<S extends SnapshotState>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
+function doubtfulBecauseOf<S extends SnapshotState>(chunk: BadChunk, oldestFirst: readonly S[]): readonly S[] {
   const doubtful: S[] = [];
-  let isPreviousInDoubt = false;
+  let isPreviousDoubtful = false;
   for (const snapshot of oldestFirst) {
-    const mayHaveInheritedChunk: boolean = isPreviousInDoubt && snapshot.time >= chunk.foundAt;
+    const mayHaveInheritedChunk: boolean = isPreviousDoubtful && snapshot.time >= chunk.foundAt;
     const mayNeedChunk: boolean = snapshot.time < chunk.before || mayHaveInheritedChunk;
-    const isInDoubt: boolean = mayNeedChunk && isUsable(snapshot) && !isCleared(snapshot, chunk);
-    if (isInDoubt) doubtful.push(snapshot);
-    isPreviousInDoubt = isInDoubt;
+    const isDoubtful: boolean = mayNeedChunk && isUsable(snapshot) && !isCleared(snapshot, chunk);
+    if (isDoubtful) doubtful.push(snapshot);
+    isPreviousDoubtful = isDoubtful;
   }
   return doubtful;
 }

@@ -1,7 +1,4 @@
-/**
- * Finds what is wrong with individual backups. A defect, such as a failed verification, makes a backup unusable. A flaw is
- * a defect or a suspicious drop in size.
- */
+/** Finds the flaws of individual backups. All but a suspicious drop in size are fatal: they make the backup unusable. */
 
 import { counted, formatBytes, isoTime } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -37,10 +34,10 @@ export interface Flaw {
  * @param now seconds since the epoch
  */
 export function whyUnusable(copy: BackupCopy, now: number): string | undefined {
-  return defectOf(copy, now)?.why;
+  return fatalFlawOf(copy, now)?.why;
 }
 
-function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; readonly why: string } | undefined {
+function fatalFlawOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; readonly why: string } | undefined {
   if (copy.verification === 'failed') return { kind: 'verification', why: 'failed verification' };
   if (copy.hasDamagedManifest === true) return { kind: 'manifest', why: 'damaged manifest' };
   if (copy.unfinished === true) return { kind: 'unfinished', why: 'unfinished' };
@@ -74,8 +71,8 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
   const running = runningBackup(allCopies, lock, now);
   const copies = allCopies.filter((copy) => copy !== running);
   const flawed = copies.flatMap((copy) => {
-    const defect = defectOf(copy, now);
-    return defect === undefined ? [] : [{ ...defect, copy }];
+    const flaw = fatalFlawOf(copy, now);
+    return flaw === undefined ? [] : [{ ...flaw, copy }];
   });
   const byKindAndStorage = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
   const flaws = byKindAndStorage.map((group) => {
@@ -85,7 +82,7 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
     const opening = includesNewest ? 'newest backup is' : `${counted(group.length, 'older backup')} ${verb}`;
     return { kind, copy, text: `${opening} unusable: ${why} (${placeAndTime(copy)})` };
   });
-  return [...flaws, ...findShrinkage(copies.filter((copy) => defectOf(copy, now) === undefined))];
+  return [...flaws, ...findShrinkage(copies.filter((copy) => fatalFlawOf(copy, now) === undefined))];
 }
 
 export function describeBackupFlaws(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {

@@ -4,7 +4,7 @@
  */
 
 import { formatDuration } from '../../answer/units.ts';
-import { type BackupCopy, isSound } from './copy.ts';
+import { type BackupCopy, isBeyondDoubt } from './copy.ts';
 
 /** `doubtful`: a backup that shares its data has failed since. `unseen`: the result for this very copy isn't known. */
 export type Verification = 'yes' | 'no' | 'doubtful' | 'unseen';
@@ -25,13 +25,16 @@ export function verificationOf(copy: BackupCopy): Verification {
  * Returns the newest backup that isn't in doubt, preferring a verified copy of it. If all are in doubt, it returns the
  * newest.
  *
- * @param good the backups with no known defects, newest first
+ * @param usableCopies newest first
  */
-export function bestCopy(good: readonly BackupCopy[]): BackupCopy | undefined {
-  const trusted = good.filter(({ isDoubtful }) => isDoubtful !== true);
-  const copiesOfNewest = trusted.filter(({ time }) => time === trusted[0]?.time);
+export function bestCopy(usableCopies: readonly BackupCopy[]): BackupCopy | undefined {
+  const undoubted = usableCopies.filter(({ isDoubtful }) => isDoubtful !== true);
+  const copiesOfNewest = undoubted.filter(({ time }) => time === undoubted[0]?.time);
   return (
-    copiesOfNewest.find((copy) => verificationOf(copy) === 'yes') ?? copiesOfNewest.find(isSound) ?? copiesOfNewest[0] ?? good[0]
+    copiesOfNewest.find((copy) => verificationOf(copy) === 'yes') ??
+    copiesOfNewest.find(isBeyondDoubt) ??
+    copiesOfNewest[0] ??
+    usableCopies[0]
   );
 }
 

@@ -74,8 +74,8 @@ export function isUnchecked({ source, server }: BackupCopy): boolean {
   return source === 'group' || server === 'silent';
 }
 
-/** Whether nothing known or unread casts doubt on a backup that has no defect of its own. */
-export function isSound(copy: BackupCopy): boolean {
+/** Whether nothing known or unread casts doubt on a usable backup. */
+export function isBeyondDoubt(copy: BackupCopy): boolean {
   return copy.isDoubtful !== true && !isUnchecked(copy);
 }
 

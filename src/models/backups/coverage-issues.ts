@@ -40,7 +40,7 @@ export function listCoverageIssues(coverage: GuestCoverage): readonly string[] {
     dumpText(coverage),
     vanished && vanishedText(vanished, coverage.runs),
     ...coverage.flaws,
-    ...doubtsOn(coverage.usableCopies[0]),
+    ...describeDoubts(coverage.usableCopies[0]),
     newGuestText(coverage),
     coverage.usableCopies.length === 0 && othersText(coverage.others),
     coverage.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
@@ -132,8 +132,8 @@ function dumpText({ dump: runOutsideStorages, usableCopies: [newest] }: GuestCov
   return `saved outside the storages on ${isoTime(runOutsideStorages.time)?.slice(0, 10)}, where the backup can't be checked`;
 }
 
-/** What casts doubt on a backup that has no defect of its own. */
-export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
+/** What casts doubt on a usable backup. */
+export function describeDoubts(copy: BackupCopy | undefined): readonly string[] {
   if (copy === undefined) return [];
   const { storage, isDoubtful, mayBeUnfinished, verification, strandedOn } = copy;
   const doubts = [
@@ -213,7 +213,7 @@ export function coverageRank(coverage: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(coverage.state) * RANKS_PER_STATE;
   const hasNoBackup = coverage.usableCopies.length === 0 && coverage.dump === undefined;
   if (coverage.state === 'no-job' && hasNoBackup) return NO_JOB_AND_NO_BACKUP_RANK;
-  const isFlawless =
+  const hasNoIssue =
     coverage.state === 'covered' && listCoverageIssues(coverage).length === 0 && coverage.leftOut.volumes.length === 0;
-  return isFlawless ? rank + RANKS_PER_STATE / 2 : rank;
+  return hasNoIssue ? rank + RANKS_PER_STATE / 2 : rank;
 }

@@ -1,7 +1,7 @@
 /**
  * Works out a guest's backup coverage in four steps: collect its backups, runs and jobs; derive the evidence; have
  * `verdict.ts` judge that; and add the details that answers show.
- * - A copy is one backup on one storage. It is good if it has no known defect.
+ * - A copy is one backup on one storage.
  * - A target is a job that selects the guest, with that job's storage. It is awaited if the guest has joined the job since
  *   its last run.
  * - A run is the guest's result in one backup task. Its `fate` says whether the backup that it made still exists.
@@ -67,7 +67,7 @@ export interface BackupFacts extends BackupSearch {
 export interface LateJob {
   readonly job: BackupJob;
   readonly storage: string;
-  /** Age in seconds of the newest good backup there, if there is one. */
+  /** Age in seconds of the newest usable backup there, if there is one. */
   readonly age: number | undefined;
   /** True if only the tasks' logs show the backups there. */
   readonly isByLogs: boolean;
@@ -85,7 +85,7 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly newFor: number | undefined;
   /** True if its creation time couldn't be read. */
   readonly isAgeUnread: boolean;
-  /** The name on its newest good backup, if that suggests that the backup is another guest's. */
+  /** The name on its newest usable backup, if that suggests that the backup is another guest's. */
   readonly otherName: string | undefined;
   /** The jobs that are overdue for the guest, although another one keeps it covered. */
   readonly lateJobs: readonly LateJob[];
@@ -325,35 +325,35 @@ function sourceWithoutBackup(
  * it counts only if the jobs made none, or with an explicit max_age.
  */
 function decisiveBackup(
-  good: readonly BackupCopy[],
+  usableCopies: readonly BackupCopy[],
   targets: readonly JobTarget[],
   { maxAge }: CoverageOptions,
 ): BackupCopy | undefined {
-  if (maxAge !== undefined) return good[0];
-  return good.find((copy) => targets.some(({ storage }) => storage === copy.storage)) ?? good[0];
+  if (maxAge !== undefined) return usableCopies[0];
+  return usableCopies.find((copy) => targets.some(({ storage }) => storage === copy.storage)) ?? usableCopies[0];
 }
 
 /** The errors of the guest's last successful run, unless a later backup has taken the place of the one that it made. */
 function errorsOfNewest(
   runs: readonly GuestRun[],
-  good: readonly BackupCopy[],
+  usableCopies: readonly BackupCopy[],
   guest: Guest,
   now: number,
 ): readonly SurvivedError[] {
   const run = runs.find(({ ok, fate }) => ok && fate !== 'deleted');
-  if (run === undefined || (good[0]?.time ?? 0) > (run.task.end ?? now)) return [];
+  if (run === undefined || (usableCopies[0]?.time ?? 0) > (run.task.end ?? now)) return [];
   return errorsStillRelevant(run, guest, now);
 }
 
 /** Returns at most one overdue job per storage. Without a backup there, the guest's age in seconds counts instead. */
 function findLateJobs(
   targets: readonly JobTarget[],
-  good: readonly BackupCopy[],
+  usableCopies: readonly BackupCopy[],
   now: number,
   guestAge: number,
 ): readonly LateJob[] {
   const late = targets.flatMap(({ job, storage, state }): LateJob[] => {
-    const time = good.find((copy) => copy.storage === storage)?.time;
+    const time = usableCopies.find((copy) => copy.storage === storage)?.time;
     const age = time === undefined ? undefined : now - time;
     const isKnown = state === 'read' || state === 'logged';
     return isKnown && (age ?? guestAge) > allowedAge(job) ? [{ job, storage, age, isByLogs: state === 'logged' }] : [];

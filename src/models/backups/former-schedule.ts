@@ -34,13 +34,13 @@ const WORKING_WEEK_PAUSES = [1, 1, 1, 1, WEEKEND_PAUSE_DAYS];
  * Returns the maximum age in seconds of the guest's newest backup. Each storage's backups give a deadline, and the latest
  * counts.
  *
- * @param good the guest's usable backups, newest first
+ * @param usableCopies newest first
  * @param jobs including the disabled ones
  */
-export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
-  const newest = good[0]?.time;
+export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
+  const newest = usableCopies[0]?.time;
   if (newest === undefined) return UNKNOWN_SCHEDULE;
-  const deadlines = [...groupBy(good, ({ storage }) => storage)].map(([storage, copies]) => {
+  const deadlines = [...groupBy(usableCopies, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
     const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
     const scheduledMaxAge = maxAgeBySchedule(times, findDisabledJobs(storageJobs, [guest]));

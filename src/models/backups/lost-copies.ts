@@ -14,7 +14,7 @@ const REPORTED_FOR_SECONDS = 30 * DAY;
 export interface LostCopy {
   readonly job: BackupJob;
   readonly storage: string;
-  /** Age in seconds of the newest good backup there. */
+  /** Age in seconds of the newest usable backup there. */
   readonly age: number;
 }
 

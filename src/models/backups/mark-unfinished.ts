@@ -17,7 +17,7 @@ import { readBackupHistory } from './history/read-history.ts';
 /** Matches a backup on a backup server, such as `pbs:backup/vm/101/2026-11-29T02:00:00Z`. */
 const SNAPSHOT_VOLID = /:backup\/(?:vm|ct)\//;
 
-/** `untraced`: no visible run made the snapshot, so it is trusted. `unconfirmed`: a failed run may have made it. */
+/** `untraced`: no visible run made the snapshot, so it counts as finished. `unconfirmed`: a failed run may have made it. */
 const FLAGS_BY_COMPLETION: Readonly<Record<Completion, Partial<Backup>>> = {
   whole: {},
   untraced: {},

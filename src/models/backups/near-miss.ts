@@ -14,7 +14,7 @@ export interface NearMiss {
 /**
  * The jobs that would select a guest if they were enabled, ran on its node or didn't exclude it, or if it were in their pool.
  *
- * @param newest its newest good backup
+ * @param newest its newest usable backup
  */
 export function findNearMiss(jobs: readonly BackupJob[], guest: Guest, newest: BackupCopy | undefined): NearMiss | undefined {
   const enabled = jobs.filter((job) => job.enabled);

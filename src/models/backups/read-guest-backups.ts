@@ -1,6 +1,6 @@
 /**
- * Reads one guest's backups, and sums them up by storage. A copy is one backup on one storage, and is good if it has no
- * known defect. A place is a storage that was searched, and the listing is what the configured backup servers hold.
+ * Reads one guest's backups, and sums them up by storage. A copy is one backup on one storage.
+ * A place is a storage that was searched, and the listing is what the configured backup servers hold.
  */
 
 import { inSentence } from '../../answer/units.ts';
@@ -46,7 +46,7 @@ export interface StorageBackups {
   /** True if only the tasks' logs show the backups. `count` then covers only the logs that were read. */
   readonly isByLogs?: boolean | undefined;
   readonly count: number;
-  /** The newest backup with no known defects. */
+  /** The newest usable backup. */
   readonly newest: BackupCopy | undefined;
   /** In seconds since the epoch. */
   readonly oldest: number | undefined;
@@ -66,7 +66,7 @@ export interface GuestBackups {
   readonly flaws: readonly string[];
   /** The backups of other guests that had its VMID. */
   readonly others: readonly BackupCopy[];
-  /** The name on its newest good backup, if that suggests that the backup is another guest's. */
+  /** The name on its newest usable backup, if that suggests that the backup is another guest's. */
   readonly otherName: string | undefined;
   /** The one to restore from, which may be a synced copy. */
   readonly best: BackupCopy | undefined;
@@ -132,7 +132,7 @@ export async function readGuestBackups(
     config && new Map([[guest.vmid, config]]),
   );
   const { ownCopies, others } = copiesByGuest(copiesWithVmid, creationTimes.data)(guest);
-  const good = ownCopies.filter((copy) => whyUnusable(copy, now) === undefined);
+  const usableCopies = ownCopies.filter((copy) => whyUnusable(copy, now) === undefined);
   const { storages, unreadCount } = summarisePlaces(places, ownCopies, now);
 
   // Work out what the search may have missed.
@@ -144,7 +144,8 @@ export async function readGuestBackups(
   const isAllRead = !hasUnlistedPlace(places, guest) && notAsked.length === 0 && visibility.hidden.length === 0;
 
   const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
-  const safety = listing && judgeBackupSafety(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
+  const safety =
+    listing && judgeBackupSafety(guest, usableCopies, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
     {
       storages,
@@ -153,10 +154,10 @@ export async function readGuestBackups(
       hidden: visibility.hidden.length > 0,
       flaws: describeBackupFlaws(ownCopies, guest.lock, now),
       others,
-      otherName: good[0] && otherGuestNameOn(good[0], guest),
-      leftOut: leftOutOfBackup(leftOut.data, runThatMade(good[0], runs)),
+      otherName: usableCopies[0] && otherGuestNameOn(usableCopies[0], guest),
+      leftOut: leftOutOfBackup(leftOut.data, runThatMade(usableCopies[0], runs)),
       unseenRuns: ownCopies.length === 0 ? runs.filter(({ fate }) => fate !== undefined) : undefined,
-      best: bestCopy(safety?.everywhere ?? good),
+      best: bestCopy(safety?.everywhere ?? usableCopies),
       safety,
     },
     mergeGaps(
@@ -168,7 +169,7 @@ export async function readGuestBackups(
       visibility,
       creationTimes,
       leftOut,
-      await hiddenDetails(call, good.slice(0, 1)),
+      await hiddenDetails(call, usableCopies.slice(0, 1)),
     ),
   );
 }

@@ -1,9 +1,8 @@
 /**
  * Judges how safe a guest's backups are: whether they were verified, how far back they go, and whether they have a second
  * copy.
- * - A good backup has no known defect.
  * - A site is a datastore or storage. All backups on one site are lost together.
- * - A second copy is a good backup on another site than the cluster's newest.
+ * - A second copy is a usable backup on another site than the cluster's newest.
  * - A mirror is a place that a backup server's sync job fills.
  */
 
@@ -14,7 +13,7 @@ import { findMirrors, type GuestMirror } from './guest-mirrors.ts';
 import type { ServerListing } from './servers/listing.ts';
 
 export interface Safety {
-  /** Whether the newest good backup passed verification, and not just a copy of it elsewhere. */
+  /** Whether the newest usable backup passed verification, and not just a copy of it elsewhere. */
   readonly verified: Verification | undefined;
   /** The newest backup that passed verification. */
   readonly lastVerified: BackupCopy | undefined;
@@ -28,10 +27,10 @@ export interface Safety {
   readonly seesCopyJobs: boolean;
   /** Where jobs may have put copies that can't be listed. */
   readonly maybeOn: readonly string[];
-  /** The time of the oldest good backup; undefined if that wasn't read. */
+  /** The time of the oldest usable backup; undefined if that wasn't read. */
   readonly oldest: number | undefined;
   readonly mirrors: readonly GuestMirror[];
-  /** The good backups on the cluster's storages and on the mirrors, newest first. All have the same owner. */
+  /** The usable backups on the cluster's storages and on the mirrors, newest first. All have the same owner. */
   readonly everywhere: readonly BackupCopy[];
 }
 
@@ -44,17 +43,17 @@ export interface SafetyFacts {
   readonly isAllRead: boolean;
 }
 
-/** @param good the guest's good backups on the cluster's storages, newest first */
-export function judgeBackupSafety(guest: GuestId, good: readonly BackupCopy[], facts: SafetyFacts): Safety {
+/** @param usableCopies those on the cluster's storages, newest first */
+export function judgeBackupSafety(guest: GuestId, usableCopies: readonly BackupCopy[], facts: SafetyFacts): Safety {
   const { listing } = facts;
-  const newest = good[0] && withSite(good[0], listing);
+  const newest = usableCopies[0] && withSite(usableCopies[0], listing);
   const isOnOtherSite = (backup: BackupCopy): boolean => newest === undefined || siteOf(backup) !== siteOf(newest);
   const { mirrors, unlistedTargets } = findMirrors(guest, facts);
-  const { ownBackups, foreignBackups } = splitByOwner(addMirroredBackups(good, mirrors, facts), newest);
+  const { ownBackups, foreignBackups } = splitByOwner(addMirroredBackups(usableCopies, mirrors, facts), newest);
 
   const second = ownBackups.find(isOnOtherSite);
   const maybeOn = new Set([...unlistedTargets, ...foreignBackups.filter(isOnOtherSite).map(({ storage }) => storage)]);
-  const mayHaveMore = maybeOn.size > 0 || !isSearchComplete(good, facts);
+  const mayHaveMore = maybeOn.size > 0 || !isSearchComplete(usableCopies, facts);
   return {
     verified: newest && verificationOf(newest),
     lastVerified: ownBackups.find(hasValidVerification),
@@ -70,12 +69,12 @@ export function judgeBackupSafety(guest: GuestId, good: readonly BackupCopy[], f
 }
 
 function addMirroredBackups(
-  good: readonly BackupCopy[],
+  usableCopies: readonly BackupCopy[],
   mirrors: readonly GuestMirror[],
   { listing, now }: SafetyFacts,
 ): readonly BackupCopy[] {
-  const goodOnMirrors = mirrors.flatMap(({ copies }) => copies).filter((backup) => whyUnusable(backup, now) === undefined);
-  return [...good, ...goodOnMirrors].map((backup) => withSite(backup, listing));
+  const usableOnMirrors = mirrors.flatMap(({ copies }) => copies).filter((backup) => whyUnusable(backup, now) === undefined);
+  return [...usableCopies, ...usableOnMirrors].map((backup) => withSite(backup, listing));
 }
 
 /**
@@ -91,9 +90,9 @@ function splitByOwner(backups: readonly BackupCopy[], newest: BackupCopy | undef
 }
 
 /** Whether all storages were read, and all the sync jobs that may copy these backups could be followed. */
-function isSearchComplete(good: readonly BackupCopy[], { isAllRead, listing }: SafetyFacts): boolean {
+function isSearchComplete(usableCopies: readonly BackupCopy[], { isAllRead, listing }: SafetyFacts): boolean {
   const isOnUnreadServer = (backup: BackupCopy): boolean => siteOnUnreadServer(backup, listing) !== undefined;
-  return isAllRead && listing.seesCopyJobs && !good.some(isOnUnreadServer);
+  return isAllRead && listing.seesCopyJobs && !usableCopies.some(isOnUnreadServer);
 }
 
 /** Returns a backup's datastore if it is on a backup server that wasn't read directly, but only through the cluster. */
@@ -112,9 +111,9 @@ export function siteOf({ site, storage }: BackupCopy): string {
   return site ?? storage;
 }
 
-function hasValidVerification({ verification, isVerifiedHere, isDoubtful: mayBeDamaged }: BackupCopy): boolean {
+function hasValidVerification({ verification, isVerifiedHere, isDoubtful }: BackupCopy): boolean {
   const isResultFromOtherSite = isVerifiedHere === false;
-  return verification === 'ok' && !isResultFromOtherSite && !mayBeDamaged;
+  return verification === 'ok' && !isResultFromOtherSite && !isDoubtful;
 }
 
 /** Returns undefined if older backups may exist: a server only counted them, or only task logs show the backups. */

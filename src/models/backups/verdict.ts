@@ -11,21 +11,21 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherGuestNameOn } from './copy.ts';
+import { type BackupCopy, type BackupSource, hasNameOf, isBeyondDoubt, otherGuestNameOn } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { isOutOfReach, type JobTarget, withoutAwaited } from './job-targets.ts';
 import type { LeftOut } from './left-out.ts';
 
 /**
  * Worst first.
- * - `no-usable-backup-found`: in an enabled job, but no good backup is visible; there may be one on a storage that wasn't read
+ * - `no-usable-backup-found`: in an enabled job, but no usable backup is visible; there may be one on a storage that wasn't read
  * - `no-job`: not in any enabled job
- * - `stale`: the last good backup is too old for a job whose storage is neither hidden nor unreachable
+ * - `stale`: the last usable backup is too old for a job whose storage is neither hidden nor unreachable
  * - `doubtful`: its recent backups may be unfinished or share damaged data, or an error in the newest one's log bears on it
  * - `incomplete`: the backup is recent enough, but some of the guest's data is on volumes that it leaves out
  * - `unreachable`: currently unknown because the job's storage or its node isn't responding
  * - `hidden`: unknown because a privilege is missing, something wasn't read, or the backups may be another cluster's
- * - `covered`: a good backup is recent enough for the most frequent job, holds its data, and nothing casts doubt on it
+ * - `covered`: a usable backup is recent enough for the most frequent job, holds its data, and nothing casts doubt on it
  * - `template`: not evaluated
  */
 export const COVERAGE_STATES = [
@@ -52,7 +52,7 @@ export interface BackupEvidence {
   readonly isPoolHidden: boolean;
   /** A job with unknown settings that may select it. Not set if both the known settings and a backup say that it does. */
   readonly undecidedJob: BackupJob | undefined;
-  /** Its backups with no known defects on the cluster's storages, newest first. */
+  /** Its usable backups on the cluster's storages, newest first. */
   readonly usableCopies: readonly BackupCopy[];
   /** The one to restore from, which may be a synced copy. */
   readonly best: BackupCopy | undefined;
@@ -129,7 +129,7 @@ export function judgeBackupEvidence(evidence: BackupEvidence, options: CoverageO
   return judgeRecentBackup(evidence, judged, ageLimit, now);
 }
 
-/** Judges a guest whose backup is recent enough, by whether that is its own, is sound, and holds its data. */
+/** Judges a guest whose backup is recent enough, by whether that is its own, is beyond doubt, and holds its data. */
 function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, ageLimit: number, now: number): BackupVerdict {
   const { leftOut } = evidence;
   const freshSince = now - ageLimit;
@@ -140,7 +140,7 @@ function judgeRecentBackup(evidence: BackupEvidence, judged: BackupCopy, ageLimi
   if (recentBackups.every(({ isDoubtful }) => isDoubtful)) return { ...recentVerdict, state: 'doubtful' };
   if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recentVerdict, state: 'doubtful' };
   if (leftOut.loss !== 'nothing') return { ...recentVerdict, state: 'incomplete' };
-  if (leftOut.isUnread || !recentBackups.some(isSound)) return { ...recentVerdict, state: 'hidden' };
+  if (leftOut.isUnread || !recentBackups.some(isBeyondDoubt)) return { ...recentVerdict, state: 'hidden' };
   return { ...recentVerdict, state: 'covered' };
 }
 
@@ -190,7 +190,7 @@ function restorableSince(freshSince: number, { best, usableCopies, leftOut }: Ba
   if (leftOut.loss === 'all') return 'none';
   if (leftOut.isUnread) return 'unseen';
   const candidates = best === undefined ? usableCopies : [best, ...usableCopies];
-  return candidates.some((copy) => isSound(copy) && (copy.time ?? 0) >= freshSince) ? 'fresh' : 'unseen';
+  return candidates.some((copy) => isBeyondDoubt(copy) && (copy.time ?? 0) >= freshSince) ? 'fresh' : 'unseen';
 }
 
 /** Whether a guest that seems overdue may have a newer backup that wasn't seen. */

@@ -13,7 +13,7 @@ function eventsOf(...rows: readonly Row[]): readonly TimelineEvent[] {
   const { unusual } = digestOfRows([...ordinaryDays(), ...rows]);
   const common = { source: 'journal', node: 'pve1', vmid: undefined } as const;
   return unusual
-    .map((lines, place) => ({ ...common, time: lines.first, grade: lines.level, what: lines.example ?? '', lines, place }))
+    .map((lines, place) => ({ ...common, time: lines.first, level: lines.level, what: lines.example ?? '', lines, place }))
     .sort((a, b) => a.time - b.time);
 }
 

@@ -16,10 +16,10 @@ const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started wi
  * it can show that the task hangs.
  */
 export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
-  const { grade, lines } = event;
+  const { level, lines } = event;
   const line = lines?.example;
   if (line === undefined || lines?.count !== 1) return false;
-  if (grade !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
+  if (level !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
   return GUEST_STARTED.test(line) ? isDuringStartTask(event, tasks) : announcesTask(line, lines.first, tasks);
 }
 

@@ -13,7 +13,7 @@ export function fencingEvent(fencing: Fencing): TimelineEvent {
   const { node, time } = fencing;
   const timeOfDay = minuteOf(time).slice('YYYY-MM-DDT'.length);
   const what = fencingStory(fencing, `at ${timeOfDay}`).join('; ');
-  return { time, source: 'ha', grade: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
+  return { time, source: 'ha', level: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
 }
 
 /**

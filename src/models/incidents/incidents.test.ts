@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { digestOfRows, NOW, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
 import { summaryOf } from '../../answer/summary.ts';
 import { NO_GAPS } from '../../api/reading.ts';
+import type { Level } from '../../logs/digest.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { nodeBootEvents } from '../../tools/timeline/boot-events.ts';
@@ -13,12 +14,12 @@ import { timelineTables } from '../../tools/timeline/timeline-tables.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { incidentsIn, leadOf } from './incidents.ts';
 import { withNames } from './shared-parts.ts';
-import { type Grade, mergeEvents, type TimelineEvent } from './timeline.ts';
+import { mergeEvents, type TimelineEvent } from './timeline.ts';
 
 const SPAN = { from: NOW - DAY, to: NOW };
 
-function event(ago: number, source: TimelineEvent['source'], grade: Grade, more: Partial<TimelineEvent> = {}): TimelineEvent {
-  return { time: NOW - ago, source, grade, node: 'n1', vmid: undefined, what: `${source} ${ago}`, ...more };
+function event(ago: number, source: TimelineEvent['source'], level: Level, more: Partial<TimelineEvent> = {}): TimelineEvent {
+  return { time: NOW - ago, source, level, node: 'n1', vmid: undefined, what: `${source} ${ago}`, ...more };
 }
 
 function logged(...rows: Row[]): readonly TimelineEvent[] {
@@ -306,8 +307,8 @@ describe('the rows of the text', () => {
     const all = mergeEvents(SPAN, events);
     return shortenTimeline({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000).shown;
   };
-  const wordy = (ago: number, vmid: number, grade: Grade = 'error') =>
-    event(ago, 'task', grade, { vmid, what: `${ago} `.repeat(40) });
+  const wordy = (ago: number, vmid: number, level: Level = 'error') =>
+    event(ago, 'task', level, { vmid, what: `${ago} `.repeat(40) });
 
   test('every incident gets one before any gets a second', () => {
     const flood = Array.from({ length: 30 }, (_, at) => wordy(80_000 - at, 140));

@@ -3,17 +3,18 @@
  * such as a storage.
  */
 
+import { LEVELS, type Level } from '../../logs/digest.ts';
 import { canEndNode, groupIntoIncidents, rankOfIncident, type Symptom, type Symptoms, spanOf } from '../../logs/incidents.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { isTraceOf } from './fencing-events.ts';
 import { groupBySharedPart, type PartInUse, partOfBoot, partsOf, withoutOverlaps } from './shared-parts.ts';
-import { GRADES, type Grade, type TimelineEvent } from './timeline.ts';
+import type { TimelineEvent } from './timeline.ts';
 
 /** The events that have one cause, on any node. Its period ends with the last time that it came back. */
 export interface Incident extends Period {
-  readonly grade: Grade;
+  readonly level: Level;
   /** Its most informative event. For a boot, that is the problem just before the node went down, or else the boot itself. */
   readonly lead: TimelineEvent;
   readonly boot: TimelineEvent | undefined;
@@ -60,7 +61,7 @@ export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident
 }
 
 function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEvent[]): TimelineEvent | undefined {
-  if (event.grade === 'info' || isBoot(event)) return undefined;
+  if (event.level === 'info' || isBoot(event)) return undefined;
   return fencings.findLast(({ node, fencing }) => {
     // What the fenced node logged before it went down stays with its boot, as the likely cause.
     const isFromFencedNode = event.node === node && event.source !== 'ha';
@@ -92,7 +93,7 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
   // A node that still logged after the fencing went down later, so that boot isn't part of it.
   const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
-  return { ...span, grade: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
+  return { ...span, level: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }
 
 /** Merges the incidents of one cause. The best-ranked one that is more than a bare boot provides the lead. */
@@ -104,7 +105,7 @@ function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident
   const span = spanOf(incidents);
   return {
     ...span,
-    grade: worstOf(incidents.map(({ grade }) => grade)),
+    level: worstOf(incidents.map(({ level }) => level)),
     lead,
     boot,
     events: [...new Set(ranked.flatMap(({ events }) => events))],
@@ -115,9 +116,9 @@ function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident
 }
 
 /** Whether an incident is an error that took a node or a guest down, is an unmistakable fault, or is still going on. */
-export function isSerious({ grade, events }: Incident): boolean {
+export function isSerious({ level, events }: Incident): boolean {
   const goesOn = ({ keepsFailing, lines }: TimelineEvent): boolean => keepsFailing === true || lines?.isOngoingError === true;
-  return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
+  return level === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
 function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
@@ -127,22 +128,22 @@ function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
 /** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
   const problems = incidents.filter(
-    (incident) => incident.grade !== 'info' && (!isBareBoot(incident) || incident.boot?.previousEnd === 'abrupt'),
+    (incident) => incident.level !== 'info' && (!isBareBoot(incident) || incident.boot?.previousEnd === 'abrupt'),
   );
   const [first] = problems;
   if (first === undefined || isSerious(first)) return first;
-  return problems.find(({ grade, events }) => grade === 'error' && events.some(isOutage)) ?? first;
+  return problems.find(({ level, events }) => level === 'error' && events.some(isOutage)) ?? first;
 }
 
 /** Returns the most important problem that isn't a boot. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
   const problem = worstIncident(incidents.filter((incident) => !isBareBoot(incident)));
-  return problem && [problem.lead, ...problem.events].find(({ grade }) => grade !== 'info');
+  return problem && [problem.lead, ...problem.events].find(({ level }) => level !== 'info');
 }
 
 function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
   const boots = events.filter(isBoot);
-  const notable = events.filter(({ grade, outage }) => grade !== 'info' || outage !== undefined);
+  const notable = events.filter(({ level, outage }) => level !== 'info' || outage !== undefined);
   const symptoms = notable.filter((event) => !isBoot(event)).flatMap(symptomsOf);
   // Symptoms are grouped only between two boots. The key `undefined` holds those since the last boot.
   const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
@@ -156,7 +157,7 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
 
 /** Returns a symptom for each time that an event came, because each can belong to another incident. */
 function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
-  const { time, grade: level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
+  const { time, level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
   const kind = { isOfTask, isOfClusterLog: source === 'log', isOutage: outage !== undefined };
   return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
@@ -184,7 +185,7 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | und
   return {
     from,
     to: boot.time,
-    grade: worstOf([boot.grade, causeIncident?.grade]),
+    level: worstOf([boot.level, causeIncident?.level]),
     lead: causeIncident?.lead ?? boot,
     boot,
     events: [...(causeIncident?.events ?? []), boot],
@@ -204,7 +205,7 @@ function toIncident(occurrences: readonly [Symptoms<EventSymptom>, ...Symptoms<E
   const episodes = [...onsets.filter(({ from }) => from < spanOf(spans).from), ...spans];
   return {
     ...spanOf(episodes),
-    grade: worstOf(events.map(({ grade }) => grade)),
+    level: worstOf(events.map(({ level }) => level)),
     lead: occurrences[0][0].event,
     boot: undefined,
     events,
@@ -214,8 +215,8 @@ function toIncident(occurrences: readonly [Symptoms<EventSymptom>, ...Symptoms<E
   };
 }
 
-function worstOf(grades: readonly (Grade | undefined)[]): Grade {
-  return GRADES.find((grade) => grades.includes(grade)) ?? 'info';
+function worstOf(levels: readonly (Level | undefined)[]): Level {
+  return LEVELS.find((level) => levels.includes(level)) ?? 'info';
 }
 
 /**
@@ -230,7 +231,7 @@ export function incidentByEvent(
 ): ReadonlyMap<TimelineEvent, Incident> {
   const byEvent = new Map<TimelineEvent, Incident>();
   for (const event of events) {
-    if (event.grade !== 'info' || event.isRoutine) continue;
+    if (event.level !== 'info' || event.isRoutine) continue;
     const incident = incidents.find((candidate) => isContextOf(event, candidate));
     if (incident !== undefined) byEvent.set(event, incident);
   }

@@ -20,7 +20,7 @@ export interface PartInUse extends Period {
 
 /** Adds to an event the name of its guest, and the storages that it reports a problem with. */
 export function withNames(event: TimelineEvent, { guests, storages }: Inventory): TimelineEvent {
-  if (event.grade === 'info' && event.outage === undefined) return event;
+  if (event.level === 'info' && event.outage === undefined) return event;
   const error = event.lines?.example ?? event.reason ?? '';
   // The plugin for backup servers begins its errors with the storage's name.
   const isNamed = (storage: string): boolean =>

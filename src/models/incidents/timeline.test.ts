@@ -25,7 +25,7 @@ describe('taskEvents', () => {
       ],
       SPAN,
     );
-    expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
+    expect(events.map((e) => [e.time - NOW, e.level, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'backup of 100 by root@pam failed after 10 min: no space'],
       [-900, 'info', 101, 'start of 101 by root@pam ran for 5 s'],
       [-60, 'info', undefined, 'disk move by root@pam succeeded after 2 h'],
@@ -43,8 +43,8 @@ describe('taskEvents', () => {
       task('vzdump', { id: '103', start, end: NOW + 60, state: 'unknown' }),
     ];
     expect(mergeEvents(SPAN, taskEvents(tasks, SPAN))).toMatchObject([
-      { vmid: 100, time: SPAN.from, grade: 'info' },
-      { vmid: 101, time: SPAN.from, grade: 'info' },
+      { vmid: 100, time: SPAN.from, level: 'info' },
+      { vmid: 101, time: SPAN.from, level: 'info' },
     ]);
   });
 
@@ -61,7 +61,7 @@ describe('taskEvents', () => {
   test('in a long period, the runs of a nightly job are one event, at the first of them', () => {
     const nights = [1, 2, 3].map((ago) => task('aptupdate', { upid: `${ago}`, start: NOW - ago * 86_400, state: 'failed' }));
     const events = taskEvents(nights, { from: NOW - 7 * 86_400, to: NOW }, new Map([['1', '401']]));
-    expect(events).toMatchObject([{ time: NOW - 3 * 86_400, grade: 'error', what: expect.stringMatching(/3 times, .*: 401$/) }]);
+    expect(events).toMatchObject([{ time: NOW - 3 * 86_400, level: 'error', what: expect.stringMatching(/3 times, .*: 401$/) }]);
   });
 });
 
@@ -89,7 +89,7 @@ describe('logEvents', () => {
       ]),
       [],
     );
-    expect(events.map((e) => [e.time - NOW, e.grade, e.what])).toEqual([
+    expect(events.map((e) => [e.time - NOW, e.level, e.what])).toEqual([
       [-5_000, 'warning', 'pvedaemon (root@pam): lock timed out'],
       [-100, 'warning', 'pvedaemon (root@pam): lock timed out (2 times in 10 s)'],
       [-70, 'error', 'pvedaemon (root@pam): disk gone'],
@@ -126,7 +126,7 @@ describe('boots', () => {
     lastLines: [],
   });
   const boots = (known: Parameters<typeof nodeBootEvents>[1]) =>
-    nodeBootEvents(n1, known, NOW).map((e) => [e.time - NOW, e.grade]);
+    nodeBootEvents(n1, known, NOW).map((e) => [e.time - NOW, e.level]);
 
   test('a boot stands once, graded by how the run before it ended', () => {
     expect(boots({ logged: [logged(3_000, 'abrupt'), logged(890, 'clean')], crashes: [NOW - 3_010] })).toEqual([
@@ -153,7 +153,7 @@ describe('boots', () => {
       [up(100, 800), up(101, 790), up(102, 300), up(103, 800, 'n2'), guest(104, { status: 'stopped', uptime: undefined })],
       NOW,
     );
-    expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
+    expect(events.map((e) => [e.time - NOW, e.level, e.vmid, e.what])).toEqual([
       [-800, 'info', undefined, '2 guests started: 100 (guest-100), 101 (guest-101)'],
       [-300, 'info', 102, 'guest 102 (guest-102) started'],
       [-800, 'info', 103, 'guest 103 (guest-103) started'],
@@ -205,22 +205,22 @@ describe('historyEvents', () => {
   const NODE = { kind: 'node', node: 'n1' } as const;
   const GUEST = { kind: 'guest', node: 'n1', vmid: 100, type: 'qemu' } as const;
   const ran = (type: string, id?: string) => [task(type, { id, node: 'n1', start: NOW - 31 * MIN, end: NOW - 30 * MIN })];
-  const grades = (history: Parameters<typeof historyEvents>[0], around = {}) =>
-    historyEvents(history, SPAN, { tasks: [], nodeBoots: [], logged: [], ...around }).map(({ grade }) => grade);
+  const levels = (history: Parameters<typeof historyEvents>[0], around = {}) =>
+    historyEvents(history, SPAN, { tasks: [], nodeBoots: [], logged: [], ...around }).map(({ level }) => level);
 
   test("a gap in a node's history is an error, unless a shutdown or a boot explains it", () => {
     const history = { target: NODE, points: broken };
     const bootAt = (ago: number) => nodeBootEvents(node('n1', { uptime: ago * MIN }), { logged: [], crashes: [] }, NOW);
-    expect(grades(history)).toEqual(['error']);
-    expect(grades(history, { tasks: ran('vzdump'), nodeBoots: bootAt(50) })).toEqual(['error']);
-    expect(grades(history, { tasks: ran('stopall') })).toEqual(['info']);
-    expect(grades(history, { nodeBoots: bootAt(22) })).toEqual(['info']);
+    expect(levels(history)).toEqual(['error']);
+    expect(levels(history, { tasks: ran('vzdump'), nodeBoots: bootAt(50) })).toEqual(['error']);
+    expect(levels(history, { tasks: ran('stopall') })).toEqual(['info']);
+    expect(levels(history, { nodeBoots: bootAt(22) })).toEqual(['info']);
   });
 
   test("a gap in a guest's history is a warning, unless a task stopped that guest", () => {
     const history = { target: GUEST, points: broken };
-    expect(grades(history, { tasks: ran('qmshutdown', '101') })).toEqual(['warning']);
-    expect(grades(history, { tasks: ran('qmshutdown', '100') })).toEqual(['info']);
+    expect(levels(history, { tasks: ran('qmshutdown', '101') })).toEqual(['warning']);
+    expect(levels(history, { tasks: ran('qmshutdown', '100') })).toEqual(['info']);
   });
 
   test('a gap that began before the period stands at its start', () => {
@@ -235,16 +235,16 @@ describe('historyEvents', () => {
       nodeBoots: [],
       logged: [],
     });
-    const kill = { ...gap, source: 'kernel', grade: 'error', place: 0, time: gap.time + 30 } as const;
+    const kill = { ...gap, source: 'kernel', level: 'error', place: 0, time: gap.time + 30 } as const;
     const events = historyEvents({ target: GUEST, points: broken }, SPAN, { tasks: [], nodeBoots: [], logged: [kill] });
     expect(mergeEvents(SPAN, events, [kill]).map(({ source }) => source)).toEqual(['kernel', 'metrics']);
   });
 
   test('a peak is a warning, and a flat history is no event', () => {
-    expect(grades({ target: NODE, points: series([...flat(0.1, 30), ...flat(0.98, 10), ...flat(0.1, 20)]) })).toEqual([
+    expect(levels({ target: NODE, points: series([...flat(0.1, 30), ...flat(0.98, 10), ...flat(0.1, 20)]) })).toEqual([
       'warning',
     ]);
-    expect(grades({ target: NODE, points: series(flat(0.1, 60)) })).toEqual([]);
+    expect(levels({ target: NODE, points: series(flat(0.1, 60)) })).toEqual([]);
   });
 });
 
@@ -253,7 +253,7 @@ test('mergeEvents sorts by time, puts causes before consequences, and drops even
     time,
     source,
     what,
-    grade: 'info' as const,
+    level: 'info' as const,
     node: 'n1',
     vmid: undefined,
   });

@@ -1,13 +1,10 @@
 /** The events of a timeline, whatever their source, and their order. */
 
 import { byText } from '../../api/lenient.ts';
-import type { LineGroup } from '../../logs/digest.ts';
+import type { Level, LineGroup } from '../../logs/digest.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { Fencing } from './fencings.ts';
-
-export const GRADES = ['error', 'warning', 'info'] as const;
-export type Grade = (typeof GRADES)[number];
 
 export const EVENT_SOURCES = [
   'kernel',
@@ -34,7 +31,7 @@ export interface TimelineEvent {
   /** In seconds since the epoch. */
   readonly time: number;
   readonly source: EventSource;
-  readonly grade: Grade;
+  readonly level: Level;
   readonly node: string | undefined;
   readonly vmid: number | undefined;
   /** The text of the event's row. */
@@ -85,7 +82,7 @@ export function orderWithinMoment({ source, place }: Pick<TimelineEvent, 'source
 
 /** Whether the lines are a burst, or new and unexplained. They can be a fault that doesn't sound like one. */
 export function isStriking({ lines }: TimelineEvent): boolean {
-  return lines?.category === 'burst' || lines?.isUnexplained === true;
+  return lines?.whyShown === 'burst' || lines?.isUnexplained === true;
 }
 
 /** Merges all events within the period, both ends included, in time order. */

@@ -42,7 +42,7 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
   const guestComplaints = complaintsIn(lines.own).filter(({ last }) => last > since);
   // Everyday complaints about its dependencies concern a guest only if it has a problem.
   const dependencyComplaints = complaintsIn(lines.below).filter(
-    ({ category }) => category !== 'chronic' || past.problemTimes.length > 0,
+    ({ whyShown }) => whyShown !== 'chronic' || past.problemTimes.length > 0,
   );
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);

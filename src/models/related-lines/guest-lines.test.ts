@@ -5,7 +5,7 @@ import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseMappings } from '../../pve/nodes/read-mappings.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import type { Dependency } from '../needs/dependencies.ts';
+import type { Dependency } from '../dependencies/dependencies.ts';
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
 
 const FOUND: Row = [2 * DAY, 'kernel: usb 2-4: New USB device found, idVendor=12ab, idProduct=0001'];
@@ -112,8 +112,8 @@ test.each<readonly [Pick<Dependency, 'kind' | 'name' | 'devices'>, string, strin
   [{ kind: 'thin pool', name: 'pve/data' }, 'dmeventd[4]: WARNING: Thin pool #-tpool is 96% full', 'pve-data', 'big-data'],
   [{ kind: 'Ceph', name: 'cluster' }, 'kernel: #: osd3 down', 'libceph', 'widget'],
 ])('a line about %o lies below a guest', (need, line, mine, twin) => {
-  const needs = [{ ...need, node: 'n1', state: '', fault: undefined }];
-  expect([mine, twin].map((name) => linesOf({ needs }, [500, line.replace('#', name)]).below.length)).toEqual([1, 0]);
+  const dependencies = [{ ...need, node: 'n1', state: '', fault: undefined }];
+  expect([mine, twin].map((name) => linesOf({ dependencies }, [500, line.replace('#', name)]).below.length)).toEqual([1, 0]);
 });
 
 describe("QEMU's lines", () => {
@@ -166,8 +166,8 @@ describe('what AppArmor refuses', () => {
 test("a failure of every day stays among a guest's lines, and what is only a warning by its priority is kept apart", () => {
   const daily = (line: string, count = 50, every = 7_000) =>
     linesOf({}, ...repeated(count, 4 * DAY + HOUR, every, () => line).map(([ago]): Row => [ago, line, 4]));
-  expect(daily('kernel: tap140i0: dropped a packet')).toMatchObject({ own: [{ category: 'chronic' }], chronic: [] });
-  expect(daily('kernel: tap140i0: state 7')).toMatchObject({ own: [], chronic: [{ category: 'chronic' }] });
+  expect(daily('kernel: tap140i0: dropped a packet')).toMatchObject({ own: [{ whyShown: 'chronic' }], chronic: [] });
+  expect(daily('kernel: tap140i0: state 7')).toMatchObject({ own: [], chronic: [{ whyShown: 'chronic' }] });
   expect(daily('kernel: tap140i0: state 7', 5, DAY).chronic).toEqual([]);
   expect(daily('kernel: tap141i0: state 7').chronic).toEqual([]);
   expect(daily("pvedaemon[4]: VM 140 qmp command 'guest-ping' failed - got timeout").chronic).toEqual([]);

@@ -8,10 +8,10 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import {
   addressPatterns,
   anyOf,
+  dependencyPatterns,
   type HostNames,
   identityPatterns,
-  type Need,
-  needPatterns,
+  type NamedDependency,
   usedPatterns,
   wholeNamePattern,
 } from './guest-patterns.ts';
@@ -27,7 +27,7 @@ export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
   /** A VM's process. Before its start, the same PID belonged to another. */
   readonly process?: { readonly pid: number; readonly since: number } | undefined;
   /** The storages, pools and disks that it depends on. */
-  readonly needs?: readonly Need[] | undefined;
+  readonly dependencies?: readonly NamedDependency[] | undefined;
   /** The interfaces under its bridges, and the servers of its storages. */
   readonly links?: readonly string[] | undefined;
 }
@@ -56,11 +56,14 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
 type Relation = 'own' | 'below' | 'node' | 'other';
 
 function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
-  const { vmid, config, addresses = [], needs = [], links = [] } = guest;
+  const { vmid, config, addresses = [], dependencies = [], links = [] } = guest;
   const identityPattern = anyOf(identityPatterns(config));
   const addressPattern = anyOf(addressPatterns(config, addresses));
   const resourcePattern = anyOf(config === undefined ? [] : usedPatterns(config, host));
-  const dependencyPattern = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(wholeNamePattern)]);
+  const dependencyPattern = anyOf([
+    ...dependencies.flatMap((dependency) => dependencyPatterns(dependency, host)),
+    ...links.map(wholeNamePattern),
+  ]);
   return (group) => {
     // Search the names too, because a long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');

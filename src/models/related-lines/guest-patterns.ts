@@ -9,12 +9,12 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 import { escapedForPattern } from '../../pve/tasks/involved.ts';
-import type { Dependency } from '../needs/dependencies.ts';
+import type { Dependency } from '../dependencies/dependencies.ts';
 
 /** The source of a pattern. */
 export type Pattern = string;
 
-export type Need = Pick<Dependency, 'kind' | 'name' | 'devices'>;
+export type NamedDependency = Pick<Dependency, 'kind' | 'name' | 'devices'>;
 
 /** What is needed to translate the names in a guest's configuration into those that the kernel uses. */
 export interface HostNames {
@@ -174,7 +174,7 @@ function diskPatterns(device: string, { disks = [] }: HostNames): readonly Patte
 }
 
 /** The pools, disks and Ceph cluster under a guest's storages. */
-export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames): readonly Pattern[] {
+export function dependencyPatterns({ kind, name, devices = [] }: NamedDependency, host: HostNames): readonly Pattern[] {
   const underlyingDisks = devices.flatMap((device) => diskPatterns(device, host));
   switch (kind) {
     case 'storage':

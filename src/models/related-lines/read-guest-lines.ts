@@ -16,7 +16,7 @@ import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { stackOf } from '../nodes/network-faults.ts';
 import { type GuestJournal, type GuestPast, guestJournalIn } from './guest-journal.ts';
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
-import { isNamedById, type Need } from './guest-patterns.ts';
+import { isNamedById, type NamedDependency } from './guest-patterns.ts';
 
 /**
  * How much earlier than its uptime suggests a VM's process may have started. The uptime is counted in whole seconds, by
@@ -30,7 +30,7 @@ interface GuestFacts {
   readonly config?: GuestConfig | undefined;
   readonly live?: GuestStatus | undefined;
   readonly network?: GuestNetwork | undefined;
-  readonly needs: readonly Need[];
+  readonly dependencies: readonly NamedDependency[];
 }
 
 export async function readGuestLines(
@@ -50,7 +50,7 @@ export async function readGuestLines(
  * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.
  */
 export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFacts): Promise<Reading<LoggedGuest>> {
-  const { guest, config, live, network, needs } = facts;
+  const { guest, config, live, network, dependencies } = facts;
   const { data, ...gaps } = await gather({
     mappings: hiddenAs('resource mappings', needsMappings(digest, facts) ? attemptReading(() => readMappings(call)) : NOT_ASKED),
     disks: hiddenAs(
@@ -70,7 +70,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, facts: GuestFa
       // Keep only the addresses of configured interfaces: other guests have the same ones on their inner bridges.
       addresses: network?.addresses.filter(({ nic }) => nic !== undefined).map(({ address }) => address),
       process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since: startedAt } : undefined,
-      needs,
+      dependencies,
       links,
       mappings: mappings?.filter(({ node }) => node === guest.node),
       disks,
@@ -87,22 +87,22 @@ function needsMappings(digest: Digest, { config }: GuestFacts): boolean {
 }
 
 /** Whether the guest depends on a disk under `/dev/disk/`, and a problem in the journal names some disk. */
-function needsDiskList(digest: Digest, { config, needs }: GuestFacts): boolean {
+function needsDiskList(digest: Digest, { config, dependencies }: GuestFacts): boolean {
   const passedThrough = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
-  const hasDiskById = [...passedThrough, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
+  const hasDiskById = [...passedThrough, ...dependencies.flatMap(({ devices = [] }) => devices)].some(isNamedById);
   return hasDiskById && problemLinesIn(digest.unusual).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
 }
 
 /** Reads the names of the guest's bridges, of the interfaces that it depends on, and of its storages' servers. */
-async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {
+async function readLinks(call: Call, { guest: { node }, config, dependencies }: GuestFacts): Promise<Reading<readonly string[]>> {
   const bridges = config?.nics.flatMap(({ bridge }) => bridge ?? []) ?? [];
-  const storages = needs.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
+  const storages = dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
   const { data, ...gaps } = await gather({
     network: bridges.length > 0 ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
     definitions: storages.length > 0 ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
   });
   const interfaces = bridges.flatMap((bridge) => stackOf(bridge, data.network?.interfaces ?? []));
-  const routes = needs.filter(({ kind }) => kind === 'interface');
+  const routes = dependencies.filter(({ kind }) => kind === 'interface');
   const usedStorages = data.definitions?.filter(({ storage }) => storages.includes(storage)) ?? [];
   const servers = usedStorages.flatMap(({ server }) => server ?? []);
   return withGaps([...bridges, ...[...interfaces, ...routes].map(({ name }) => name), ...servers], gaps);

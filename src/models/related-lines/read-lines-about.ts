@@ -75,9 +75,9 @@ export function pickedText(lines: readonly PickedLine[], nowMs: number): string 
 }
 
 export function isAbout(group: LineGroup, { names = [], programs = [], hardware }: Topic): boolean {
-  const { program, category, example = '' } = group;
+  const { program, whyShown, example = '' } = group;
   if (programs.includes(program) || anyOf(names.map(wholeNamePattern)).test(example)) return true;
   if (hardware !== undefined && faultTypeOf(group)?.part === hardware) return true;
   // A disk that drops off its bus needn't log an unmistakable fault, and the line that says why never is one.
-  return hardware === 'disk' && program === 'kernel' && category !== 'chronic' && DISK_LINE.test(example);
+  return hardware === 'disk' && program === 'kernel' && whyShown !== 'chronic' && DISK_LINE.test(example);
 }

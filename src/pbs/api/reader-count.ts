@@ -1,6 +1,6 @@
 /**
  * Detects requests that hang on a backup server. The server counts each datastore's readers, and a request stays in that
- * count until it ends or the server restarts. So a lasting surplus of readers over running tasks points to a hung request.
+ * count until it ends or the server restarts. So a lasting surplus of readers over running tasks points to a lost request.
  */
 import { ApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';

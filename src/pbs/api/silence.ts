@@ -41,8 +41,8 @@ export interface Watch extends Silence {
   noteSmall(store: string): void;
   /** Notes that a datastore's groups have been listed, which resets the doubling of its pause. */
   noteListed(store: string): void;
-  /** Notes that the server is stuck in an earlier request for the datastore. */
-  noteStuck(store: string, error: ApiError): void;
+  /** Notes that the server hangs in an earlier request for the datastore. */
+  noteHang(store: string, error: ApiError): void;
   /** How many requests for the datastore this process is waiting for. */
   countWaiting(store: string): number;
 }
@@ -163,7 +163,7 @@ export function createWatch(call: UnguardedCall): Watch {
     },
     noteSmall: (store) => smallStores.add(store),
     noteListed: (store) => pauses.delete(store),
-    noteStuck: (store, error) => silenceErrors.set(store, error),
+    noteHang: (store, error) => silenceErrors.set(store, error),
     countWaiting: (store) => [...processWaits].filter(({ target }) => target === store).length,
   };
 }

@@ -108,8 +108,8 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     await probes.lookUp(store);
     if (await probes.isSmall(store)) return probes.rehearse(store, groupsNamespace);
     // Rehearsing on a large datastore is costly, so the look-up must do, unless something may hang there already.
-    const mayHaveHungRequest = await workerLock.hasUnexplainedReaders(store);
-    if (!mayHaveHungRequest) return;
+    const mayHaveLostRequest = await workerLock.hasUnexplainedReaders(store);
+    if (!mayHaveLostRequest) return;
     const listsGroups = groupsNamespace !== undefined;
     if (listsGroups) throw new HeldBack('the datastore has readers that no task explains');
     await probes.rehearse(store, undefined);

@@ -2,7 +2,7 @@
  * A lock, shared between processes, on the requests that can block one of a backup server's worker threads. Each such
  * request has a record, a small file, and holds the lock for as long as that exists. The record's state says what to do:
  * - `awaited`: a process is waiting for the response, so we wait too.
- * - `left` (abandoned) or `failed`: the request may still run on the server, so we send nothing until it is known to be
+ * - `left` (interrupted) or `failed`: the request may still run on the server, so we send nothing until it is known to be
  *   over.
  *
  * The server's count of a datastore's readers shows that (reader-count.ts): a reader that no running task accounts for is
@@ -58,7 +58,7 @@ export interface WorkerLock {
    * @param send returns undefined if it has sent nothing
    */
   take<S extends Sent>(stores: readonly string[], send: () => S | undefined): Promise<S | undefined>;
-  /** Whether a datastore has readers that nothing explains. One may be a hung request from another user or machine. */
+  /** Whether a datastore has readers that nothing explains. One may be a lost request from another user or machine. */
   hasUnexplainedReaders(store: string): Promise<boolean>;
 }
 
@@ -127,13 +127,13 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
     if (records.lacksFolder) await throwIfAnyReaderIsUnexplained(call);
   }
 
-  /** Removes the record of an abandoned or failed request if its datastores have no unexplained readers, and otherwise throws. */
+  /** Removes the record of an interrupted or failed request if its datastores have no unexplained readers, and otherwise throws. */
   const clearRecordOrThrow = oncePerCall(
     async (_: ServerCall, request: PendingRequest): Promise<void> => {
       const [records, visibleStores] = await Promise.all([openRecords(call), readDatastoreNames(call)]);
       // A damaged record names no datastore, so all are checked.
       const stores = request.stores.length > 0 ? request.stores : visibleStores;
-      // Give an abandoned request until it is overdue to end by itself. A failed one is overdue at once.
+      // Give an interrupted request until it is overdue to end by itself. A failed one is overdue at once.
       const msUntilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const verdicts = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(msUntilOverdue(), maxWaitMs))));
       // Only the readers show that it is over. A probe can't: the hang may be in a group's notes, which only a worker opens.
@@ -147,7 +147,7 @@ export function createWorkerLock(call: ServerCall, watch: Watch): WorkerLock {
       // The record can be another token's, so name only the datastores that this one can see.
       const nameableStores = stores.filter((store) => visibleStores.includes(store));
       const error = new HeldBack(blockText(nameableStores, clearingStep(records, [request])), { busy: busyStores });
-      if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteStuck(store, error);
+      if (msUntilOverdue() <= 0) for (const store of busyStores) watch.noteHang(store, error);
       throw error;
     },
     ({ name }) => name,

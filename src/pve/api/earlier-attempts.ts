@@ -40,11 +40,11 @@ export function withEarlierAttempts(session: Session, get: Get): Get {
     } catch (thrown) {
       const error = toApiError(thrown);
       const earlier = responses.get(key);
-      const hasHungItself = lostRequestsOn(session.ledger, String(node)).some((lost) =>
+      const isLostItself = lostRequestsOn(session.ledger, String(node)).some((lost) =>
         isSameRequest(lost, { path, params, query: query ?? {} }),
       );
       const wasHeldBack = isHang(error) && error.isUnsent;
-      if (wasHeldBack && !hasHungItself && earlier !== undefined) return earlier;
+      if (wasHeldBack && !isLostItself && earlier !== undefined) return earlier;
       responses.delete(key);
       throw thrown;
     }

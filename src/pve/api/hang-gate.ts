@@ -5,7 +5,7 @@
  * src/api/workers/limiter.ts). The gate decides from the node's lost requests, whose statuses lost-requests.ts explains, and
  * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting. Its steps are:
  *
- * 1. A bounded request, which the node itself times out, passes unless hung requests fill both slots (`isShutOut`).
+ * 1. A bounded request, which the node itself times out, passes unless lost requests fill both slots (`isShutOut`).
  * 2. If a lost request is due for a retry, that goes first, because its answer would free the slot.
  * 3. The request is refused if the remaining lost requests or the warning signs speak against it.
  *
@@ -21,7 +21,7 @@ import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, resourcesOf, storageBackendOf, storagesBehind } from './blocking.ts';
 import type { Resource } from './endpoints.ts';
-import { HAD_OUTAGE, type HeldRequest, isSameRequest, isShutOut, lostRequestsOn } from './lost-requests.ts';
+import { HAD_OUTAGE, isSameRequest, isShutOut, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
 import {
   ifReadable,
   isStatdStopped,
@@ -32,7 +32,7 @@ import {
   readStorageDefinition,
   whyCephBlocks,
 } from './node-signs.ts';
-import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
+import { fellSilentWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
 
 /** The resources that pvestatd polls in each round. If it is stuck, any of them can be the cause. */
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
@@ -79,11 +79,11 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
   }
 
   /** Builds the permission to send the request, with the node's present state to compare with if the request is lost. */
-  function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly HeldRequest[]): Clearance {
+  function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly UnboundedRequest[]): Clearance {
     const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
-    const earlierAttempt = lost.find((held) => isSameRequest(held, request));
+    const earlierAttempt = lost.find((recorded) => isSameRequest(recorded, request));
     // An outage that is over, or that came before the request, can't explain its loss.
-    const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStalled === true;
+    const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStatdSilent === true;
     return {
       node,
       despite: lost.map(({ name }) => name),
@@ -103,7 +103,7 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
   }
 
   /** Returns the lost request that must be retried before this one can be judged, if any. */
-  async function findDueRetry(request: GateRequest, review: Review): Promise<HeldRequest | undefined> {
+  async function findDueRetry(request: GateRequest, review: Review): Promise<UnboundedRequest | undefined> {
     // A full review asks Ceph itself, so a request to Ceph can't wait for one.
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const dueRetry = await reviewLost(await excusingStoppedStatd(request, review));
@@ -190,19 +190,19 @@ async function throwIfDaemonSilent({ read, node }: Review, maxAgeMs: number): Pr
 }
 
 /** Clears a request that the node itself times out. The limiter needs the lost requests' names only if they hold all slots. */
-function boundedClearance(node: string, lost: readonly HeldRequest[]): Clearance {
+function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clearance {
   return { node, despite: lost.length < SLOTS ? [] : lost.map(({ name }) => name) };
 }
 
 /**
- * Returns the review without its sign of a stall if pvestatd is merely stopped, which mustn't prevent a retry. Finding that
+ * Returns the review without pvestatd's silence if that is merely stopped, which mustn't prevent a retry. Finding that
  * out takes a request for the node's services, and so a free slot.
  */
 async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {
   const { ledger, read, node, signs } = review;
-  if (signs.isStalled !== true || resourcesOf(request).includes('service')) return review;
+  if (signs.isStatdSilent !== true || resourcesOf(request).includes('service')) return review;
   if (lostRequestsOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return review;
-  return { ...review, signs: { ...signs, isStalled: false, reportedAt: undefined } };
+  return { ...review, signs: { ...signs, isStatdSilent: false, reportedAt: undefined } };
 }
 
 /** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
@@ -215,7 +215,7 @@ function withCephFallback(node: string, read: GateReader): GateReader {
 }
 
 /** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */
-async function throwIfHeldBack(request: GateRequest, review: Review, lost: readonly HeldRequest[]): Promise<void> {
+async function throwIfHeldBack(request: GateRequest, review: Review, lost: readonly UnboundedRequest[]): Promise<void> {
   const [first] = lost;
   if (first === undefined) return;
   if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
@@ -233,7 +233,7 @@ function isLargeListing({ path, params, query }: GateRequest, { signs }: Review)
 }
 
 /** Whether the request needs something that the lost request may be hanging on. */
-async function hasSameCause(request: GateRequest, review: Review, lost: HeldRequest): Promise<boolean> {
+async function hasSameCause(request: GateRequest, review: Review, lost: UnboundedRequest): Promise<boolean> {
   if (lost.request === undefined) return true;
   const [suspects, needed] = await Promise.all([suspectedParts(lost.request, review), partsNeededBy(request, review)]);
   return needed.some((part) => suspects.includes(part));
@@ -275,15 +275,15 @@ async function suspectedParts(request: GateRequest, review: Review): Promise<rea
 async function throwIfSignOfHang(
   request: GateRequest,
   { read, node, signs }: Review,
-  lost: readonly HeldRequest[],
+  lost: readonly UnboundedRequest[],
 ): Promise<void> {
   const resources = resourcesOf(request);
   // A request for the services always passes, because it shows whether pvestatd is stuck or only stopped.
   if (resources.includes('service')) return;
   const name = variable('node', node);
-  const isStalled = signs.isStalled === true || lost.some((held) => hasStalledWith(held, signs));
+  const isStatdSilent = signs.isStatdSilent === true || lost.some((recorded) => fellSilentWith(recorded, signs));
   const isAtRisk = lost.length > 0 || resources.some((resource) => POLLED_BY_STATD.includes(resource));
-  if (isStalled && isAtRisk && !(await isStatdStopped(read, node)))
+  if (isStatdSilent && isAtRisk && !(await isStatdStopped(read, node)))
     throw new WouldHang(
       'pvestatd',
       phrase`pvestatd on ${name} has stopped reporting, and whatever holds it up could block the API too`,
@@ -300,7 +300,7 @@ async function throwIfSignOfHang(
  */
 export function lostError(
   { ledger, node }: Pick<Review, 'ledger' | 'node'>,
-  lost: readonly HeldRequest[],
+  lost: readonly UnboundedRequest[],
   sign: WouldHang['sign'] = 'lost request',
 ): WouldHang {
   const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');

@@ -15,7 +15,7 @@ import { endpoints, isEndpoint, type Resource } from './endpoints.ts';
 import { segments } from './segments.ts';
 
 /** A pending request counts as overdue from this age. */
-const LATE_MS = 5_500;
+const OVERDUE_MS = 5_500;
 
 /** The key under which a record says whether an outage came with the loss. Earlier releases read and write it too. */
 export const HAD_OUTAGE = 'hasCompanion';
@@ -33,7 +33,7 @@ export const HAD_OUTAGE = 'hasCompanion';
 export type RequestStatus = 'pending' | 'interrupted' | 'timed out' | 'too slow' | 'hangs' | 'retry failed';
 
 /** An unbounded request that is pending or lost. */
-export interface HeldRequest extends RecordedRequest {
+export interface UnboundedRequest extends RecordedRequest {
   /** Undefined if another release has recorded a request that this one doesn't know. */
   readonly request: Required<GateRequest> | undefined;
   readonly resources: readonly Resource[];
@@ -41,13 +41,13 @@ export interface HeldRequest extends RecordedRequest {
 }
 
 /** Returns the node's unbounded requests from the ledger, the record of requests that all our processes share. */
-function heldRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
-  const unbounded = ledger.list(node).filter((held) => !isBounded(held));
-  return unbounded.map((held) => {
-    const request = parseRecordedRequest(held);
+function unboundedRequestsOn(ledger: NodeLedger, node: string): readonly UnboundedRequest[] {
+  const unbounded = ledger.list(node).filter((recorded) => !isBounded(recorded));
+  return unbounded.map((recorded) => {
+    const request = parseRecordedRequest(recorded);
     const resources = request === undefined ? [] : resourcesOf(request);
-    const attempts = unbounded.filter((other) => isLost(other) && other.detail['key'] === held.detail['key']);
-    return { ...held, request, resources, status: isLost(held) ? statusOf(attempts, resources) : 'pending' };
+    const attempts = unbounded.filter((other) => isLost(other) && other.detail['key'] === recorded.detail['key']);
+    return { ...recorded, request, resources, status: isLost(recorded) ? statusOf(attempts, resources) : 'pending' };
   });
 }
 
@@ -64,23 +64,23 @@ function statusOf(attempts: readonly RecordedRequest[], resources: readonly Reso
 }
 
 /**
- * Whether hung requests fill all of the node's slots, so that even bounded requests are refused. Interrupted requests don't
+ * Whether lost requests fill all of the node's slots, so that even bounded requests are refused. Interrupted requests don't
  * count, because they have most likely ended.
  */
-export function isShutOut(lost: readonly HeldRequest[]): boolean {
+export function isShutOut(lost: readonly UnboundedRequest[]): boolean {
   return lost.filter(({ status }) => status !== 'interrupted').length >= SLOTS;
 }
 
-export function lostRequestsOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
-  return heldRequestsOn(ledger, node).filter(isLost);
+export function lostRequestsOn(ledger: NodeLedger, node: string): readonly UnboundedRequest[] {
+  return unboundedRequestsOn(ledger, node).filter(isLost);
 }
 
-/** The lost requests, and a pending one that is late. */
-export function overdueRequestsOn({ ledger, clock }: Session, node: string, lateMs = LATE_MS): readonly HeldRequest[] {
-  return heldRequestsOn(ledger, node).filter((held) => isLost(held) || clock.now() - held.sentAt >= lateMs);
+/** The lost requests, and a pending one that has taken too long. */
+export function overdueRequestsOn({ ledger, clock }: Session, node: string, overdueMs = OVERDUE_MS): readonly UnboundedRequest[] {
+  return unboundedRequestsOn(ledger, node).filter((recorded) => isLost(recorded) || clock.now() - recorded.sentAt >= overdueMs);
 }
 
-function parseRecordedRequest({ detail }: RecordedRequest): HeldRequest['request'] {
+function parseRecordedRequest({ detail }: RecordedRequest): UnboundedRequest['request'] {
   const path = textOf(detail['path']) ?? '';
   const params = Object.fromEntries(Object.entries(rawOf(detail['params'])).map(([name, value]) => [name, String(value)]));
   const query = Object.fromEntries(Object.entries(rawOf(detail['query'])).filter(hasPlainValue));
@@ -99,6 +99,6 @@ export function isSameRequest({ detail }: RecordedRequest, { path, params, query
  * Whether the request lists a storage's content. A large storage can take longer to list than the node's proxy waits, and
  * still be healthy.
  */
-export function isListing({ resources }: Pick<HeldRequest, 'resources'>): boolean {
+export function isListing({ resources }: Pick<UnboundedRequest, 'resources'>): boolean {
   return resources.includes('storage');
 }

@@ -33,7 +33,7 @@ export interface NodeSigns {
   /** When pvestatd last reported, in epoch milliseconds, if that is known. */
   readonly reportedAt: number | undefined;
   /** True if pvestatd's report is overdue. Undefined if the cluster can't tell. */
-  readonly isStalled: boolean | undefined;
+  readonly isStatdSilent: boolean | undefined;
   /** The node's storages that the token can see. */
   readonly storages: readonly ListedStorage[];
 }
@@ -51,15 +51,15 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
   const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(nodeRow['uptime'])];
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
   // A node is `unknown` after five minutes without a report.
-  if (!isOnline) return { ...signs, isStalled: nodeRow['status'] === 'unknown' ? true : undefined };
+  if (!isOnline) return { ...signs, isStatdSilent: nodeRow['status'] === 'unknown' ? true : undefined };
   if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
-    return { ...signs, isStalled: false };
+    return { ...signs, isStatdSilent: false };
   // The cluster lists the uptime of pvestatd's last report, so its difference from the live uptime is that report's age.
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
   const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
   const expectedDelayS = UNREACHABLE_S * unreachableShares.length;
   const reportAgeS = (resources.at - reportedAt) / 1000;
-  return { ...signs, reportedAt, isStalled: isOverdue(reportAgeS - expectedDelayS) };
+  return { ...signs, reportedAt, isStatdSilent: isOverdue(reportAgeS - expectedDelayS) };
 }
 
 function parseListedStorage(row: Raw, isNodeOnline: boolean): ListedStorage | undefined {

@@ -12,7 +12,7 @@ import type { GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { NodeLedger } from '../../api/workers/node-ledger.ts';
 import { storageBackendOf } from './blocking.ts';
-import { HAD_OUTAGE, type HeldRequest, isListing, lostRequestsOn } from './lost-requests.ts';
+import { HAD_OUTAGE, isListing, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
 import {
   type ListedStorage,
   type NodeSigns,
@@ -58,7 +58,7 @@ export async function isPbsListing(read: GateReader, request: GateRequest | unde
   return storage !== undefined && (await readStorageDefinition(read, storage))?.['type'] === 'pbs';
 }
 
-function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
+function hasRebooted({ sentAt, detail }: UnboundedRequest, { uptime, at = 0 }: NodeSigns): boolean {
   if (uptime === undefined || at <= sentAt) return false;
   const bootedAfterRequest = 1000 * uptime < at - sentAt;
   const uptimeWhenSent = numberOf(detail['uptime']) ?? 0;
@@ -66,7 +66,7 @@ function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSi
 }
 
 /** Applies the evidence to a node's lost requests, and returns the one that is due for its retry, if any. */
-export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
+export async function reviewLost(review: Review): Promise<UnboundedRequest | undefined> {
   const { ledger, node } = review;
   await removeEnded(review);
   for (const lost of lostRequestsOn(ledger, node)) await noteOutage(review, lost);
@@ -82,7 +82,7 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   return undefined;
 }
 
-function isRetryDue(review: Review, lost: HeldRequest): boolean {
+function isRetryDue(review: Review, lost: UnboundedRequest): boolean {
   const hasWaited = review.now - lost.sentAt >= RETRY_AFTER_MS;
   if (lost.status === 'timed out') return hasWaited;
   if (lost.status === 'interrupted') return true;
@@ -94,13 +94,13 @@ function isRetryDue(review: Review, lost: HeldRequest): boolean {
 }
 
 /** Whether pvestatd needs what the request waits for. Only then is a recovery good enough to give a slot back without an answer. */
-function isWatchedByStatd({ resources, detail }: HeldRequest): boolean {
+function isWatchedByStatd({ resources, detail }: UnboundedRequest): boolean {
   if (resources.includes('disk')) return false;
   return resources.includes('container') || commaList(detail['storages']).length > 0;
 }
 
 /** Records whether an outage accompanied the lost request, unless that is already recorded. */
-async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
+async function noteOutage(review: Review, lost: UnboundedRequest): Promise<void> {
   const { ledger, read, node, now } = review;
   if (lost.detail[HAD_OUTAGE] !== undefined) return;
   const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
@@ -128,32 +128,32 @@ function showsPastOutage(hasFigures: readonly boolean[] = []): boolean {
 }
 
 /** Whether this token can see the signs that the request's sender saw. If not, it can't tell that all is well. */
-function canSeeSigns(review: Review, lost: HeldRequest): boolean {
-  const { isStalled, uptime } = review.signs;
+function canSeeSigns(review: Review, lost: UnboundedRequest): boolean {
+  const { isStatdSilent, uptime } = review.signs;
   if (isListing(lost) && storagesOf(review, lost).length === 0) return false;
-  return isStalled !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);
+  return isStatdSilent !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);
 }
 
 /** Whether something that the lost request needs is down right now. */
-async function showsOutage(review: Review, lost: HeldRequest): Promise<boolean> {
+async function showsOutage(review: Review, lost: UnboundedRequest): Promise<boolean> {
   const { read, node, signs } = review;
   // pvestatd doesn't wait for a service.
   if (lost.resources.includes('service')) return false;
   const storages = storagesOf(review, lost);
-  if (signs.isStalled === true || storages.some(({ isInactive }) => isInactive)) return true;
-  if (!isListing(lost)) return hasStalledWith(lost, signs);
+  if (signs.isStatdSilent === true || storages.some(({ isInactive }) => isInactive)) return true;
+  if (!isListing(lost)) return fellSilentWith(lost, signs);
   const reasons = await Promise.all(storages.map((storage) => whyCephBlocks(read, node, storage)));
   return reasons.some((why) => why !== undefined);
 }
 
 /** Whether pvestatd stopped reporting when the request was sent. That shows sooner than an overdue report. */
-export function hasStalledWith({ state, sentAt }: HeldRequest, { reportedAt, at = 0 }: NodeSigns): boolean {
+export function fellSilentWith({ state, sentAt }: UnboundedRequest, { reportedAt, at = 0 }: NodeSigns): boolean {
   if (state !== 'failed' || reportedAt === undefined) return false;
   const hadTimeToReport = at - sentAt > 2 * LAST_REPORT_MS;
   return hadTimeToReport && reportedAt - sentAt < LAST_REPORT_MS;
 }
 
 /** The storages that would hang with the request, and were active when it was sent. */
-function storagesOf({ signs }: Review, { detail }: HeldRequest): readonly ListedStorage[] {
+function storagesOf({ signs }: Review, { detail }: UnboundedRequest): readonly ListedStorage[] {
   return signs.storages.filter(({ storage }) => commaList(detail['storages']).includes(storage));
 }

@@ -1,6 +1,6 @@
 /**
  * The optional columns of check_backup_coverage that show a guest's last two weeks, one character per day. A *copy* is a
- * backup on a storage or datastore, and a *good* one has no known defect. A *run* is known from a task's log.
+ * backup on a storage or datastore. A *run* is known from a task's log.
  */
 
 import type { BackupCopy } from '../../models/backups/copy.ts';
@@ -55,7 +55,7 @@ export function statusByDay(coverage: GuestCoverage, today: Restorable, history:
   });
 }
 
-/** Returns when the guest's finished backups were made, going by both its good copies and the logs of successful runs. */
+/** Returns when the guest's finished backups were made, going by both its usable copies and the logs of successful runs. */
 function listBackupTimes(coverage: GuestCoverage): readonly number[] {
   const finishedCopies = coverage.usableCopies.filter(({ mayBeUnfinished }) => !mayBeUnfinished);
   const runs = coverage.isByLogs ? coverage.runs.filter((run) => isToKnownStorage(run, coverage)) : coverage.runs;
@@ -75,7 +75,7 @@ function knownSince(history: BackupHistory, node: string): number {
 }
 
 /**
- * Whether a run went to a storage that has a good backup of the guest. If only logs are known, a run to a plain directory or
+ * Whether a run went to a storage that has a usable backup of the guest. If only logs are known, a run to a plain directory or
  * to a storage that is gone must not pass for a backup.
  */
 function isToKnownStorage({ isOutside, storage }: GuestRun, { usableCopies }: GuestCoverage): boolean {
@@ -98,13 +98,13 @@ export function verificationByDay({ copies, safety }: GuestCoverage, now: number
   });
 }
 
-/** Returns one digit per day for the number of places that keep a good backup of that day. */
+/** Returns one digit per day for the number of places that keep a usable backup of that day. */
 export function copyCountByDay({ safety }: GuestCoverage, now: number): string | undefined {
   if (safety === undefined) return undefined;
-  const { everywhere: goodCopies } = safety;
+  const { everywhere: usableCopies } = safety;
   return eachDay(now, (dayStart) => {
-    const siteCount = new Set(madeOn(dayStart, goodCopies).map(siteOf)).size;
-    const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, goodCopies));
+    const siteCount = new Set(madeOn(dayStart, usableCopies).map(siteOf)).size;
+    const isSecondCopyUnknown = siteCount < 2 && (safety.mayHaveMore || mayHaveUnreadSnapshot(dayStart, usableCopies));
     return isSecondCopyUnknown ? '?' : String(Math.min(9, siteCount));
   });
 }

@@ -11,7 +11,7 @@ import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import {
-  doubtsOn,
+  describeDoubts,
   listCoverageIssues,
   othersText,
   overdueText,
@@ -42,33 +42,36 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 /** Returns the first lines about one guest, which answer "Can I restore it?". */
 export function restorabilityLines(coverage: GuestCoverage, now: number) {
   const bestBackup = coverage.best && bestCopyText(coverage.best, now);
-  const concerns = listConcerns(coverage).slice(0, 2).join(', and ');
-  if (coverage.restorable === 'fresh' && coverage.isRecent && concerns === '')
+  const headlineIssues = listHeadlineIssues(coverage).slice(0, 2).join(', and ');
+  if (coverage.restorable === 'fresh' && coverage.isRecent && headlineIssues === '')
     return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${bestBackup}.` };
-  return { headline: sentences([verdictText(coverage, concerns)]), subline: bestBackup && sentences([capitalise(bestBackup)]) };
+  return {
+    headline: sentences([verdictText(coverage, headlineIssues)]),
+    subline: bestBackup && sentences([capitalise(bestBackup)]),
+  };
 }
 
 /**
  * Says whether a guest can be restored, and why not. `unseen` means that no backup could be confirmed or ruled out.
  *
- * @param concerns the worst of `listConcerns` as one clause; empty if there are none
+ * @param headlineIssues the worst of `listHeadlineIssues` as one clause; empty if there are none
  */
-function verdictText(coverage: GuestCoverage, concerns: string): string {
+function verdictText(coverage: GuestCoverage, headlineIssues: string): string {
   if (coverage.state === 'template') return templateVerdict(coverage);
   const guest = labelInSentence(coverage.guest);
-  const [firstIssue] = listCoverageIssues(coverage);
+  const [firstRowIssue] = listCoverageIssues(coverage);
   switch (coverage.restorable) {
     case 'unseen':
-      return uncertainVerdict(coverage, concerns, firstIssue);
+      return uncertainVerdict(coverage, headlineIssues, firstRowIssue);
     case 'none':
-      return withReason(`No usable backup of guest ${guest} was found`, concerns || firstIssue);
+      return withReason(`No usable backup of guest ${guest} was found`, headlineIssues || firstRowIssue);
     case 'old': {
       const caveat = coverage.hasUnreadStorage ? ' in what could be read' : '';
-      return withReason(`Guest ${guest} has only an old backup${caveat}`, concerns || firstIssue);
+      return withReason(`Guest ${guest} has only an old backup${caveat}`, headlineIssues || firstRowIssue);
     }
     case 'fresh':
-      if (coverage.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
-      return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
+      if (coverage.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${headlineIssues}`;
+      return `Guest ${guest} has a fresh backup, but ${headlineIssues || 'its job is overdue'}`;
   }
 }
 
@@ -78,22 +81,21 @@ function templateVerdict({ guest, restorable, best }: GuestCoverage): string {
   return best ? `Template ${template} has a backup` : `No backup of template ${template} was found`;
 }
 
-/** @param firstIssue the first entry in the `issues` column of the guest's row */
-function uncertainVerdict(coverage: GuestCoverage, concerns: string, firstIssue: string | undefined): string {
+function uncertainVerdict(coverage: GuestCoverage, headlineIssues: string, firstRowIssue: string | undefined): string {
   const guest = labelInSentence(coverage.guest);
   // The guest's job left no usable backup, although a storage that wasn't read may hold one.
   if (coverage.state === 'no-usable-backup-found') {
-    const fallback = coverage.isByLogs ? firstIssue : undefined;
-    return withReason(`No usable backup of guest ${guest} was found in what could be read`, concerns || fallback);
+    const fallback = coverage.isByLogs ? firstRowIssue : undefined;
+    return withReason(`No usable backup of guest ${guest} was found in what could be read`, headlineIssues || fallback);
   }
 
   const verdict = `Can't tell whether guest ${guest} can be restored`;
   const hasVanishedBackup = coverage.vanished !== undefined;
   const hasOnlyOtherGuestsBackups = coverage.usableCopies.length === 0 && coverage.others.length > 0;
   const isUnreadAndWithoutJob = coverage.state === 'no-job' && coverage.hasUnreadStorage;
-  const doConcernsExplainIt = hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob;
-  if (doConcernsExplainIt) return withReason(verdict, concerns);
-  return withReason(verdict, firstIssue ?? concerns);
+  const doHeadlineIssuesExplainIt = hasVanishedBackup || hasOnlyOtherGuestsBackups || isUnreadAndWithoutJob;
+  if (doHeadlineIssuesExplainIt) return withReason(verdict, headlineIssues);
+  return withReason(verdict, firstRowIssue ?? headlineIssues);
 }
 
 function withReason(verdict: string, reason: string | undefined): string {
@@ -101,18 +103,18 @@ function withReason(verdict: string, reason: string | undefined): string {
 }
 
 /** Lists what is wrong with a guest's backups, worst first. */
-function listConcerns(coverage: GuestCoverage): readonly string[] {
-  const concerns = [...concernsAboutBackups(coverage), ...concernsAboutJobs(coverage)];
-  return concerns.filter((concern) => typeof concern === 'string');
+function listHeadlineIssues(coverage: GuestCoverage): readonly string[] {
+  const headlineIssues = [...issuesWithBackups(coverage), ...issuesWithJobs(coverage)];
+  return headlineIssues.filter((issue) => typeof issue === 'string');
 }
 
-function concernsAboutBackups(coverage: GuestCoverage): readonly Sentence[] {
+function issuesWithBackups(coverage: GuestCoverage): readonly Sentence[] {
   const { isRecent, leftOut: excludedVolumes, vanished: runWhoseBackupIsGone, others: otherGuestsBackups } = coverage;
   const error = coverage.errors.find(isHarmful);
   return [
     (isRecent || coverage.restorable === 'fresh') && lossText(excludedVolumes),
     describeDamageToNewest(coverage),
-    ...doubtsOn(coverage.judged),
+    ...describeDoubts(coverage.judged),
     error && `its last backup logged an error: ${error.means}`,
     !isRecent && runWhoseBackupIsGone && vanishedText(runWhoseBackupIsGone, coverage.runs),
     coverage.usableCopies.length === 0 && othersText(otherGuestsBackups),
@@ -122,11 +124,11 @@ function concernsAboutBackups(coverage: GuestCoverage): readonly Sentence[] {
 
 function describeDamageToNewest({ copies, usableCopies, flaws }: GuestCoverage): string | undefined {
   if (failedNewest(copies) !== undefined) return 'the newest backup failed verification';
-  const isNewestGood = copies[0] === usableCopies[0];
-  return isNewestGood ? undefined : flaws[0];
+  const isNewestUsable = copies[0] === usableCopies[0];
+  return isNewestUsable ? undefined : flaws[0];
 }
 
-function concernsAboutJobs(coverage: GuestCoverage): readonly Sentence[] {
+function issuesWithJobs(coverage: GuestCoverage): readonly Sentence[] {
   const { isRecent, state, lastRun, nearMiss } = coverage;
   const whyNoJob =
     nearMiss?.why === 'disabled' ? `its backup ${disabledJobsText(nearMiss.jobs)}` : 'it is in no enabled backup job';

@@ -61,7 +61,7 @@ export function guestRow(
   history: BackupHistory | undefined,
 ): RowOf<typeof guestColumns> {
   const { guest, copies, best, restorable: today, targets = [] } = coverage;
-  // The newest backup without a known defect or, failing that, the last that a job logged on a storage that can't be listed.
+  // The newest usable backup or, failing that, the last that a job logged on a storage that can't be listed.
   const lastBackup = coverage.usableCopies[0] ?? coverage.lastLogged;
   const isCountUnknown = (copies.length === 0 && !coverage.isAllRead) || copies.some(({ source }) => source === 'log');
   const retentionRules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));

@@ -3,14 +3,13 @@
  * - `storages` are sorted by their newest usable backup, so the first has the newest of all.
  * - `best` is the backup to restore from, which may be a synced copy instead.
  * - A storage `isByLogs` if it can't be listed, so that only task logs show its backups.
- * - A backup `isDoubtful` if it may be unfinished, or may share damaged data.
  */
 
 import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { bestCopyText, storageText } from '../../models/backups/best-copy.ts';
 import { SOURCE_DESCRIPTION, sourceOf } from '../../models/backups/copy.ts';
-import { doubtsOn, otherNameText, otherOwnerText, othersText, vanishedText } from '../../models/backups/coverage-issues.ts';
+import { describeDoubts, otherNameText, otherOwnerText, othersText, vanishedText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { type GuestBackups, type StorageBackups, summariseStorageBackups } from '../../models/backups/read-guest-backups.ts';
@@ -55,8 +54,8 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
 
 export function backupSafety(backups: GuestBackups | undefined): RowOf<typeof safetyColumns> | undefined {
   if (backups?.safety === undefined) return undefined;
-  const { everywhere: goodBackups } = backups.safety;
-  return goodBackups.length === 0 ? undefined : safetyRow(backups.safety, backups.storages[0]?.newest);
+  const { everywhere: usableCopies } = backups.safety;
+  return usableCopies.length === 0 ? undefined : safetyRow(backups.safety, backups.storages[0]?.newest);
 }
 
 /**
@@ -68,7 +67,11 @@ export function describeBackups(backups: GuestBackups, nowMs: number): string {
   const { best } = backups;
   if (newest?.isDoubtful && best !== undefined && !best.isDoubtful)
     return `the backups on ${newest.storage} are in doubt; ${bestCopyText(best, nowMs / 1000)}`;
-  const parts = [describeNewest(backups, nowMs), describeTrust(backups, nowMs / 1000), newest && lossText(backups.leftOut)];
+  const parts = [
+    describeNewest(backups, nowMs),
+    describeDoubtOrSafety(backups, nowMs / 1000),
+    newest && lossText(backups.leftOut),
+  ];
   return parts.filter((part) => part !== undefined).join('; ');
 }
 
@@ -79,8 +82,8 @@ export function ownershipClauses({ storages, others, otherName }: GuestBackups):
   return clauses.filter((clause) => clause !== undefined);
 }
 
-/** Says whether the newest backup can be trusted or, if the storages have no usable one, which copy to restore from. */
-function describeTrust({ storages, safety, best }: GuestBackups, now: number): string | undefined {
+/** Says how safe the newest backup is or, if the storages have no usable one, which copy to restore from. */
+function describeDoubtOrSafety({ storages, safety, best }: GuestBackups, now: number): string | undefined {
   const newest = storages[0]?.newest;
   if (best === undefined) return undefined;
   if (newest === undefined) return bestCopyText(best, now);
@@ -106,12 +109,12 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
   const place = backups.storages.find(({ newest }) => newest?.time !== undefined);
   if (place?.newest?.time === undefined) return describeMissingBackup(backups);
 
-  const goodQualifier = backups.flaws.length > 0 ? 'good ' : '';
+  const qualifier = backups.flaws.length > 0 ? 'good ' : '';
   // The storages that were not read may hold a newer backup.
   const uncheckedCount = backups.notAsked.length + backups.unread;
   const age = formatDuration(Math.max(0, nowMs / 1000 - place.newest.time));
   const caveat = uncheckedCount === 0 ? '' : `; ${counted(uncheckedCount, 'storage')} not checked for newer backups`;
-  return `its newest ${place.isByLogs ? 'logged ' : goodQualifier}backup is ${age} old, on ${storageText(place.newest)}${caveat}`;
+  return `its newest ${place.isByLogs ? 'logged ' : qualifier}backup is ${age} old, on ${storageText(place.newest)}${caveat}`;
 }
 
 const MAX_NAMED_STORAGES = 3;
@@ -120,7 +123,7 @@ const MAX_NAMED_STORAGES = 3;
 function describeMissingBackup({ storages, flaws, unread: unreadCount, hidden: mayHideStorages }: GuestBackups): string {
   if (storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   const hasFlawedBackups = flaws.length > 0;
-  // The storages that couldn't be read may hold a good backup.
+  // The storages that couldn't be read may hold a usable backup.
   if (unreadCount > 0 && (hasFlawedBackups || storages.every(({ count }) => count === 0))) {
     const where =
       storages.length > MAX_NAMED_STORAGES
@@ -145,7 +148,7 @@ export function backupSourceNotes(backups: GuestBackups | undefined): readonly s
 
 export function backupNotes(backups: GuestBackups | undefined, areAllStoragesAsked: boolean): readonly string[] {
   const emptyStorages = backups?.storages.filter((place) => place.count === 0 && !place.isByLogs).map(placeLabel) ?? [];
-  const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
+  const issues = [...(backups?.flaws ?? []), ...describeDoubts(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
   const notes = [
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),

@@ -1,11 +1,8 @@
-/**
- * The `reason` column of check_backup_coverage: the one thing most worth saying about a guest's backups. A *flaw* makes a
- * backup unusable, whereas a *doubt* only suggests that it may be.
- */
+/** The `reason` column of check_backup_coverage: the one thing most worth saying about a guest's backups. */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { describeDoubts, failureStreak, listCoverageIssues, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { disabledJobsText } from '../../models/backups/near-miss.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
@@ -22,7 +19,7 @@ export function backupProblemReason(coverage: GuestCoverage, restorable: Restora
   const { state, isRecent: isOnSchedule } = coverage;
   if (state === 'incomplete') return describeExcludedVolumes(coverage);
   const isOnScheduleButUnconfirmed = isOnSchedule && state === 'hidden';
-  if (state === 'doubtful' || isOnScheduleButUnconfirmed) return whyInDoubt(coverage);
+  if (state === 'doubtful' || isOnScheduleButUnconfirmed) return whyDoubtful(coverage);
   if (restorable !== 'fresh') return whyMissingOrLate(coverage);
 
   // The guest has a fresh backup, which leaves the lesser problems.
@@ -35,10 +32,10 @@ function describeExcludedVolumes({ leftOut }: GuestCoverage): string | undefined
   return lossText(leftOut);
 }
 
-function whyInDoubt(coverage: GuestCoverage): string | undefined {
+function whyDoubtful(coverage: GuestCoverage): string | undefined {
   const { flaws, judged: backupThatCounts } = coverage;
-  const [flawOrDoubt] = [...flaws, ...doubtsOn(backupThatCounts)];
-  return flawOrDoubt ?? loggedErrorsText(coverage) ?? describeExcludedVolumes(coverage);
+  const [issue] = [...flaws, ...describeDoubts(backupThatCounts)];
+  return issue ?? loggedErrorsText(coverage) ?? describeExcludedVolumes(coverage);
 }
 
 /** Returns the first flaw, or else an issue with verification or the second copy. */

@@ -7,7 +7,7 @@ import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
-import { doubtsOn, othersText } from '../../models/backups/coverage-issues.ts';
+import { describeDoubts, othersText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { groupOrphans } from '../../models/backups/orphans.ts';
 import { type RemovedGuest, readRemovedGuest } from '../../models/backups/read-removed-guest.ts';
@@ -85,7 +85,7 @@ function listCaveats({
   return [
     unreachableBackup && `a newer one was made on ${unreachableBackup.storage}, which can't be reached now`,
     ...flaws,
-    ...doubtsOn(bestBackup),
+    ...describeDoubts(bestBackup),
     mayBeForeign ? "no listed task has removed it, so its backups may be another cluster's" : undefined,
   ];
 }

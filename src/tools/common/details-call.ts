@@ -5,7 +5,7 @@ import { type Problem, relationsOf } from '../../findings/causes.ts';
 import type { Area, RankedFinding } from '../../findings/check.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import { TO_SDN } from '../../pve/inventory/steps.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 

@@ -21,7 +21,7 @@ import { groupsOf } from '../../findings/groups.ts';
 import { headlineOf, sentenceOf, whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { hinders, isAbout, isBackground, isFault, isOwn, isPressing } from '../../health/subject/subject.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { mentionsTool, suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -105,7 +105,7 @@ function dependencyRows({ dependencies, findings, subject }: Examined) {
   const rows = dependencies.map((dependency) => {
     const descriptions = notableFindingsAbout(dependency, findings).map(titleWithEvidence);
     const state = descriptions.length === 0 ? dependency.figures : descriptions.join('; ');
-    return dependencyRow(dependency, subject.needs.node, state);
+    return dependencyRow(dependency, subject.directDependencies.node, state);
   });
   return nonEmpty(rows);
 }
@@ -118,7 +118,7 @@ function dependencyRowsForText({ dependencies, findings, subject, isWrong: hasSy
   const relevantDependencies = dependencies.filter(({ isBusy }) => hasSymptoms || isBusy === true);
   const rows = relevantDependencies.map((dependency) => {
     const showsFigures = notableFindingsAbout(dependency, findings).length === 0 || dependency.isBusy;
-    return dependencyRow(dependency, subject.needs.node, showsFigures ? dependency.figures : undefined);
+    return dependencyRow(dependency, subject.directDependencies.node, showsFigures ? dependency.figures : undefined);
   });
   return nonEmpty(rows.filter(({ current_state }) => current_state !== undefined));
 }
@@ -202,7 +202,7 @@ function dependencyRow({ kind, name, node, settings }: Dependency, subjectNode: 
 
 /** One row for each check and object, however many faults it has. */
 export function findingRows(findings: readonly RankedFinding[], { subject }: Pick<Examined, 'subject'>) {
-  const nodeName = subject.isNode ? subject.needs.node : undefined;
+  const nodeName = subject.isNode ? subject.directDependencies.node : undefined;
   const subjectName = subject.guest === undefined ? nodeName : String(subject.guest.vmid);
   const rows = groupsOf(findings).flatMap(({ severity, check, members }) =>
     evidenceByObject(members.map(({ finding }) => finding)).map(({ on, evidence }) => ({
@@ -243,7 +243,7 @@ export function findingClauses(ranked: RankedFinding | undefined, { subject }: P
 /** Whether the finding's object is the very guest or node that the answer is about. */
 function targetsSubject({ finding: { on } }: RankedFinding, subject: Examined['subject']): boolean {
   if (subject.guest !== undefined) return on.vmid === subject.guest.vmid;
-  return subject.isNode === true && on.name === subject.needs.node;
+  return subject.isNode === true && on.name === subject.directDependencies.node;
 }
 
 /** Replaces the subject's name with a pronoun. */

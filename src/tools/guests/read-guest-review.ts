@@ -7,13 +7,13 @@ import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import type { Digest } from '../../logs/digest.ts';
+import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
+import { readDependencies } from '../../models/dependencies/read-dependencies.ts';
 import { stoppedUnexpectedly, wentDownWithNode, withStopTime } from '../../models/guests/last-change.ts';
 import type { LastChange } from '../../models/guests/power-change.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { ceilingsOf } from '../../models/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../models/metrics/read-recent-history.ts';
-import { needsOfGuest } from '../../models/needs/needs.ts';
-import { readDependencies } from '../../models/needs/read-dependencies.ts';
 import { type GuestJournal, isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { readGuestLines } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -175,7 +175,7 @@ function runHealthChecks(
   };
   return examineSubject(call, inventory, {
     guest,
-    needs: needsOfGuest(guest, details.config),
+    directDependencies: directDependenciesOf(guest, details.config),
     symptoms,
     preloadedFacts,
     judgeReplicas,
@@ -190,7 +190,7 @@ async function readGuestJournal(
 ): Promise<Reading<GuestJournal>> {
   const { guest, inventory, details, lastChange } = evidence;
   // The gaps are dropped here, because the health checks read the same and report them.
-  const { data: dependencies } = await readDependencies(assumingFullView(call), inventory, needsOfGuest(guest, details.config));
+  const { data: traced } = await readDependencies(assumingFullView(call), inventory, directDependenciesOf(guest, details.config));
   const past = {
     guest,
     since,
@@ -199,7 +199,7 @@ async function readGuestJournal(
     isUnasked: stoppedUnexpectedly(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
   };
-  return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.dependencies }, past);
+  return readGuestLines(assumingFullView(call), digest, { ...details, guest, dependencies: traced.dependencies }, past);
 }
 
 /** Returns the periods in which the guest had a problem, so that its node's journal lines from those times can be shown. */

@@ -50,7 +50,7 @@ export function reasonClause(lines: readonly PickedLine[], failingGuests: readon
     isHaReport(group) || (group.isOfTask && !failingGuests.some(({ vmid }) => group.vmids.includes(vmid)));
   // A line that is cut or withheld has lost its reason.
   const isTruncated = ({ example }: LineGroup): boolean => example === undefined || example.endsWith('…');
-  const errors = lines.filter(({ group }) => group.level === 'error' && group.category !== 'chronic');
+  const errors = lines.filter(({ group }) => group.level === 'error' && group.whyShown !== 'chronic');
   const reason = errors.find(({ group }) => !isOnlyAboutGuest(group) && !isTruncated(group));
   if (reason === undefined) return [];
   const { node, group } = reason;

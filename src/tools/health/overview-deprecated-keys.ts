@@ -7,7 +7,7 @@ import { optional, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { outlookOf } from '../../health/storage/storage-fullness.ts';
 import { writeStopsOf } from '../../health/subject/write-stops.ts';
-import { dependenciesOf } from '../../models/needs/dependencies.ts';
+import { traceDependencies } from '../../models/dependencies/dependencies.ts';
 import { stateAndRoom, type WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
@@ -91,9 +91,9 @@ function findWriteStops({ inventory, facts, verdict }: Examination): readonly Wr
       thin: facts.thinPools.data?.get(node),
       groups: facts.volumeGroups.data?.get(node),
     };
-    const parts = { inventory, definitions: facts.definitions.data ?? [], ...pools };
-    const dependencies = dependenciesOf({ node, storages: 'all' }, parts);
-    return writeStopsOf({ dependencies, parts }, [...verdict.findings, ...verdict.accepted]);
+    const nodeLayout = { inventory, definitions: facts.definitions.data ?? [], ...pools };
+    const dependencies = traceDependencies({ node, storages: 'all' }, nodeLayout);
+    return writeStopsOf({ dependencies, nodeLayout }, [...verdict.findings, ...verdict.accepted]);
   });
 }
 

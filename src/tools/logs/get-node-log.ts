@@ -7,7 +7,7 @@ import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
-import { gradeOf } from '../../logs/line-grade.ts';
+import { levelOfLine } from '../../logs/line-level.ts';
 import { familyOf } from '../../logs/quoted-programs.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -176,7 +176,9 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
 }
 
 function problemText(shown: readonly JournalEntry[]): string {
-  const { length } = shown.filter((entry) => gradeOf({ ...entry, family: familyOf(entry), text: entry.message.text }) !== 'info');
+  const { length } = shown.filter(
+    (entry) => levelOfLine({ ...entry, family: familyOf(entry), text: entry.message.text }) !== 'info',
+  );
   if (length > 1) return `${length} of those shown look like errors or warnings`;
   return `${length === 0 ? 'None' : 'One'} of those shown looks like an error or a warning`;
 }

@@ -4,7 +4,7 @@ import type { SectionsOf } from '../../answer/spec.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import { hasZfs } from '../../models/nodes/node-memory.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isReachable } from '../../pve/inventory/node-state.ts';

@@ -13,7 +13,7 @@ import { type GuestVolumes, readGuestVolumes } from '../../pve/storage/read-gues
 /** Recovery options for a guest whose node is down. */
 export interface LostGuest {
   readonly guest: Guest;
-  /** The newest good backup that is currently reachable. */
+  /** The newest usable backup that is currently reachable. */
   readonly backup: BackupCopy | undefined;
   /** True if a storage wasn't listed for this guest. It may hold a backup newer than `backup`. */
   readonly hasUncheckedStorage: boolean;

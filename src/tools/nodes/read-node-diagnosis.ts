@@ -60,7 +60,7 @@ export async function readNodeDiagnosis(
   const markedInventory = markStaleNodes(call.session, inventory, liveUptimes);
   const examination = await examineSubject(call, markedInventory, {
     isNode: true,
-    needs: { node: name, storages: 'all' },
+    directDependencies: { node: name, storages: 'all' },
     // This symptom makes the checks look for a cause in the node and its storages.
     symptoms: hasHighIoDelay ? ['infrastructure'] : [],
     preloadedFacts: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },

@@ -12,7 +12,7 @@ import { counted, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { STOPPED_STATES, stateAndRoom } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';

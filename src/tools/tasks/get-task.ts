@@ -7,7 +7,7 @@ import { type Gaps, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { type LogLine, shorterTails, withLineNumbers } from '../../logs/log-excerpt.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
-import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type BackupFigures, backupFigures } from '../../pve/backups/backup-figures.ts';

@@ -5,7 +5,7 @@ import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { describeAbruptEndPatterns, withTasksBefore } from './abrupt-ends.ts';
 
 function end(lastSeen: number, node = 'n1', previousEnd: 'abrupt' | 'clean' = 'abrupt'): TimelineEvent {
-  return { time: lastSeen + 200, lastSeen, source: 'boot', grade: 'error', node, vmid: undefined, what: '', previousEnd };
+  return { time: lastSeen + 200, lastSeen, source: 'boot', level: 'error', node, vmid: undefined, what: '', previousEnd };
 }
 
 function task(start: number, more: Partial<Task> = {}): Task {
@@ -67,7 +67,7 @@ test('the watchdog is named only if it expired on that node, at that time', () =
   const clauses = (line: string, node: string, later: number) => {
     const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).unusual;
     if (lines === undefined) throw new Error('The line is no news.');
-    const logged = { time: lines.first, source: 'journal', grade: 'error', node, vmid: undefined, what: '', lines } as const;
+    const logged = { time: lines.first, source: 'journal', level: 'error', node, vmid: undefined, what: '', lines } as const;
     return describeAbruptEndPatterns([logged, end(lines.first + later)], []).length;
   };
   expect(clauses('expired', 'n1', 5)).toBe(1);

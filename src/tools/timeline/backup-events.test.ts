@@ -23,7 +23,7 @@ test("a guest's backups stand once, at the longest, with its own length", () => 
   const backups = [run(1, '00:01:00'), run(2, '01:30:05'), run(3, '00:00:40')].flat();
   expect(backups.map(({ log }) => log.took)).toEqual([60, 5_405, 40]);
   expect(eventsOf(backups)).toMatchObject([
-    { time: NOW - 2 * DAY, grade: 'info', vmid: 201, what: expect.stringMatching(/3 times.*1\.5 h/) },
+    { time: NOW - 2 * DAY, level: 'info', vmid: 201, what: expect.stringMatching(/3 times.*1\.5 h/) },
   ]);
 });
 
@@ -33,7 +33,7 @@ test("a job that doesn't include the guest is no event", () => {
 
 test('an unfinished backup is an error only if its job has ended', () => {
   const backups = [run(1, undefined, 'running'), run(2, undefined, 'unknown')].flat();
-  expect(eventsOf(backups, task('vzdump')).map(({ grade }) => grade)).toEqual(['info', 'error']);
+  expect(eventsOf(backups, task('vzdump')).map(({ level }) => level)).toEqual(['info', 'error']);
 });
 
 test.each(['guest is online again', 'resuming VM again'])('a backup says how long it took the guest offline: %s', (words) => {

@@ -1,10 +1,11 @@
 /** Turns the runs of backup jobs for several guests, and the deletions of backups, into the events of one guest. */
 
 import { formatDuration } from '../../answer/units.ts';
+import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { GuestRun } from '../../models/backups/history/history.ts';
 import { type BackupEvents, reasonsOfEvents } from '../../models/backups/history/read-guest-events.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { MAX_STATUS_CHARS, type Task } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
@@ -18,10 +19,10 @@ import { taskEvents } from './task-events.ts';
  */
 export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period): readonly TimelineEvent[] {
   const { runs, running, deletions } = events;
-  const toEvent = ({ start = 0, node, upid }: Task, grade: Grade, what: string): TimelineEvent => ({
+  const toEvent = ({ start = 0, node, upid }: Task, level: Level, what: string): TimelineEvent => ({
     time: Math.max(start, span.from),
     source: 'task',
-    grade,
+    level,
     node,
     vmid,
     what: shortenError(what, MAX_STATUS_CHARS),

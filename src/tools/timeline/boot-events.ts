@@ -2,10 +2,10 @@
 
 import { shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
-import type { Boot } from '../../logs/digest.ts';
+import type { Boot, Level } from '../../logs/digest.ts';
 import { bootText } from '../../logs/digest-lines.ts';
 import { problemName } from '../../logs/faults.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
@@ -13,8 +13,8 @@ import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 
-/** A boot's grade, by how the node had gone down before it. */
-const BOOT_GRADES: Readonly<Record<Boot['previousEnd'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
+/** A boot's level, by how the node had gone down before it. */
+const BOOT_LEVELS: Readonly<Record<Boot['previousEnd'], Level>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
 
 export interface KnownBoots {
   /** From the node's journal. */
@@ -65,7 +65,7 @@ function toBootEvent(node: string, boot: Pick<Boot, 'time' | 'previousEnd'> & Pa
   return {
     time,
     source: 'boot',
-    grade: BOOT_GRADES[previousEnd],
+    level: BOOT_LEVELS[previousEnd],
     node,
     vmid: undefined,
     what,
@@ -120,7 +120,7 @@ function toStartEvent({ time, guests }: StartGroup): TimelineEvent {
   return {
     time,
     source: 'boot',
-    grade: 'info',
+    level: 'info',
     node: first.node,
     vmid: guests.length === 1 ? first.vmid : undefined,
     what: guests.length === 1 ? `guest ${names} started` : `${guests.length} guests started: ${names}`,

@@ -123,7 +123,7 @@ function findErrorsNeedingRows(incidents: readonly Incident[]): readonly Timelin
   const leads = incidents.map(({ lead }) => lead);
   const errorsByIncident = incidents
     .filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined)
-    .map((incident) => incident.events.filter(({ grade }) => grade === 'error').map((error) => ({ error, incident })));
+    .map((incident) => incident.events.filter(({ level }) => level === 'error').map((error) => ({ error, incident })));
   const rows = [...leads];
   for (const { error, incident } of interleave(errorsByIncident)) {
     if (rows.length >= MAX_ROWS) break;
@@ -173,7 +173,7 @@ function prioritiseBackground(
   incidents: readonly Incident[],
   keyIncidents: readonly Incident[],
 ): readonly TimelineEvent[] {
-  const infos = events.filter(({ grade }) => grade === 'info').reverse();
+  const infos = events.filter(({ level }) => level === 'info').reverse();
   const incidentByInfo = incidentByEvent(infos, incidents);
   const infosOf = (incident: Incident) => infos.filter((info) => incidentByInfo.get(info) === incident);
   // Only events from the journal have a `place`: their rank among their node's lines.
@@ -198,12 +198,12 @@ function alternateSources(incidents: readonly Incident[]): readonly Incident[] {
 
 /** Rewords a main event to stand for its whole incident, with remarks such as `[came back at …; 3 more events: guest 100]`. */
 function toIncidentRow(mainEvent: TimelineEvent, incident: Incident, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
-  const { lead, events, grade } = incident;
+  const { lead, events, level } = incident;
   const row = { ...mainEvent, what: withGuestName(incidentText(incident), mainEvent) };
   const leftOut = events.filter((event) => event !== lead && !shown.has(event));
   const remarks = [...recurrenceRemark(incident), ...leftOutRemark(leftOut, row, lead)];
   const what = remarks.length === 0 ? row.what : `${row.what} [${remarks.join('; ')}]`;
-  return { ...row, what, grade: leftOut.length === 0 ? row.grade : grade };
+  return { ...row, what, level: leftOut.length === 0 ? row.level : level };
 }
 
 /** Says when an incident from the journal came back. The text of a task already says when it last ran. */
@@ -234,9 +234,9 @@ function withGuestName(what: string, { guestName }: TimelineEvent): string {
 
 function leftOutNote(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly string[] {
   if (events.length === 0) return [];
-  const problems = (['error', 'warning'] as const).flatMap((grade) => {
-    const { length } = events.filter((event) => event.grade === grade);
-    return length === 0 ? [] : [counted(length, grade)];
+  const problems = (['error', 'warning'] as const).flatMap((level) => {
+    const { length } = events.filter((event) => event.level === level);
+    return length === 0 ? [] : [counted(length, level)];
   });
   const among = problems.length === 0 ? '' : `, ${problems.join(' and ')} among them`;
   const note = `The text leaves out ${counted(events.length, 'event')}${among}: limit=1000 lists all.`;

@@ -4,10 +4,11 @@
  */
 
 import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
+import type { Level } from '../../logs/digest.ts';
 import { type NamedFault, recogniseFault } from '../../logs/faults.ts';
-import { gradeOf } from '../../logs/line-grade.ts';
+import { levelOfLine } from '../../logs/line-level.ts';
 import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
@@ -24,8 +25,8 @@ const PAUSE_TOLERANCE_DIVISOR = 10;
 
 type Lines = readonly [FoundLine, ...FoundLine[]];
 
-export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
-  readonly severity: Grade;
+export interface FoundEvent extends Omit<TimelineEvent, 'level'> {
+  readonly severity: Level;
   readonly node: string;
   /** The line that stands for the others. */
   readonly first: FoundLine;
@@ -53,7 +54,7 @@ function toEvents(node: string, groups: ReadonlyMap<string, Lines>): readonly Fo
     return {
       time: first.time,
       source: first.family === 'kernel' ? 'kernel' : 'journal',
-      severity: gradeOf(first),
+      severity: levelOfLine(first),
       node,
       vmid: guestNamedIn(first.text ?? ''),
       what: describeLines(group),

@@ -10,6 +10,7 @@ import { ApiError } from '../../api/errors.ts';
 import { isExpectedGap } from '../../api/expected-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
+import { LEVELS } from '../../logs/digest.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
@@ -17,7 +18,7 @@ import { isEchoOfTask } from '../../models/incidents/echoes.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
 import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
 import { withNames } from '../../models/incidents/shared-parts.ts';
-import { GRADES, mergeEvents, type TimelineEvent } from '../../models/incidents/timeline.ts';
+import { mergeEvents, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
@@ -87,7 +88,7 @@ export const getIncidentTimeline = defineTool({
     vmid: vmid.optional(),
     grep: grep.describe('Words or regex; * for all').optional(),
     service: service.optional(),
-    severity: z.enum(GRADES).describe('Minimum severity').optional(),
+    severity: z.enum(LEVELS).describe('Minimum severity').optional(),
   },
   filters: ['node', 'vmid', 'service'],
   paged: true,

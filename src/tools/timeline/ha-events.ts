@@ -15,7 +15,7 @@ export function haEvents(status: HaStatus, nodes: readonly Node[], now: number):
       {
         time: heartbeat,
         source: 'ha',
-        grade: 'error',
+        level: 'error',
         node: manager.node,
         vmid: undefined,
         what: `the ${role} on ${manager.node} stopped sending heartbeats${isOffline ? '; the node is offline now' : ', although the node is up'}`,

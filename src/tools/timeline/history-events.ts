@@ -3,7 +3,8 @@
  * series, such as a CPU peak, or a *silence*: a stretch without measurements. A change of the kind `rhythm` recurs regularly.
  */
 
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { Level } from '../../logs/digest.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { BOOT_TO_METRICS_SECONDS, closeUpOf, hostAt, leadingTask, stopsTarget, tasksAt } from '../../models/metrics/explain.ts';
 import { circumstancesText, minuteOf, observationName, tasksThenText } from '../../models/metrics/observation-text.ts';
@@ -36,7 +37,7 @@ export function historyEvents(history: History, span: Period, circumstances: Cir
   const relevant: Circumstances = {
     tasks: circumstances.tasks.filter(({ node }) => target.kind === 'guest' || node === target.node),
     nodeBoots: circumstances.nodeBoots.filter(({ node }) => node === target.node),
-    logged: circumstances.logged.filter(({ node, grade }) => node === target.node && grade !== 'info'),
+    logged: circumstances.logged.filter(({ node, level }) => node === target.node && level !== 'info'),
     deaths: circumstances.deaths,
   };
   return observe(points, target.kind, span).map((observation) => toEvent(observation, history, span, relevant));
@@ -57,7 +58,7 @@ function toEvent(observation: Observation, history: History, span: Period, circu
   return {
     time: Math.max(beganAt, span.from),
     source: 'metrics',
-    grade: isExplainedSilence ? 'info' : gradeOf(observation, target),
+    level: isExplainedSilence ? 'info' : levelOf(observation, target),
     node: target.node,
     vmid,
     what: `${describeObservation(observation, history)}${startRemark}${taskRemark}`,
@@ -90,7 +91,7 @@ function describeObservation(observation: Observation, { target, ofNode: nodePoi
   return isSilence ? `metrics of ${subject}: ${description}` : `${subject}: ${description}`;
 }
 
-/** Whether the observation ends as the node boots, or begins as the guest goes down. Both are graded in events of their own. */
+/** Whether the observation ends as the node boots, or begins as the guest goes down. Both get their level in events of their own. */
 function matchesOutage(observation: Observation, vmid: number | undefined, { nodeBoots, deaths = [] }: Circumstances): boolean {
   if (nodeBoots.some(({ time }) => endsAtBoot(observation, time))) return true;
   return deaths.some(
@@ -141,7 +142,7 @@ function endsAtBoot({ from, to, interval }: Observation, boot: number): boolean 
   return boot >= from - interval && Math.abs(to - boot) <= interval + BOOT_TO_METRICS_SECONDS;
 }
 
-function gradeOf(observation: Observation, target: MetricsTarget): Grade {
+function levelOf(observation: Observation, target: MetricsTarget): Level {
   if (!observation.isSevere || observation.kind === 'rhythm') return 'info';
   if (isChange(observation)) return 'warning';
   // A guest's silence is only a warning, because the guest may have been shut down from inside.

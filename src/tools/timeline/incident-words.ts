@@ -76,7 +76,7 @@ function titleFromLead(incident: Incident): string {
   if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
   const crash = findCephDaemonCrash(incident);
   if (crash !== undefined) return crash.title;
-  const problemWords = incident.grade === 'error' ? 'a problem with' : 'a warning about';
+  const problemWords = incident.level === 'error' ? 'a problem with' : 'a warning about';
   if (lines !== undefined) return `${node} logged ${problemWords} ${guest ?? nameAffectedPart(incident, lines)}`;
   return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
 }

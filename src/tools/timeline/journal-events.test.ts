@@ -58,7 +58,7 @@ test("the node's error just before HA's report leads, and an earlier one is only
 
 test('a relocation that worked is no trouble', () => {
   const line = "pve-ha-crm[4]: relocation policy successful for 'vm:140' on node 'b', failed nodes: a";
-  expect(ofGuest([900, line]).map(({ grade }) => grade)).toEqual(['info']);
+  expect(ofGuest([900, line]).map(({ level }) => level)).toEqual(['info']);
 });
 
 test('a line stands once for the nodes that logged it at one time', () => {
@@ -137,7 +137,7 @@ const SECTORS = repeated(6, 9_500, 1_800, () => 'smartd[5]: Device: /dev/sdq [SA
 test("a disk's bad sectors lead only if nothing has failed", () => {
   const logged = journalEvents(digestOn('a', ...SECTORS), ALWAYS);
   const time = (logged[0]?.time ?? 0) + HOUR;
-  const failure = { time, source: 'task', grade: 'error', node: 'a', vmid: 140, what: 'qmstart 140 failed' } as const;
+  const failure = { time, source: 'task', level: 'error', node: 'a', vmid: 140, what: 'qmstart 140 failed' } as const;
   expect([leadOf([...logged, failure]), leadOf(logged)?.lines?.fault]).toEqual([failure, 'bad-sectors']);
 });
 

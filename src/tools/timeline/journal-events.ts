@@ -72,7 +72,7 @@ function toEvent(lines: LineGroup, place: number, digest: FocusedDigest, span: P
     // The lines before a crash can predate the period in which the node booted again.
     time: Math.max(lines.first, span.from),
     source: lines.program === 'kernel' ? 'kernel' : 'journal',
-    grade: lines.level,
+    level: lines.level,
     node: digest.node,
     vmid: lines.vmids.length === 1 ? lines.vmids[0] : lines.vmids.find((vmid) => vmid === digest.vmid),
     what: groupText(lines),

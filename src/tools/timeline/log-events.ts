@@ -1,9 +1,10 @@
 /** Turns the cluster log into events. */
 
 import { formatDuration } from '../../answer/units.ts';
+import type { Level } from '../../logs/digest.ts';
 import { problemName } from '../../logs/faults.ts';
 import { quotablePartOf } from '../../logs/quoted-programs.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { type ClusterLogEntry, cleanLine } from '../../pve/logs/read-node-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 
@@ -22,7 +23,7 @@ interface RepeatedEntry {
   count: number;
 }
 
-const UNQUOTED: Readonly<Record<Grade, string>> = {
+const UNQUOTED: Readonly<Record<Level, string>> = {
   error: 'logged an error',
   warning: 'logged a warning',
   info: 'logged a message',
@@ -37,14 +38,14 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
   const knownUpids = new Set(tasks.map(({ upid }) => upid));
   const addsInformation = ({ message, priority }: ClusterLogEntry): boolean => {
     const upid = /\bUPID:\S+/.exec(message)?.[0];
-    return upid === undefined || (gradeOf(priority) === 'error' && !knownUpids.has(upid));
+    return upid === undefined || (levelOf(priority) === 'error' && !knownUpids.has(upid));
   };
   const relevant = entries
     .filter((e) => e.time !== undefined && addsInformation(e))
     .map((e) => ({
       ...e,
       time: e.time ?? 0,
-      message: quotes ? cleanLine(quotablePartOf('proxmox', e.message)) : UNQUOTED[gradeOf(e.priority)],
+      message: quotes ? cleanLine(quotablePartOf('proxmox', e.message)) : UNQUOTED[levelOf(e.priority)],
     }))
     .sort((a, b) => a.time - b.time);
   return mergeRepeats(relevant).map(toEvent);
@@ -64,28 +65,28 @@ function mergeRepeats(entries: readonly DatedEntry[]): readonly RepeatedEntry[] 
 }
 
 function toEvent({ entry, lastTime, count }: RepeatedEntry): TimelineEvent {
-  const grade = gradeOf(entry.priority);
+  const level = levelOf(entry.priority);
   const user = entry.user === undefined ? '' : ` (${entry.user})`;
   const repeats = count === 1 ? '' : ` (${count} times in ${formatDuration(lastTime - entry.time)})`;
   return {
     time: entry.time,
     source: 'log',
-    grade,
+    level,
     node: entry.node,
     vmid: undefined,
     name: eventName(entry),
-    isRoutine: grade === 'info',
+    isRoutine: level === 'info',
     what: `${entry.tag ?? 'log'}${user}: ${entry.message}${repeats}`,
   };
 }
 
 function eventName({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
   if (message.startsWith('authentication failure')) return 'failed logins';
-  return gradeOf(priority) === 'info' ? undefined : problemName({ fault: undefined, family: 'proxmox', program: tag });
+  return levelOf(priority) === 'info' ? undefined : problemName({ fault: undefined, family: 'proxmox', program: tag });
 }
 
 /** Converts a syslog priority, in which lower is more severe. */
-function gradeOf(priority: number | undefined): Grade {
+function levelOf(priority: number | undefined): Level {
   if (priority === undefined) return 'info';
   if (priority <= SYSLOG_ERROR) return 'error';
   return priority === SYSLOG_WARNING ? 'warning' : 'info';

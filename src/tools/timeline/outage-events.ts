@@ -14,7 +14,7 @@ import type { Hang } from './read-hangs.ts';
 /** Returns one event per guest and node, dated to the first time that the guest went down there without a task. */
 export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] {
   return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((guestDeaths) => {
-    const [{ guest, node, time, grade }] = guestDeaths;
+    const [{ guest, node, time, level }] = guestDeaths;
     const howOften =
       guestDeaths.length === 1 ? '' : ` ${guestDeaths.length} times, last at ${minuteOf(guestDeaths.at(-1)?.time ?? time)}`;
     const currentState = guest.status === 'stopped' ? '; it is stopped now' : '';
@@ -22,7 +22,7 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
     return {
       time,
       source: 'guest',
-      grade,
+      level,
       node,
       vmid: guest.vmid,
       what: `guest ${labelInSentence(guest)} went down${howOften}; ${reason}`,
@@ -53,7 +53,7 @@ export function hangEvent(
   return {
     time: Math.max(lastActiveAt ?? Math.floor(inventory.readAt), span.from),
     source: 'guest',
-    grade: severity === 'critical' ? 'error' : 'warning',
+    level: severity === 'critical' ? 'error' : 'warning',
     node: guest.node,
     vmid: guest.vmid,
     what: `guest ${labelInSentence(guest)}: ${whatHappened(found)}: ${reason}`,

@@ -30,7 +30,7 @@ interface GuestStop {
 }
 
 export interface Death extends GuestStop {
-  readonly grade: 'warning' | 'info';
+  readonly level: 'warning' | 'info';
 }
 
 interface Scope extends Period {
@@ -64,7 +64,7 @@ export async function readDeaths(
   ]);
   const stops = readings.flatMap(({ data }) => data ?? []);
   const { byItem: configs, gaps } = await eachGuest(call, unique(stops.map(({ guest }) => guest)), readGuestConfig);
-  const deaths = stops.map((stop) => ({ ...stop, grade: gradeUnexpectedStop(stop.guest, configs.get(stop.guest)) }));
+  const deaths = stops.map((stop) => ({ ...stop, level: gradeUnexpectedStop(stop.guest, configs.get(stop.guest)) }));
   return withGaps(deaths, ...readings, gaps);
 }
 

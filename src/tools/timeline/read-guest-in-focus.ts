@@ -6,8 +6,8 @@
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
-import { needsOfGuest } from '../../models/needs/needs.ts';
-import { readDependencies } from '../../models/needs/read-dependencies.ts';
+import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
+import { readDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { LoggedGuest } from '../../models/related-lines/guest-lines.ts';
 import { readLoggedGuest } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -62,14 +62,14 @@ async function readOnNode(
   const runsThere = guest.node === digest.node && isActive(guest);
   const namesProcess = lines.some(({ process }) => process !== undefined);
   const namesAddress = lines.some(({ names }) => names.some((name) => parseIpRange(name) !== undefined));
-  const [network, live, dependencies] = await Promise.all([
+  const [network, live, traced] = await Promise.all([
     runsThere && namesAddress ? readGuestNetwork(call, guest) : NOT_ASKED,
     runsThere && namesProcess ? attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestStatus(call, guest)) : NOT_ASKED,
-    readDependencies(call, inventory, needsOfGuest(guestOnNode, config)),
+    readDependencies(call, inventory, directDependenciesOf(guestOnNode, config)),
   ]);
-  const details = { guest: guestOnNode, config, live: live.data, network: network.data, needs: dependencies.data.dependencies };
+  const details = { guest: guestOnNode, config, live: live.data, network: network.data, dependencies: traced.data.dependencies };
   const loggedGuest = await readLoggedGuest(call, digest, details);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
   const lacksAgent = network.expectedGaps !== undefined;
-  return withGaps(loggedGuest.data, lacksAgent ? NO_GAPS : network, live, dependencies, loggedGuest);
+  return withGaps(loggedGuest.data, lacksAgent ? NO_GAPS : network, live, traced, loggedGuest);
 }

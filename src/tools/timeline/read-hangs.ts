@@ -18,8 +18,8 @@ import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { balloonSilenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
+import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
 import { withLiveGuests } from '../../models/guests/live-guests.ts';
-import { needsOfGuest } from '../../models/needs/needs.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
@@ -123,7 +123,7 @@ async function readHang(call: Call, inventory: Inventory, guest: Guest, from: nu
   const checkGaps = toAnswerGaps(verdict.checkGaps, NO_GAPS);
   const found = verdict.findings.find(({ severity }) => severity !== 'info');
   if (found === undefined) return withGaps(undefined, checkGaps);
-  const { storages } = needsOfGuest(guest, facts.details.data?.get(vmid)?.config);
+  const { storages } = directDependenciesOf(guest, facts.details.data?.get(vmid)?.config);
   const since = await attempt({ node, vmid }, () => readLastActiveTime(call, guest, from, inventory));
   return withGaps({ guest, found, since: since.data, storages }, checkGaps, deniedAsHidden(since, 'metrics'));
 }

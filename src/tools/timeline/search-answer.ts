@@ -4,11 +4,11 @@ import { inOrder } from '../../answer/page.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, isoTime, shortList, sum } from '../../answer/units.ts';
 import { mergeGaps, withGaps } from '../../api/reading.ts';
+import { LEVELS, type Level } from '../../logs/digest.ts';
 import { grepNotes } from '../../logs/grep.ts';
-import { gradeOf } from '../../logs/line-grade.ts';
+import { levelOfLine } from '../../logs/line-level.ts';
 import { guestNamedIn } from '../../logs/line-shape.ts';
 import { isTransient } from '../../logs/tone.ts';
-import { GRADES, type Grade } from '../../models/incidents/timeline.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import {
@@ -33,7 +33,7 @@ const MAX_NAMED_PROGRAMS = 12;
 interface SearchQuery extends TimelineQuery {
   readonly grep?: string | undefined;
   readonly service?: string | undefined;
-  readonly severity?: Grade | undefined;
+  readonly severity?: Level | undefined;
   /** True if the period has no end of its own, so that its newest lines matter most. */
   readonly isNewestFirst: boolean;
 }
@@ -78,7 +78,8 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
 }
 
 async function buildSearch({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): Promise<LineSearch> {
-  const isSevere = (line: FoundLine): boolean => severity === 'info' || GRADES.indexOf(gradeOf(line)) <= GRADES.indexOf(severity);
+  const isSevere = (line: FoundLine): boolean =>
+    severity === 'info' || LEVELS.indexOf(levelOfLine(line)) <= LEVELS.indexOf(severity);
   const isOfGuest = ({ text = '' }: FoundLine): boolean => guest === undefined || guestNamedIn(text) === guest.vmid;
   const keeps = (line: FoundLine): boolean => isOfGuest(line) && isSevere(line);
   return { from, to, grep: await parseWords(grep), vmid: guest?.vmid, service, keeps };

@@ -1,8 +1,9 @@
 /** Turns tasks and replication runs into events. */
 
 import { counted, formatDuration } from '../../answer/units.ts';
+import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
@@ -15,7 +16,7 @@ import type { Period } from '../../util/time/period.ts';
 import { findRepeatedTasks, type Repeats, timesText } from '../tasks/repeats.ts';
 import { foldRoutine, type Runs } from '../tasks/routine.ts';
 
-const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
+const TASK_LEVELS: Readonly<Record<TaskState, Level>> = {
   failed: 'error',
   warning: 'warning',
   unknown: 'warning',
@@ -64,11 +65,11 @@ function toTaskEvent(
   const subject = describeTask(lastFailure, origins);
   const commonFields = { source: 'task', node: lastFailure.node, vmid: taskVmid(lastFailure), upid } as const;
   if (count === 1 && ranThroughout(lastFailure, span))
-    return { ...commonFields, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` };
+    return { ...commonFields, time: span.from, level: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` };
 
   const { time, occurrences, outcome } =
     count === 1 ? summariseRun(lastFailure, start, span) : summariseSeries(runs, start, span);
-  const grade = TASK_GRADES[lastFailure.state];
+  const level = TASK_LEVELS[lastFailure.state];
   const reason = findFailureReason(runs, causes);
   const reasonText = reason === undefined ? '' : `: ${reason}`;
   const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${minuteOf(laterSuccess.start ?? 0)})`;
@@ -76,13 +77,13 @@ function toTaskEvent(
     ...commonFields,
     episodes: occurrences.map((at) => ({ from: at, to: at })),
     runs: count,
-    keepsFailing: count > 1 && grade === 'error' && laterSuccess === undefined,
+    keepsFailing: count > 1 && level === 'error' && laterSuccess === undefined,
     what: shortenError(`${subject} ${outcome}${recoveryText}${reasonText}`, MAX_STATUS_CHARS),
     name: `${actionName(lastFailure)} ${RESULTS[lastFailure.state]}`,
     reason: reason && `${reason}${recoveryText}`,
     time,
-    grade,
-    isRoutine: runs.isRoutine && grade === 'info',
+    level,
+    isRoutine: runs.isRoutine && level === 'info',
   };
 }
 
@@ -109,7 +110,7 @@ interface RunSummary {
 /** Dates a single run to its end if it had a problem or began before the period, and otherwise to its start. */
 function summariseRun(task: Task, start: number, span: Period): RunSummary {
   const { end, state } = task;
-  const isDatedToEnd = end !== undefined && (TASK_GRADES[state] !== 'info' || start < span.from);
+  const isDatedToEnd = end !== undefined && (TASK_LEVELS[state] !== 'info' || start < span.from);
   const time = isDatedToEnd ? end : start;
   return { time, occurrences: [time], outcome: describeOutcome(task, isDatedToEnd) };
 }
@@ -179,10 +180,10 @@ export function replicationEvents(jobs: readonly Replication[], span: Period): r
 function failingJobEvents({ job, state }: Replication, span: Period): readonly TimelineEvent[] {
   if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
   const { lastTry, lastSync: lastSuccess, failCount, error } = state;
-  const toEvent = (time: number, grade: Grade, what: string): TimelineEvent => ({
+  const toEvent = (time: number, level: Level, what: string): TimelineEvent => ({
     time,
     source: 'replication',
-    grade,
+    level,
     node: job.source,
     vmid: job.vmid,
     what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
@@ -198,11 +199,11 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
     failingSince: lastSuccess === undefined || failCount < 2 ? undefined : Math.max(lastSuccess, span.from),
   };
   if (lastSuccess === undefined) return [lastFailure];
-  // A failing job counts as one error. The last success carries that grade only if the last run falls after the period.
+  // A failing job counts as one error. The last success carries that level only if the last run falls after the period.
   const isLastRunAfterPeriod = lastTry > span.to;
   if (lastSuccess >= span.from) {
-    const grade = isLastRunAfterPeriod ? 'error' : 'info';
-    return [toEvent(lastSuccess, grade, `succeeded for the last time; ${failures} since`), lastFailure];
+    const level = isLastRunAfterPeriod ? 'error' : 'info';
+    return [toEvent(lastSuccess, level, `succeeded for the last time; ${failures} since`), lastFailure];
   }
   if (!isLastRunAfterPeriod) return [lastFailure];
   // Neither known run lies in the period, but the job was failing throughout it.

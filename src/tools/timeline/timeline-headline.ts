@@ -7,13 +7,13 @@
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
-import type { LineGroup } from '../../logs/digest.ts';
+import type { Level, LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import { fencingStory } from '../../models/incidents/fencings.ts';
 import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
-import { type Grade, isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
+import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -174,8 +174,8 @@ function isNodeLoss({ previousEnd, fencing }: TimelineEvent): boolean {
 }
 
 /** True for info events, and for warnings that show only that a node booted, or that a program logged more than usual. */
-function showsNoHarm({ grade, lines, previousEnd }: TimelineEvent): boolean {
-  if (grade !== 'warning') return grade === 'info';
+function showsNoHarm({ level, lines, previousEnd }: TimelineEvent): boolean {
+  if (level !== 'warning') return level === 'info';
   const isBoot = previousEnd !== undefined;
   if (lines === undefined) return isBoot;
   const isOnlyCounted = lines.example === undefined;
@@ -238,8 +238,8 @@ function unreadSentence({ gaps, hasJournal }: Context): Sentence {
 function countsText(events: readonly TimelineEvent[], { from, to }: Period, { gaps, incidents }: Context): string {
   const eventCount = counted(events.length, `${visiblePrefix(gaps)}event`);
   const span = `${eventCount} from ${minuteOf(from)} to ${minuteOf(to)} (${formatDuration(to - from)})`;
-  const count = (grade: Grade): string => counted(events.filter((event) => event.grade === grade).length, grade);
-  const { length } = incidents.filter(({ grade }) => grade !== 'info');
+  const count = (level: Level): string => counted(events.filter((event) => event.level === level).length, level);
+  const { length } = incidents.filter(({ level }) => level !== 'info');
   if (events.length === 0) return span;
   return `${span}: ${count('error')}, ${count('warning')}${length > 1 ? `, in ${length} incidents` : ''}`;
 }

@@ -17,8 +17,9 @@ import {
   whole,
 } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
+import { LEVELS, type Level } from '../../logs/digest.ts';
 import { type Incident, incidentByEvent, isSerious } from '../../models/incidents/incidents.ts';
-import { EVENT_SOURCES, GRADES, type Grade, orderWithinMoment, type TimelineEvent } from '../../models/incidents/timeline.ts';
+import { EVENT_SOURCES, orderWithinMoment, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
@@ -31,7 +32,7 @@ export const output = {
     ['time', 'node', 'what'],
     table({
       time: time(),
-      severity: text(GRADES.join(', ')),
+      severity: text(LEVELS.join(', ')),
       source: text(EVENT_SOURCES.join(', ')),
       node: text(),
       vmid: int(),
@@ -48,7 +49,7 @@ export const output = {
         time: detail(time()),
         until: detail(time()),
         node: detail(text()),
-        severity: detail(text(GRADES.join(', '))),
+        severity: detail(text(LEVELS.join(', '))),
         fault: detail(text('never quotes a log')),
         what: detail(whole(text())),
         guests: detail(list()),
@@ -74,10 +75,10 @@ export type Timeline = Answer<typeof output>;
 export function timelineTables(
   events: readonly TimelineEvent[],
   incidents: readonly Incident[],
-  minSeverity: Grade,
+  minLevel: Level,
   guests: readonly Guest[] = [],
 ): Timeline['sections'] {
-  const isWanted = ({ grade }: { readonly grade: Grade }): boolean => GRADES.indexOf(grade) <= GRADES.indexOf(minSeverity);
+  const isWanted = ({ level }: { readonly level: Level }): boolean => LEVELS.indexOf(level) <= LEVELS.indexOf(minLevel);
   const oldestFirst = incidents.toSorted((a, b) => a.from - b.from);
   const ids = new Map<Incident | undefined, number>(oldestFirst.map((incident, at) => [incident, at + 1]));
   const incidentOf = incidentByEvent(events, incidents);
@@ -89,7 +90,7 @@ export function timelineTables(
 }
 
 export function pagedEvents(events: readonly TimelineEvent[]) {
-  const rows = events.map((event) => ({ ...event, severity: event.grade }));
+  const rows = events.map((event) => ({ ...event, severity: event.level }));
   return {
     rows,
     key: (row: TimelineEvent) => [row.time, orderWithinMoment(row), row.node ?? '', startTicks(row.upid), row.what],
@@ -97,7 +98,7 @@ export function pagedEvents(events: readonly TimelineEvent[]) {
 }
 
 function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<typeof output.incidents.columns> {
-  const { from, to, grade, lead, boot, events, episodes } = incident;
+  const { from, to, level, lead, boot, events, episodes } = incident;
   const guests = guestsIn(events);
   const touched = devicesIn(events);
   const hasProblemBeforeBoot = boot !== undefined && boot !== lead;
@@ -106,7 +107,7 @@ function toIncidentRow(incident: Incident, allGuests: readonly Guest[]): RowOf<t
     time: from,
     until: to,
     node: lead.node,
-    severity: grade,
+    severity: level,
     fault: toPublishedWording(incidentName(incident)),
     what: incidentText(incident),
     guests: guests.length === 0 ? undefined : guests.map(String),

@@ -21,8 +21,8 @@ test.each([
   [{ running: 0 }, 'warning'],
   [{}, 'info'],
   [{ 'end-time': 1_100, error: 'dpkg returned an error code (1)' }, 'error'],
-])('a run with %j is one event of the grade %s', async (rest, grade) => {
-  expect(await eventsOf([{ ...RUN, ...rest }])).toMatchObject([{ time: 1_000, node: 'n1', source: 'update', grade }]);
+])('a run with %j is one event of the level %s', async (rest, level) => {
+  expect(await eventsOf([{ ...RUN, ...rest }])).toMatchObject([{ time: 1_000, node: 'n1', source: 'update', level }]);
 });
 
 test('a long run names the new kernel first, then what guests run on, then what it removed', async () => {

@@ -1,19 +1,20 @@
 /** Turns a run of APT into one event. */
 
 import { counted, shortList } from '../../answer/units.ts';
+import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { AptRun, PackageChange } from '../../pve/maintenance/read-apt-history.ts';
 
 const MAX_NAMED_PACKAGES = 6;
 const ERROR_CHARS = 120;
 
-const OUTCOMES: Readonly<Record<AptRun['state'], { readonly grade: Grade; readonly name: string }>> = {
-  done: { grade: 'info', name: 'package update' },
-  running: { grade: 'info', name: 'package update still running' },
-  open: { grade: 'info', name: 'package update without a recorded end' },
-  interrupted: { grade: 'warning', name: 'package update interrupted' },
-  failed: { grade: 'error', name: 'package update failed' },
+const OUTCOMES: Readonly<Record<AptRun['state'], { readonly level: Level; readonly name: string }>> = {
+  done: { level: 'info', name: 'package update' },
+  running: { level: 'info', name: 'package update still running' },
+  open: { level: 'info', name: 'package update without a recorded end' },
+  interrupted: { level: 'warning', name: 'package update interrupted' },
+  failed: { level: 'error', name: 'package update failed' },
 };
 
 const KERNEL_PACKAGE = /^(?:(?:proxmox|pve)-kernel|linux-image)-\d/;
@@ -22,13 +23,13 @@ const CORE_PACKAGE =
   /^(?:pve-(?:manager|qemu-kvm|container|firmware)|qemu-server|lxc-pve|zfsutils-linux|ceph|corosync|ifupdown2|systemd)$/;
 
 export function updateEvent({ node, start, state, error, user, changes }: AptRun): TimelineEvent {
-  const { grade, name } = OUTCOMES[state];
+  const { level, name } = OUTCOMES[state];
   const outcome = error === undefined ? name : `${name} (${shortenError(error, ERROR_CHARS)})`;
   const actor = user === undefined ? '' : `, run by ${user}`;
   const amount = `${counted(changes.length, 'change')}${state === 'done' ? '' : ' planned'}`;
   const changeTexts = changes.toSorted((a, b) => rankOf(a) - rankOf(b)).map(changeText);
   const list = changeTexts.length === 0 ? '' : `, ${amount}: ${shortList(changeTexts, MAX_NAMED_PACKAGES)}`;
-  return { time: start, source: 'update', grade, node, vmid: undefined, name, reason: error, what: `${outcome}${actor}${list}` };
+  return { time: start, source: 'update', level, node, vmid: undefined, name, reason: error, what: `${outcome}${actor}${list}` };
 }
 
 /** Ranks a package change. The lower the rank, the likelier it is to explain a problem that came with the update. */

@@ -1,7 +1,7 @@
 /** A filter never makes good news. */
 
 import { afterAll, expect, test } from 'vitest';
-import { dependenciesOf } from '../../../src/models/needs/dependencies.ts';
+import { traceDependencies } from '../../../src/models/dependencies/dependencies.ts';
 import { parseInterfaces, parsePendingNetwork } from '../../../src/pve/nodes/read-node-network.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
 import { openHarness } from '../../support/harness.ts';
@@ -93,7 +93,7 @@ test.each([0, 1])("pending network changes are named only for a bridge that isn'
   const interfaces = parseInterfaces([{ iface: 'vmbr1', type: 'bridge', active }]);
   const network = { interfaces, pending: parsePendingNetwork('+iface vmbr1 inet manual') };
   const parts = { inventory: modelFrom({}).facts.inventory, definitions: [], network };
-  const bridge = dependenciesOf({ node: 'n1', storages: [], bridges: ['vmbr1'] }, parts).find(({ name }) => name === 'vmbr1');
+  const bridge = traceDependencies({ node: 'n1', storages: [], bridges: ['vmbr1'] }, parts).find(({ name }) => name === 'vmbr1');
   expect(bridge.figures.includes('applied')).toBe(active === 0);
 });
 

@@ -55,7 +55,7 @@ const Tasks = z.array(z.object({ upid: z.string() }));
 
 /** The rows of an answer that the whole health check doesn't have, with that grade and that evidence. */
 function unknownTo(all: readonly RankedFinding[], shown: unknown) {
-  const known = findingRows(all, { subject: { needs: { node: '', storages: [] } } }) ?? [];
+  const known = findingRows(all, { subject: { directDependencies: { node: '', storages: [] } } }) ?? [];
   const isKnown = (row: z.infer<typeof Rows>[number]): boolean =>
     known.some(({ id, severity, evidence }) => id === row.id && severity === row.severity && evidence === row.evidence) ||
     all.some(
@@ -97,7 +97,7 @@ describe.each(Object.entries(CLUSTERS))('on %s', (_, open) => {
     for (const node of onlineNodes(inventory)) {
       const { data: examination } = await examineSubject(newCall(), inventory, {
         isNode: true,
-        needs: { node, storages: 'all' },
+        directDependencies: { node, storages: 'all' },
       });
       expect.soft(examination.findings.map(keyOf).toSorted(), node).toEqual(expectedOf(examination, all).toSorted());
       const { findings } = await ask('get_node_status', { node });

@@ -8,7 +8,14 @@ function hangs(own = {}): GivenFacts {
     hangs: new Map([
       [
         'n1',
-        { requests: [], isShutOut: false, isStatdKnown: true, clearingStep: 'restart mcp-proxmox', stuck: undefined, ...own },
+        {
+          requests: [],
+          isShutOut: false,
+          isStatdKnown: true,
+          clearingStep: 'restart mcp-proxmox',
+          stuckStatd: undefined,
+          ...own,
+        },
       ],
     ]),
   };

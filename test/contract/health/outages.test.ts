@@ -39,7 +39,7 @@ test.each([true, false])("Ceph's figures are called old unless a manager is acti
 });
 
 test("a pvestatd that is stuck shares a row with Ceph's silence", () => {
-  const own = { requests: [], isShutOut: false, isStatdKnown: true, clearingStep: '', stuck: { since: NOW - 180 } };
+  const own = { requests: [], isShutOut: false, isStatdKnown: true, clearingStep: '', stuckStatd: { since: NOW - 180 } };
   const [stuck] = findingsOf('N19', { hangs: new Map([['n1', own]]) });
   expect(stuck.causedBy).toContainEqual(expect.objectContaining({ check: 'PVE-E12' }));
 });

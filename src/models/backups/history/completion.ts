@@ -47,11 +47,11 @@ export function traceSnapshots(
     const runs = runsDuring(history, snapshot, guest);
     let completion = judgeCompletion(snapshot, runs, guest);
 
-    // An untraced snapshot is normally trusted. It isn't if a backup whose task we can't see may be writing it now, or if
+    // An untraced snapshot counts as finished, but not if a backup whose task we can't see may be writing it now, or if
     // newer runs have failed and none has left a usable snapshot.
     const isNewest = traced.length === 0;
-    const isInDoubt = hasNewerFailure || (isNewest && isBackupRunningUnlisted);
-    if (completion === 'untraced' && !hasUsableSnapshot && isInDoubt) completion = 'unconfirmed';
+    const isDoubtful = hasNewerFailure || (isNewest && isBackupRunningUnlisted);
+    if (completion === 'untraced' && !hasUsableSnapshot && isDoubtful) completion = 'unconfirmed';
     traced.push({ snapshot, completion, runs });
 
     if (completion === 'whole' || completion === 'untraced') hasUsableSnapshot = true;

@@ -72,12 +72,12 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   const namespaceReadings = listedServers.map((server) => namespacesOn(server, places));
   const namespaces = new Map(namespaceReadings.flatMap(({ data }) => data.map((listed) => [placeKey(listed), listed])));
 
-  const { joined, trustedMatches, joinReadings } = joinStorages(matches, namespaces, routes);
+  const { joined, certainMatches, joinReadings } = joinStorages(matches, namespaces, routes);
   const unjoinedStorages = storages.filter((candidate) => !joined.some(({ storage }) => storage === candidate.storage));
   const listing = {
     joined,
-    backupTargets: listBackupTargets(trustedMatches, namespaces, routes),
-    unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, trustedMatches)])),
+    backupTargets: listBackupTargets(certainMatches, namespaces, routes),
+    unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, certainMatches)])),
     seesCopyJobs: showsAllCopyJobs,
     seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
     gaps: mergeGaps(gaps.servers, gaps.jobs, ...matchReadings, ...namespaceReadings, ...joinReadings),
@@ -90,14 +90,14 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
   return withGaps(listingWith(listing, new Map()));
 }
 
-/** Joins all the storages that can be joined. A match is trusted if it was certain anyway, or if joining has proved it. */
+/** Joins all the storages that can be joined. A match is certain if it needs no proof, or if joining has proved it. */
 function joinStorages(matches: readonly Match[], namespaces: ReadonlyMap<string, ListedNamespace>, routes: readonly CopyRoute[]) {
   const joinReadings = matches.map((match) => joinStorage(match, namespaces, routes));
   const syncTargetsLast = ({ listed }: JoinedStorage): number => (listSyncSources(listed, routes).length > 0 ? 1 : 0);
   return {
     joinReadings,
     joined: joinReadings.flatMap(({ data }) => data ?? []).sort((a, b) => syncTargetsLast(a) - syncTargetsLast(b)),
-    trustedMatches: matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined),
+    certainMatches: matches.filter((match, index) => !match.needsProof || joinReadings[index]?.data !== undefined),
   };
 }
 

@@ -20,7 +20,7 @@ import {
 } from '../../pve/storage/read-storage.ts';
 import { hasDefaultRoute, stackOf } from '../nodes/network-faults.ts';
 import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
-import type { Needs } from './needs.ts';
+import type { DirectDependencies } from './direct-dependencies.ts';
 
 export interface Dependency {
   readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'Ceph' | 'interface';
@@ -43,8 +43,8 @@ export interface Dependency {
   readonly storage?: string;
 }
 
-/** What is known about one node. Whatever is absent wasn't read. */
-export interface NodeParts {
+/** One node's storages, pools and network. Whatever is absent wasn't read. */
+export interface NodeLayout {
   readonly inventory: Inventory;
   readonly definitions: readonly StorageDefinition[];
   readonly zfs?: readonly ZfsPool[] | undefined;
@@ -54,24 +54,27 @@ export interface NodeParts {
 }
 
 /** Lists the dependencies from the top down: a storage comes before its pool, and that before the node. */
-export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Dependency[] {
-  const storages = neededStorages(needs, parts);
-  const definitions = parts.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
+export function traceDependencies(direct: DirectDependencies, nodeLayout: NodeLayout): readonly Dependency[] {
+  const storages = storagesDependedOn(direct, nodeLayout);
+  const definitions = nodeLayout.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
   const onNode = [
-    ...storages.map((storage) => describeStorage(storage, needs, parts)),
-    ...storagesOfOtherNodes(needs, parts),
-    ...thinPoolsUnder(definitions, needs, parts),
-    ...poolsUnder(definitions, needs, parts),
-    ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
-    ...(needs.withoutNode === true ? [] : [describeNode(needs.node, parts.inventory)]),
+    ...storages.map((storage) => describeStorage(storage, direct, nodeLayout)),
+    ...storagesOfOtherNodes(direct, nodeLayout),
+    ...thinPoolsUnder(definitions, direct, nodeLayout),
+    ...poolsUnder(definitions, direct, nodeLayout),
+    ...interfacesFor(direct, serversToReach(direct, nodeLayout), nodeLayout.network),
+    ...(direct.withoutNode === true ? [] : [describeNode(direct.node, nodeLayout.inventory)]),
   ];
-  return [...onNode.map((entry) => ({ ...entry, node: needs.node })), ...cephUnder(definitions)];
+  return [...onNode.map((entry) => ({ ...entry, node: direct.node })), ...cephUnder(definitions)];
 }
 
 type NodeDependency = Omit<Dependency, 'node'>;
 
 /** The needed storages that the node has, as that node sees them. */
-export function neededStorages({ node, storages }: Needs, { inventory, definitions }: NodeParts): readonly Storage[] {
+export function storagesDependedOn(
+  { node, storages }: DirectDependencies,
+  { inventory, definitions }: NodeLayout,
+): readonly Storage[] {
   const rows = inventory.storages.filter((row) => row.node === node);
   const nodeStorages = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
   if (storages === 'all') return nodeStorages.filter(({ state }) => state !== 'disabled');
@@ -81,10 +84,10 @@ export function neededStorages({ node, storages }: Needs, { inventory, definitio
 }
 
 /** Returns the servers whose route is shown: those of the inactive storages, and of the storages in `withRouteTo`. */
-export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
-  const inactiveStorages = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
-  const names = [...inactiveStorages.map(({ storage }) => storage), ...(needs.withRouteTo ?? [])];
-  return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
+export function serversToReach(direct: DirectDependencies, nodeLayout: NodeLayout): readonly string[] {
+  const inactiveStorages = storagesDependedOn(direct, nodeLayout).filter(({ state }) => state === 'inactive');
+  const names = [...inactiveStorages.map(({ storage }) => storage), ...(direct.withRouteTo ?? [])];
+  return [...new Set(nodeLayout.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
 }
 
 /**
@@ -113,7 +116,11 @@ function describeNode(name: string, { nodes }: Inventory): NodeDependency {
   return { kind: 'node', name, figures: joinParts(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
 }
 
-function describeStorage(storage: Storage, { withRouteTo = [] }: Needs, { inventory, definitions }: NodeParts): NodeDependency {
+function describeStorage(
+  storage: Storage,
+  { withRouteTo = [] }: DirectDependencies,
+  { inventory, definitions }: NodeLayout,
+): NodeDependency {
   const { storage: name, state, plugin, place, used, total } = storage;
   const { options = [], server } = definitions.find((entry) => entry.storage === name) ?? {};
   const location = place && `${plugin} at ${place}`;
@@ -135,7 +142,7 @@ function describeStorage(storage: Storage, { withRouteTo = [] }: Needs, { invent
  * Returns the needed storages that are restricted to other nodes. The target of a migration or a replication job can lack a
  * storage of the guest.
  */
-function storagesOfOtherNodes({ node, storages }: Needs, { definitions }: NodeParts): readonly NodeDependency[] {
+function storagesOfOtherNodes({ node, storages }: DirectDependencies, { definitions }: NodeLayout): readonly NodeDependency[] {
   const needed = storages === 'all' ? [] : definitions.filter(({ storage }) => storages.includes(storage));
   return needed
     .filter(({ nodes }) => nodes.length > 0 && !nodes.includes(node))
@@ -147,9 +154,13 @@ function describeUnlisted(list: readonly unknown[] | undefined): Pick<Dependency
   return list === undefined ? {} : { figures: 'not listed by the node', isMissing: true };
 }
 
-function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly NodeDependency[] {
+function thinPoolsUnder(
+  definitions: readonly StorageDefinition[],
+  direct: DirectDependencies,
+  { thin }: NodeLayout,
+): readonly NodeDependency[] {
   const poolsOfStorages = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
-  const listedPools = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
+  const listedPools = direct.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
   return [...new Set([...poolsOfStorages, ...listedPools])].map((name) => {
     const pool = thin?.find((entry) => entry.name === name);
     if (pool === undefined) return { kind: 'thin pool', name, ...describeUnlisted(thin) };
@@ -166,12 +177,12 @@ function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs,
 
 function poolsUnder(
   definitions: readonly StorageDefinition[],
-  { node, storages }: Needs,
-  parts: NodeParts,
+  { node, storages }: DirectDependencies,
+  nodeLayout: NodeLayout,
 ): readonly NodeDependency[] {
-  const { zfs, groups } = parts;
+  const { zfs, groups } = nodeLayout;
   const map: StorageMap = {
-    ...parts,
+    ...nodeLayout,
     configs: [],
     zfsPools: zfs && new Map([[node, zfs]]),
     volumeGroups: groups && new Map([[node, groups]]),
@@ -188,14 +199,14 @@ function poolsUnder(
   }));
 }
 
-function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
+function zfsFigures(name: string, pools: NodeLayout['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
   const pool = pools?.find((entry) => entry.name === name);
   if (pool === undefined) return describeUnlisted(pools);
   const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
   return { figures: joinParts(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
 }
 
-function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
+function groupFigures(name: string, groups: NodeLayout['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
   const group = groups?.find((entry) => entry.name === name);
   if (group === undefined) return describeUnlisted(groups);
   return {
@@ -208,7 +219,7 @@ function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependenc
  * be a VNet, or be hidden.
  */
 function interfacesFor(
-  { bridges = [] }: Needs,
+  { bridges = [] }: DirectDependencies,
   servers: readonly string[],
   network: NodeNetwork | undefined,
 ): readonly NodeDependency[] {

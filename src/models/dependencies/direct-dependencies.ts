@@ -1,10 +1,10 @@
-/** What a guest, task, storage or node needs in order to work. `dependencies.ts` follows that down to pools and interfaces. */
+/** What a guest, task, storage or node depends on directly. `dependencies.ts` traces that down to pools and interfaces. */
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { snippetsOf } from '../storage-map/storage-map.ts';
 
-export interface Needs {
+export interface DirectDependencies {
   readonly node: string;
   /** `all` includes the node's pools that hold no storage. */
   readonly storages: readonly string[] | 'all';
@@ -17,13 +17,13 @@ export interface Needs {
   readonly withoutNode?: boolean;
 }
 
-export function needsOfGuest({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
-  if (config === undefined) return { node, storages: [], bridges: [] } satisfies Needs;
+export function directDependenciesOf({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
+  if (config === undefined) return { node, storages: [], bridges: [] } satisfies DirectDependencies;
   const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsOf(config)];
   return {
     node,
     storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
     bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
     hasVlan: config.nics.some(({ vlan, trunks }) => vlan !== undefined || trunks !== undefined),
-  } satisfies Needs;
+  } satisfies DirectDependencies;
 }
