@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { problemFrom } from '../api/reading.ts';
+import { problemFrom } from '../api/attempt.ts';
 import { errorFromResponse } from '../pve/api/http-error.ts';
 import { groupProblems, hiddenLines } from './gap-groups.ts';
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem, truncationGaps, unreadGaps } from '../api/reading.ts';
+import { truncationGaps, unreadGaps } from '../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { addGapsToHeadline } from './headline-gaps.ts';
 import { mergeAnswers } from './merge-clusters.ts';

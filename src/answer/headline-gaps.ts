@@ -4,9 +4,10 @@
  * a node's data out of date.
  */
 
+import { isNotApplicable } from '../api/attempt.ts';
 import { nodesLostTo, type Outage, outagesBehind } from '../api/outage.ts';
 import type { Product } from '../api/product.ts';
-import { type Gaps, isNotApplicable, NO_GAPS, type ReadProblem } from '../api/reading.ts';
+import { type Gaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 import type { Words } from '../util/words/phrase.ts';

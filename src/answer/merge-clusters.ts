@@ -1,8 +1,9 @@
 /** Combines answers from several clusters. Every row and every note about missing data is labelled with its cluster. */
 
 import type { ApiError } from '../api/errors.ts';
+import { clausesAbout } from '../api/gap-words.ts';
 import { byText } from '../api/lenient.ts';
-import { clausesAbout, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';

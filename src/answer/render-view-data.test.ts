@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { capGaps, NO_GAPS, unreadGaps } from '../api/reading.ts';
+import { capGaps, unreadGaps } from '../api/make-gaps.ts';
+import { NO_GAPS } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { renderAnswer } from './render.ts';
 import { renderViewData } from './render-view-data.ts';

@@ -10,7 +10,8 @@
  */
 
 import { isExpectedGap } from '../api/expected-gaps.ts';
-import { deniedAsHidden, type ExpectedGap, type Gaps, type Hidden, isLimit, NO_GAPS, problemGaps } from '../api/reading.ts';
+import { deniedAsHidden, problemGaps } from '../api/make-gaps.ts';
+import { type ExpectedGap, type Gaps, type Hidden, isLimit, NO_GAPS } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { Answer } from './answer.ts';
 import { groupHidden } from './gap-groups.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
+import { attempt } from './attempt.ts';
 import { ApiError, toApiError } from './errors.ts';
-import { attempt } from './reading.ts';
 
 let stderr: MockInstance<typeof process.stderr.write>;
 beforeEach(() => {

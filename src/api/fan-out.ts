@@ -1,7 +1,9 @@
 import { unique } from '../util/collections/unique.ts';
+import { gapFrom } from './attempt.ts';
 import { type CallContext, isOutOfTime } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, unreadGaps, type Where } from './reading.ts';
+import { unreadGaps } from './make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, type Where } from './reading.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];

@@ -10,7 +10,8 @@ import {
 import { toApiError } from '../api/errors.ts';
 import type { Session } from '../api/session.ts';
 import { createCall } from '../pve/api/call.ts';
-import { type Inventory, readInventory } from '../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../pve/inventory/inventory.ts';
+import { readInventory } from '../pve/inventory/read-inventory.ts';
 import type { Tool } from '../toolkit/define-tool.ts';
 import { runTool, type ToolOutcome } from '../toolkit/run-tool.ts';
 import { toolsOf } from '../tools/catalog.ts';

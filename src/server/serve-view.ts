@@ -2,8 +2,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { attempt } from '../api/attempt.ts';
 import { type CallOptions, withTimeout } from '../api/call.ts';
-import { attempt } from '../api/reading.ts';
 import { ENVIRONMENT_CLUSTER, type Settings } from '../config/settings.ts';
 import { createCall } from '../pve/api/call.ts';
 import { readClusterStatus } from '../pve/inventory/read-cluster-status.ts';

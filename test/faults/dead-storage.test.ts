@@ -8,7 +8,7 @@ import { createCall } from '../../src/pve/api/call.ts';
 import { endpoints } from '../../src/pve/api/endpoints.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { routeOf } from '../../src/pve/api/routes.ts';
-import { parseInventory } from '../../src/pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../src/pve/inventory/parse-inventory.ts';
 import { runTool } from '../../src/toolkit/run-tool.ts';
 import { systemClock } from '../../src/util/time/clock.ts';
 import { scopeOf } from '../support/health-facts.ts';

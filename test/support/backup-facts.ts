@@ -4,7 +4,7 @@ import { type BackupFacts, createBackupJudge } from '../../src/models/backups/co
 import { listCoverageIssues } from '../../src/models/backups/coverage-issues.ts';
 import type { LocationReading } from '../../src/models/backups/read-coverage.ts';
 import type { BackupJob } from '../../src/pve/backups/read-jobs.ts';
-import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../src/pve/inventory/inventory.ts';
 import type { Backup } from '../../src/pve/storage/read-backups.ts';
 import { guestOf } from './guest-of.ts';
 import { definition, job as jobOf } from './health-facts.ts';

@@ -5,7 +5,7 @@ import type { Severity } from '../../src/findings/severity.ts';
 import { healthChecks } from '../../src/health/all-checks.ts';
 import { defineCheck } from '../../src/health/engine/define-check.ts';
 import { judgeHealth } from '../../src/health/run/judge.ts';
-import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../src/pve/inventory/inventory.ts';
 import { factsOf, NOW } from './health-facts.ts';
 
 /** A check that reports the given findings. They are shown and accepted like those of the real check with that id. */

@@ -1,4 +1,4 @@
-import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../src/pve/inventory/inventory.ts';
 
 /** Builds a minimal guest with just an identity and a state. */
 export function guestOf(part: Partial<Guest> = {}): Guest {

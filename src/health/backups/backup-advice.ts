@@ -2,7 +2,7 @@ import { overSsh } from '../../findings/advice.ts';
 import type { Change } from '../../findings/finding.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 export const ENABLE_JOB_REMARK =
   "if the job should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep";

@@ -4,7 +4,7 @@ import type { CheckId } from '../../findings/check-ids.ts';
 import type { Cause, FindingTarget } from '../../findings/finding.ts';
 import { isOnSchedule } from '../../models/backups/history/due-jobs.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';

@@ -11,7 +11,7 @@ import { targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';

@@ -4,7 +4,7 @@ import { jobSelects, knownSettingsSelect } from '../../pve/backups/job-coverage.
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';

@@ -11,7 +11,7 @@ import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { targetStoragesOf } from '../../pve/backups/read-jobs.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';

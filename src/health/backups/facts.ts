@@ -14,7 +14,7 @@ import { MAX_LOOKUPS } from '../../models/backups/read-creation-times.ts';
 import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../models/backups/skipped-volumes.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { readBackupJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
-import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { onlineNodes } from '../../pve/inventory/inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import {
   ABSENT,

@@ -12,7 +12,7 @@ import type { ServerListing } from '../../models/backups/servers/listing.ts';
 import { serverSideStep } from '../../models/backups/servers/server-side.ts';
 import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
 import { labelled } from '../../pve/inventory/guest-names.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { describeFailedGuests, type GuestOutcome, hasVagueStatus } from '../../pve/tasks/task-failure.ts';

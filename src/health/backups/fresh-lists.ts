@@ -1,7 +1,7 @@
 /** A health check caches the lists of backups for a while, but someone who has just made or deleted one must see that. */
 
+import { attempt } from '../../api/attempt.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
-import { attempt } from '../../api/reading.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
 import { readClusterTasks } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';

@@ -6,7 +6,7 @@ import { createBackupJudge, type GuestCoverage } from '../../models/backups/cove
 import { withoutAwaited } from '../../models/backups/job-targets.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 

@@ -5,7 +5,7 @@ import { type Finding, type FindingTarget, onObject, onStorage } from '../../fin
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { LostCopy } from '../../models/backups/lost-copies.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 import { onJob } from './judged-backups.ts';
 

@@ -5,7 +5,7 @@ import { overSsh } from '../../findings/advice.ts';
 import { type Finding, related } from '../../findings/finding.ts';
 import { describeRecentFailures, type RecentFailures } from '../../models/backups/history/frequent-failures.ts';
 import type { BackupRun } from '../../models/backups/history/history.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { describeFailedGuests } from '../../pve/tasks/task-failure.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineCheck } from '../engine/define-check.ts';

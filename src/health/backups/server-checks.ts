@@ -8,7 +8,7 @@ import type { CoverageState } from '../../models/backups/verdict.ts';
 import { type Identity, serversMatching } from '../../pbs/api/read-identity.ts';
 import { placeText } from '../../pbs/datastores/place.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { serverChecks } from '../backup-server/catalog.ts';
 import { type ExpectedBackups, onEveryServer, type ServerFacts, type ServerFinding } from '../backup-server/check.ts';
 import { unreadServerCheck } from '../backup-server/unread-server.ts';

@@ -3,7 +3,7 @@
 import { runOn } from '../../findings/advice.ts';
 import type { Advice } from '../../findings/finding.ts';
 import type { CephStatus } from '../../pve/ceph-map/parse-ceph.ts';
-import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import { isOnline, type Node } from '../../pve/inventory/inventory.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { CodeAdvice } from './ceph-codes.ts';
 import type { CephFacts } from './facts.ts';

@@ -9,7 +9,7 @@ import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ce
 import { type CephPart, storageMayDependOn } from '../../pve/ceph-map/check-parts.ts';
 import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';

@@ -3,7 +3,9 @@
  * after a fact's description is how many requests it is budgeted.
  */
 
-import { attempt, complete, gather, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { attempt, optional } from '../../api/attempt.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { complete, gather, type Reading, withGaps } from '../../api/reading.ts';
 import { poolRisks } from '../../models/placement/ceph-risks.ts';
 import { catchCephSilence, readGuestsForCeph, storagesOnOwnCeph } from '../../models/storage/ceph-storages.ts';
 import {
@@ -18,7 +20,7 @@ import { hasCephProblem, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephDaemon, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
-import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { onlineNodes } from '../../pve/inventory/inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Facts, nodesInScope, type ReadContext, sysAuditFact, withSources } from '../engine/define-fact.ts';

@@ -1,6 +1,6 @@
 /** The state of corosync's links, from the nodes' journals. */
 
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Fact, type Facts, nodesInScope, type ReadContext } from '../engine/define-fact.ts';

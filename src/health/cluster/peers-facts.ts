@@ -1,9 +1,11 @@
 /** The fact `peers`: the guests that a guest is compared with, to find duplicate addresses and disks. */
 
-import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Fact, type Facts, offlineNodeGaps, RECENT_S, type ReadContext, toFactGaps } from '../engine/define-fact.ts';
 import { readFullScan } from '../engine/full-scan.ts';
 import { COMPLETE } from '../engine/pass-evidence.ts';

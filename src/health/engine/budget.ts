@@ -5,7 +5,7 @@
 
 import { bySeverity } from '../../findings/priority.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { healthChecks } from '../all-checks.ts';
 import { factDefinitionOf } from '../all-facts.ts';
 import type { Check } from './define-check.ts';

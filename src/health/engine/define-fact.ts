@@ -3,13 +3,14 @@
  * why all or part of it may be missing. The facts themselves are in their topics' folders.
  */
 
+import { attemptReading, isNotApplicable } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, type Gaps, isLimit, isNotApplicable, type Reading, type ReadProblem } from '../../api/reading.ts';
+import { type Gaps, isLimit, type Reading, type ReadProblem } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { type Guest, type Inventory, isStale, type Node, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
-import { type Guest, type Inventory, isStale, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
 import type { FactGap } from './missing-data.ts';
 import { NO_PASS_EVIDENCE, type PassEvidence } from './pass-evidence.ts';

@@ -4,7 +4,7 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import type { SnapshotTree } from '../../pve/guests/read-snapshots.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** The data collected for one guest. A field is absent if it wasn't requested or couldn't be read. */
 export interface GuestDetail {

@@ -4,7 +4,8 @@
  */
 
 import { shortList } from '../../answer/units.ts';
-import { isNotApplicable, type ReadProblem } from '../../api/reading.ts';
+import { isNotApplicable } from '../../api/attempt.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import { AGENT_SPARED } from '../../pve/guests/spare-agent.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

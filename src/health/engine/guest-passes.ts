@@ -6,7 +6,7 @@ import { eachGuest, type FanOut } from '../../api/fan-out.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { createGuestQueue, type Pass } from './slow-vms.ts';
 
 /** A report reads only a few guests at a time, so that thousands of waiting requests don't fill the memory. */

@@ -1,12 +1,13 @@
 /** Reads facts for single guests, each after the facts that it depends on, and collects the results. */
 
+import { gapFrom } from '../../api/attempt.ts';
 import { isOutOfTime } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
-import { gapFrom, type ReadProblem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { withLiveStatus } from '../../models/guests/live-guests.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { agentPrivilege } from '../../pve/guests/read-agent.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { FactDefinition, ReadContext } from './define-fact.ts';
 import type { GuestDetail } from './guest-detail.ts';
 

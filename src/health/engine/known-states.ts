@@ -1,7 +1,7 @@
 /** Keeps checks from judging guests by outdated figures, when their node's status daemon (pvestatd) has stopped reporting. */
 
 import { readableGuests } from '../../pve/guests/config-scan.ts';
-import { type Guest, isStale } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isStale } from '../../pve/inventory/inventory.ts';
 import { type Fact, type HealthScope, staleNodeGaps, toFactGaps } from './define-fact.ts';
 import { offlineGuestFactGaps } from './guest-fact.ts';
 import { isInScope } from './read-guests.ts';

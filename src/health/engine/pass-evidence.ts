@@ -18,7 +18,7 @@
 
 import { EVERY_OBJECT, type FactValues, type ObjectValues } from '../../findings/fact-values.ts';
 import { onStorage } from '../../findings/finding.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 
 interface ClusterLists {

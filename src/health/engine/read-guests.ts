@@ -13,7 +13,7 @@ import { requirementText } from '../../api/requirement.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Budget, type FactDefinition, type HealthScope, type ReadContext, withSources } from './define-fact.ts';
 import type { GuestDetail } from './guest-detail.ts';
 import { readInPasses } from './guest-passes.ts';

@@ -10,7 +10,7 @@ import { eachGuest } from '../../api/fan-out.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /** One round of reads: the guests that it covers, and what to read for each. */

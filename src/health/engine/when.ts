@@ -4,7 +4,7 @@
  */
 
 import type { TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 
 /**
  * Where the cause of the subject's problem can lie.

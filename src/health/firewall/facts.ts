@@ -5,7 +5,8 @@
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, complete, mergeGaps, type Reading, type Where } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { complete, mergeGaps, type Reading, type Where } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { type LoadedNames, MAX_DATACENTER_SETS, readDatacenterNames, UNREAD_NAMES } from '../../models/firewall/names.ts';
 import type { Call } from '../../pve/api/call.ts';

@@ -4,7 +4,7 @@ import { type Finding, type FindingTarget, onGuest } from '../../findings/findin
 import { ruleText } from '../../models/firewall/chain.ts';
 import { guestReach, publicNicsAmong, type Reach } from '../../models/firewall/reach.ts';
 import { type FirewallRule, type LevelRules, levelEnabled } from '../../pve/firewall/read-rules.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
 import type { FactData } from '../all-facts.ts';
 import type { Undecided } from '../engine/define-check.ts';

@@ -19,7 +19,7 @@ import {
   task,
 } from '../../../test/support/health-facts.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 type Raw = Readonly<Record<string, unknown>>;
 const OFF = { status: 'stopped' };

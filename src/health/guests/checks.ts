@@ -10,7 +10,7 @@ import {
 } from '../../models/guests/guest-memory.ts';
 import { type BackingStore, findBackingStore } from '../../models/storage-map/storage-map.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { canHaveLeftLock, hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';

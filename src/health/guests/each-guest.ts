@@ -3,7 +3,7 @@
 import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { type GuestDisk, parseDisks } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { FactData } from '../all-facts.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 

@@ -9,7 +9,7 @@ import { agentEnabled, type GuestConfig, parseGuestConfig, summarizeConfig } fro
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { isManaged, isRunningVm } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import {
   baseFact,
   clusterFact,

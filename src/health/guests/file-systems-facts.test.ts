@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { scopeOf } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { examine } from '../run/examine.ts';
 import { selectChecks } from '../run/select-checks.ts';
 

@@ -1,7 +1,7 @@
 /** Facts about the file systems inside VMs. */
 
+import { attemptReading } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attemptReading } from '../../api/reading.ts';
 import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../models/storage-map/read-excluded-file-systems.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, type FileSystem, fullness, readFileSystems } from '../../pve/guests/read-agent.ts';

@@ -6,7 +6,7 @@ import { carriesVlan } from '../../models/placement/obstacles/network.ts';
 import { createVolumeKeyMaker } from '../../models/placement/volume-use.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { agentEnabled } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { taskVmid } from '../../pve/tasks/read-tasks.ts';

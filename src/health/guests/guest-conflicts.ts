@@ -6,7 +6,7 @@ import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';

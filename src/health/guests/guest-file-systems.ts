@@ -6,7 +6,7 @@ import type { CheckContext } from '../../findings/check.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { gradesOf } from '../../../test/support/findings-of.ts';
 import { detail, details, guest, job } from '../../../test/support/health-facts.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type GuestUsage, gradeUnexpectedStop, usageOf } from './guest-intent.ts';
 
 test.each<[Partial<Guest>, number, GuestUsage]>([

@@ -4,7 +4,7 @@ import { knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** Whether the guest is known to be meant to run. HA decides for its guests, whatever `onboot` says. */
 export function startsByItself(config: GuestConfig | undefined, { haState }: Guest): boolean {

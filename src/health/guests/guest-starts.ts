@@ -12,7 +12,7 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';

@@ -6,7 +6,7 @@
 import { shortList } from '../../answer/units.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
-import { type Guest, isStale } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isStale } from '../../pve/inventory/inventory.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
 import { guestFact } from '../engine/guest-fact.ts';
 import { OPTIONAL_FACT_OPTIONS, perGuest } from '../engine/pass-evidence.ts';

@@ -3,9 +3,10 @@
  * boot is usual.
  */
 
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { clusterFact, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import { NO_PASS_EVIDENCE } from '../engine/pass-evidence.ts';

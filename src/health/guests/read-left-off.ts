@@ -1,10 +1,11 @@
 /** Finds the guests that ran until their node went down, and have stayed off since it came back. */
 
+import { attemptReading } from '../../api/attempt.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { lastChangeOf } from '../../models/guests/last-change.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import { readTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';

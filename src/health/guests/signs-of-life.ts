@@ -1,6 +1,6 @@
 /** Tells from a VM's balloon driver and disk activity whether the operating system inside is still alive. */
 
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
 /**

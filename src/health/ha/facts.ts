@@ -4,7 +4,8 @@
  */
 
 import { shortList } from '../../answer/units.ts';
-import { capGaps, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { withGaps } from '../../api/reading.ts';
 import { ownRecovery, readHaReview } from '../../models/placement/ha-review.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';

@@ -5,7 +5,7 @@ import type { Cause, Finding, StateAdvice } from '../../findings/finding.ts';
 import { FREE_ZFS_SPACE, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { NO_SPACE } from '../../logs/error-line.ts';
 import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 

@@ -10,7 +10,7 @@ import {
   replicationStatus,
   runningFor,
 } from '../../pve/ha/replication-status.ts';
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { failureAdvice, lostSourceAdvice, RETRIED } from './replication-states.ts';

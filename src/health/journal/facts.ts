@@ -4,9 +4,9 @@
  */
 
 import { formatDuration } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { capFor } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt } from '../../api/reading.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { FAULTS, problemName } from '../../logs/faults.ts';

@@ -11,7 +11,7 @@ import {
   stackOf,
   unusedNics,
 } from '../../models/nodes/network-faults.ts';
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

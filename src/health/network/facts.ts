@@ -1,7 +1,7 @@
 /** Facts about node networks and SDN. */
 
 import { complete, type Gaps, mergeGaps } from '../../api/reading.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import {

@@ -8,7 +8,8 @@
  */
 
 import { shareOf, sum } from '../../answer/units.ts';
-import { type Inventory, isStale, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isStale, type Node } from '../../pve/inventory/inventory.ts';
+import { markStaleNodes } from '../../pve/inventory/read-inventory.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';

@@ -3,12 +3,12 @@
  * blocking one of the node's API workers until it is removed. `readViaGate` sends a request through that limiter.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
-import { attempt } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { lostRequestsOn, type UnboundedRequest } from '../../pve/api/lost-requests.ts';
 import { ifReadable, isStatdStopped } from '../../pve/api/node-signs.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readJournal } from '../../pve/logs/read-journal.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 

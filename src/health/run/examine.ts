@@ -1,16 +1,18 @@
 /** Examines a cluster. check_health, the overview, the report and the page all show the result of this one function. */
 
+import { attempt } from '../../api/attempt.ts';
 import { isPartOfReport } from '../../api/call.ts';
 import { type Outage, outagesBehind } from '../../api/outage.ts';
-import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { allEntries } from '../../findings/accepting.ts';
 import { checkContext } from '../../findings/check.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import { type Inventory, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
 import type { FactName } from '../all-facts.ts';
 import { budgetFor, NO_BUDGET, wholeBudget } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';

@@ -5,7 +5,7 @@
 
 import type { CheckContext } from '../../findings/check.ts';
 import { EVERY_OBJECT, type FactValues, type ListedObject, type ObjectValues, VALUE_NAMES } from '../../findings/fact-values.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';

@@ -9,7 +9,7 @@ import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { restsOnLogs } from '../../models/backups/coverage.ts';
 import type { ClusterBackups } from '../../models/backups/read-coverage.ts';
 import { findUnlistedPlace } from '../../models/backups/read-coverage.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';

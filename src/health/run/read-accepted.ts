@@ -15,7 +15,7 @@ import {
 } from '../../findings/accepted-cluster.ts';
 import { allEntries } from '../../findings/accepting.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { HealthVerdict } from './judge.ts';
 import { readClusterMarks } from './read-cluster-marks.ts';
 

@@ -3,15 +3,15 @@
  * show whether an accepted finding was meant for this one. A mark that can't be read proves nothing, either way.
  */
 
-import { attempt } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
 import type { GuestIdentity } from '../../config/settings.ts';
 import type { ClusterFeatures } from '../../findings/accepted-cluster.ts';
 import { isOtherGuest } from '../../findings/accepting.ts';
 import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
 import { HOUR } from '../../util/time/durations.ts';
 

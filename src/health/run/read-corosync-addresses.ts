@@ -1,11 +1,13 @@
 /** Builds a table of the addresses that corosync uses, beside those that the nodes have. It makes no findings. */
 
 import { list, table, text } from '../../answer/spec.ts';
+import { attempt } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, capGaps, deniedAsHidden, NOT_ASKED, withGaps } from '../../api/reading.ts';
+import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
+import { NOT_ASKED, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readClusterStatus, readCorosyncNodes } from '../../pve/inventory/read-cluster-status.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 

@@ -14,7 +14,7 @@ import {
   storage,
 } from '../../../test/support/health-facts.ts';
 import type { StorageMap } from '../../models/storage-map/storage-map.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseZfsDetail, parseZfsPools } from '../../pve/nodes/read-zfs.ts';
 import { mergeStorages, parseStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';

@@ -6,7 +6,7 @@ import { type Change, type Finding, onStorage } from '../../findings/finding.ts'
 import type { Severity } from '../../findings/severity.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import { nodesWithItOnRoot, nodesWithoutMount, sharedInNameOnly, zfsPoolOf } from '../../models/storage/storage-health.ts';
-import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { StorageRow } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';

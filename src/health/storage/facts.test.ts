@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HOUR, scopeOf } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { examine } from '../run/examine.ts';
 import { selectChecks } from '../run/select-checks.ts';
 

@@ -12,7 +12,7 @@ import { DATASTORE_FILLING, FREE_ZFS_SPACE, POOL_HAS_ROOM, RELEASE_RESERVATION }
 import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../models/storage/storage-health.ts';
 import { poolUnder } from '../../models/storage-map/storage-map.ts';
-import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import { isOnline, type Node } from '../../pve/inventory/inventory.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';

@@ -1,11 +1,11 @@
 /** The storage map says which guests use which storages, and which pools, disks and servers those are on. */
 
-import { attempt } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
 import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../models/storage-map/read-guest-addresses.ts';
 import type { GuestAddresses, StorageMap } from '../../models/storage-map/storage-map.ts';
 import { addressesByNode } from '../../models/storage-map/storage-servers.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';

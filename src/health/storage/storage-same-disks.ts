@@ -6,7 +6,7 @@ import { listBackedUpDisks } from '../../models/backups/left-out.ts';
 import { sharesDisk } from '../../models/storage-map/storage-map.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
 import { defineCheck } from '../engine/define-check.ts';

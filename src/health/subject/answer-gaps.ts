@@ -1,6 +1,7 @@
 import { inSentence } from '../../answer/units.ts';
+import { truncationGaps, unreadGaps } from '../../api/make-gaps.ts';
 import type { ReadProblem } from '../../api/reading.ts';
-import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type CheckGap, isUnexpectedGap } from '../engine/missing-data.ts';
 import { isReportedElsewhere, summariseCheckGaps, UNKNOWN_RULES } from '../run/check-gaps.ts';

@@ -1,12 +1,13 @@
 /** Runs the health checks on what a task, a replication job or HA uses, which can be on several nodes. */
 
-import { capGaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type DirectDependencies, directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { toAnswerGaps } from './answer-gaps.ts';
 import { type Examined, examineSubject, type SubjectExamination } from './examine-subject.ts';

@@ -9,7 +9,7 @@ import { readDependencies, type TracedDependencies } from '../../models/dependen
 import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { LiveState } from '../../pve/storage/read-space.ts';

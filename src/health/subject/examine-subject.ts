@@ -3,14 +3,16 @@
  * thing gets its verdict here. To keep that cheap, a costly fact is read only if a symptom calls for it: see engine/when.ts.
  */
 
-import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { checkContext, type RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
-import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { FACT_NAMES, type FactName, factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';

@@ -3,7 +3,7 @@
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { buildPlacementModel, configuredGuests, type Model } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { readWriteStops } from './examine-storages.ts';

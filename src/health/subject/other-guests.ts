@@ -1,10 +1,11 @@
 /** Once something is wrong, the other guests' configurations show who else it hurts, and who has the same address or disk. */
 
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { FULLY_CHECKED, toFactGaps } from '../engine/define-fact.ts';

@@ -19,7 +19,7 @@ import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts'
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { DirectDependencies } from '../../models/dependencies/direct-dependencies.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';

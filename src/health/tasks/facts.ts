@@ -1,8 +1,9 @@
 /** Facts about recent tasks and notifications. */
 
+import { attempt } from '../../api/attempt.ts';
 import { capFor } from '../../api/call.ts';
 import { eachOnItsNode } from '../../api/fan-out.ts';
-import { attempt, complete, type Reading, withGaps } from '../../api/reading.ts';
+import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { recentRunsOf } from '../../models/backups/history/history.ts';
 import type { BackupLog } from '../../pve/backups/backup-log.ts';

@@ -1,7 +1,7 @@
 /** Whether what has happened since a task failed shows that it needs no action. */
 
 import { findRecoveringRun } from '../../models/backups/history/job-results.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
 import { type Action, isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';

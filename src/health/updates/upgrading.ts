@@ -2,7 +2,7 @@
 
 import { overSsh } from '../../findings/advice.ts';
 import type { Change } from '../../findings/finding.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 import type { Certificate } from '../../pve/maintenance/read-certificates.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import { MAINTENANCE_INTERVAL } from './facts.ts';

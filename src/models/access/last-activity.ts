@@ -1,6 +1,6 @@
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 
 /** About as many tasks as a node keeps. */

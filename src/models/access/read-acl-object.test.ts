@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { readPoolMembership } from './read-acl-object.ts';
 
 const NETWORKS = new Map([

@@ -1,10 +1,12 @@
 /** Finds the object that review_access is asked about, and the pools from which it inherits permissions. */
 
+import { attempt, errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, errorOf, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { type PoolMembers, readPoolMembers, readPools } from '../../pve/access/read-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readDisabledStorages } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';

@@ -1,7 +1,9 @@
+import { attemptPart, attemptReading } from '../../api/attempt.ts';
 import { withTimeoutUnlessReport } from '../../api/call.ts';
-import { attemptPart, attemptReading, complete, type Reading } from '../../api/reading.ts';
+import { complete, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { queryableStorages, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { queryableStorages } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { listedGuests, mayRefuseDryRun, readStorageBackups } from '../../pve/storage/read-backups.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 

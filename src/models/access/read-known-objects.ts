@@ -1,6 +1,8 @@
-import { attempt, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { KnownObjects } from './dangling-entries.ts';
 

@@ -3,9 +3,10 @@
  * says where the token holds them: on `all` objects there, on all `except` some, on `some` or on `none`.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';

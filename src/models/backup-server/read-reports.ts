@@ -6,7 +6,8 @@
 import { counted } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
 import type { ErrorKind } from '../../api/errors.ts';
-import { capGaps, complete, type Gaps, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { complete, type Gaps, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { covers } from '../../pbs/datastores/place.ts';

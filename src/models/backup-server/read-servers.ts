@@ -3,8 +3,9 @@
  * backup coverage use this, and within one call they share its responses.
  */
 
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
-import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import { configuredIdentity, readIdentity } from '../../pbs/api/read-identity.ts';
 import { type Rights, readRights } from '../../pbs/api/rights.ts';

@@ -5,7 +5,8 @@
 
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
-import { attemptReading, type Gaps, gather, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, optional } from '../../api/attempt.ts';
+import { type Gaps, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { labelledWithServer, onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';

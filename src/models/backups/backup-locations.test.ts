@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { backupLocations } from './backup-locations.ts';
 
 const inventory = parseInventory([

@@ -2,7 +2,7 @@
 
 import { byText } from '../../api/lenient.ts';
 import type { ReadProblem } from '../../api/reading.ts';
-import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/inventory.ts';
 import { isRootOf, isSameFileSystem } from '../../pve/storage/file-systems.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';

@@ -11,7 +11,7 @@
 
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isOnline } from '../../pve/inventory/inventory.ts';
 import { FAILURES, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';

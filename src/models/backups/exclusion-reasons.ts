@@ -2,7 +2,7 @@
 
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { LUN_PLUGINS } from '../../pve/inventory/storage-kinds.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';

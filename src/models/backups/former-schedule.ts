@@ -2,7 +2,7 @@
 
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { allowedAge, fitsSchedule, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';

@@ -2,7 +2,7 @@
 
 import type { Requirement } from '../../api/requirement.ts';
 import { type BackupJob, targetStorageOn } from '../../pve/backups/read-jobs.ts';
-import { type Guest, isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, isOnline, type Node } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { LOG_STATES, type LogState } from './history/log-evidence.ts';
 import {

@@ -6,7 +6,7 @@ import type { IncludedVolume } from '../../pve/backups/backup-log.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
 import { type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';

@@ -5,7 +5,8 @@
 
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestPart } from '../../pve/backups/backup-log.ts';
-import { type Guest, type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

@@ -3,7 +3,7 @@
 import { inSentence, shortList } from '../../answer/units.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle, selectionText, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { BackupCopy } from './copy.ts';
 
 export interface NearMiss {

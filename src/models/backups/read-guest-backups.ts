@@ -4,21 +4,14 @@
  */
 
 import { inSentence } from '../../answer/units.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { byText } from '../../api/lenient.ts';
-import {
-  attempt,
-  attemptReading,
-  type Gaps,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  type Reading,
-  truncationGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { hiddenGaps, truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { DAY } from '../../util/time/durations.ts';

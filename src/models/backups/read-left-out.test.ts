@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { backup, guest, H, job, judge } from '../../../test/support/backup-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseIncludedVolumes, readLeftOut } from './read-left-out.ts';
 
 const timeout = new ApiError('timeout', 'No answer.');

@@ -1,13 +1,14 @@
 import { capFor } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { readExcludedFileSystems } from '../storage-map/read-excluded-file-systems.ts';

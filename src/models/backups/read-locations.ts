@@ -1,6 +1,7 @@
+import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { textOf } from '../../api/lenient.ts';
-import { attemptReading, type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
+import { type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type BackupList, readStorageBackups } from '../../pve/storage/read-backups.ts';

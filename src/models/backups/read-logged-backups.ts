@@ -6,12 +6,14 @@
  * - `standIn: 'asleep'`: it is off now, as it often is, but is on when its jobs run
  */
 
-import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { readVisibleJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
 import { listedGuests } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';

@@ -2,7 +2,8 @@
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, onlineNodes, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { describeBackupFlaws, whyUnusable } from './backup-flaws.ts';

@@ -7,7 +7,7 @@ import type { SortKey } from '../../answer/spec.ts';
 import { capFor } from '../../api/call.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { type ClusterBackups, NO_SERVER_BACKUPS, readServerBackups, type ServerBackups } from './read-coverage.ts';
 
 /** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */

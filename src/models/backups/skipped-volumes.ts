@@ -1,15 +1,16 @@
 /** The volumes of a container that its configuration includes in backups, but that its jobs' `exclude-path` leaves out. */
 
+import { attemptReading } from '../../api/attempt.ts';
 import { lacksResponse, toApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 function jobsForContainer(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
   return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && knownSettingsSelect(job, guest) !== false) : [];

@@ -7,7 +7,7 @@
  */
 
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';

@@ -5,8 +5,8 @@
 
 import { formatBytes, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { placeName } from '../../pve/ceph-map/ceph-map.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { isWithin, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { ThinPool, VolumeGroup } from '../../pve/nodes/read-lvm.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';

@@ -1,7 +1,7 @@
 /** What a guest, task, storage or node depends on directly. `dependencies.ts` traces that down to pools and interfaces. */
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { snippetsOf } from '../storage-map/storage-map.ts';
 
 export interface DirectDependencies {

@@ -1,8 +1,10 @@
 /** Reads what a guest, a task, a storage or a node depends on. It lists no storage, and wakes no disk. */
 
-import { attempt, attemptReading, deniedAsHidden, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readZfsPools, type ZfsPool } from '../../pve/nodes/read-zfs.ts';

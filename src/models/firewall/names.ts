@@ -1,9 +1,10 @@
 /** Reads and resolves the names that firewall rules refer to: aliases, IP sets and security groups. */
 
+import { attempt, gapFrom } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gapFrom, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type FirewallRule,

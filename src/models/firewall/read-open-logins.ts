@@ -1,8 +1,9 @@
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachNode, readByNode } from '../../api/fan-out.ts';
-import { attempt, attemptReading, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { levelEnabled, readLevelRules, readSecurityGroups } from '../../pve/firewall/read-rules.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readDatacenterNames } from './names.ts';
 import { openLogins } from './open-logins.ts';

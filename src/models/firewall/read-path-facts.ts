@@ -3,20 +3,10 @@
  * and routing nodes between them, the security groups that their rules use, and then the IP sets that all those rules name.
  */
 
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import {
-  attempt,
-  attemptReading,
-  complete,
-  type Gaps,
-  gather,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { complete, type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type FirewallOptions,
@@ -29,9 +19,9 @@ import {
   type SetLevel,
 } from '../../pve/firewall/read-rules.ts';
 import { type GuestNetwork, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
 import { type CorosyncNode, parseCorosyncNodes, readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type NodeInterface, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import {
   type AliasesAndSets,

@@ -1,9 +1,11 @@
+import { attempt, attemptReading, isNotApplicable } from '../../api/attempt.ts';
 import { boolOf } from '../../api/lenient.ts';
-import { attempt, attemptReading, complete, isNotApplicable, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { complete, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type FirewallRule, type LevelRules, levelEnabled, readLevelRules } from '../../pve/firewall/read-rules.ts';
-import { onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { onlineNodes } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readSdn, type Sdn } from '../../pve/sdn/read-sdn.ts';
 

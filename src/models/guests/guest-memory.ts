@@ -12,7 +12,7 @@ import { formatBytes, formatPercent, shareOf, shortList } from '../../answer/uni
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 
 /**

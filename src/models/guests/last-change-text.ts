@@ -4,7 +4,7 @@
  */
 
 import { formatDuration } from '../../answer/units.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
 

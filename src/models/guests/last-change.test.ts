@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { endedUnexpectedly, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
 import { describeLastChange } from './last-change-text.ts';

@@ -5,7 +5,7 @@
 
 import type { GuestEnd } from '../../logs/digest.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { MAX_GUEST_TASKS, RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { haRequestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parseGuestStatus } from '../../pve/guests/read-guest-status.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { withLiveGuests } from './live-guests.ts';
 
 const COPY = { type: 'qemu', vmid: 100, node: 'pve1', status: 'running', cpu: 0.5, mem: 240, memhost: 240, uptime: 1000 };

@@ -6,7 +6,7 @@
 import { isOverdue } from '../../pve/api/metrics-age.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 
 /** Returns the guest as its node reports it now. */
 export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {

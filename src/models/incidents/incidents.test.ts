@@ -4,7 +4,7 @@ import { summaryOf } from '../../answer/summary.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import type { Level } from '../../logs/digest.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
-import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { nodeBootEvents } from '../../tools/timeline/boot-events.ts';
 import { shortenTimeline } from '../../tools/timeline/brief.ts';
 import { journalEvents } from '../../tools/timeline/journal-events.ts';

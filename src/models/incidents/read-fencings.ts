@@ -1,11 +1,13 @@
 /** Reads the evidence of fencings. It sends no request unless a node was lost or a guest has turned up without a migration. */
 
-import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import { type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { type NodeDigest, readLastDayDigests, readShortDigest } from '../../pve/logs/read-digest.ts';
 import { migrationBehind, type Takeover, takeoversIn } from '../../pve/tasks/guest-moves.ts';
 import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';

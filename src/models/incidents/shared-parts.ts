@@ -2,7 +2,7 @@
 
 import type { LineGroup } from '../../logs/digest.ts';
 import { SAME_INCIDENT_S, spanOf } from '../../logs/incidents.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Period } from '../../util/time/period.ts';
 import { storagePattern } from '../related-lines/guest-patterns.ts';

@@ -3,7 +3,7 @@
  * a change in one `series`, such as a peak, a step or a slow climb. Its `along` lists the other series that changed with it.
  */
 
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { during, type Period, periodOf, widened } from '../../util/time/period.ts';

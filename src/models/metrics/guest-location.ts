@@ -1,8 +1,9 @@
 /** A guest's history moves with it and names no node, so only its migrations tell where it ran. */
 
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { typesOf } from '../../pve/tasks/task-types.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { HOUR } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { mergeStorages } from '../../pve/storage/read-storage.ts';
 import { isOftenAway, readAbsences } from './read-absences.ts';
 

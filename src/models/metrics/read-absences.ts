@@ -1,8 +1,10 @@
+import { attempt } from '../../api/attempt.ts';
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { isUsualAbsence, secondsAbsent } from './absences.ts';

@@ -3,9 +3,11 @@
  * history in which nothing stands out.
  */
 
-import { attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { hiddenAs } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { intervalsOf, type MetricsTarget, type Point, readHistory, type Timeframe } from '../../pve/metrics/read-metrics.ts';
 import { nodeAt } from '../../pve/tasks/guest-moves.ts';
 import { during, lengthOf, widened } from '../../util/time/period.ts';

@@ -3,7 +3,7 @@ import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import { forecast, type Outlook } from './forecast.ts';
 

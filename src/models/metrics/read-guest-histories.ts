@@ -1,8 +1,10 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { capGaps, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
 import type { GuestHistory } from './busy-guests.ts';
 

@@ -3,13 +3,15 @@
  * explaining.
  */
 
-import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
 import { chronicText, problemLinesIn, summaryLines } from '../../logs/digest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { hostPaths } from '../../pve/guests/claimed-devices.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { type NodeDigest, readShortDigest } from '../../pve/logs/read-digest.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import { nodeAt } from '../../pve/tasks/guest-moves.ts';

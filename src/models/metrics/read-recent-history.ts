@@ -1,8 +1,10 @@
 /** Reads the line or two about recent metrics, such as a peak or a gap, in the answer about one guest or node. */
 
-import { attempt, attemptReading, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
 import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { nodeAt } from '../../pve/tasks/guest-moves.ts';

@@ -1,7 +1,7 @@
 import { shareOf } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { readFreeSpace } from '../storage/read-free-space.ts';
 import { forecastStorages, type StorageForecast } from './forecast.ts';

@@ -1,8 +1,9 @@
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, mergeGaps, type Reading } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 

@@ -1,6 +1,8 @@
-import { attemptReading, capGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { momentsOf, type TasksAt } from './explain.ts';

@@ -1,7 +1,8 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { type Gaps, hiddenGaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { readThinPools, type ThinPool } from '../../pve/nodes/read-lvm.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';

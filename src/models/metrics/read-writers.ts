@@ -1,10 +1,11 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { DiskKind } from '../../pve/guests/guest-disks.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { MetricsTarget, Point, Timeframe } from '../../pve/metrics/read-metrics.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { lengthOf } from '../../util/time/period.ts';

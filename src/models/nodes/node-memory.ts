@@ -1,7 +1,7 @@
 /** How much memory a node really has left. The API counts the ZFS cache (ARC) as used, though ZFS gives it back on demand. */
 
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory, Node } from '../../pve/inventory/inventory.ts';
 import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 
 /** In bytes. */

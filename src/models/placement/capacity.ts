@@ -3,7 +3,7 @@
 import { sum } from '../../answer/units.ts';
 import type { HaRule } from '../../pve/ha/read-ha.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { CephStall } from './ceph-loss.ts';
 import type { QuorumOutcome } from './fencing.ts';
 import { constraintsOf, isPredictable } from './ha-rules.ts';

@@ -10,7 +10,7 @@ import { type GuestNic, holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { isActive, statusOf } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { guestsOnStorages } from '../storage-map/storage-map.ts';
 import { isEssentialDisk } from './guest-dependencies.ts';

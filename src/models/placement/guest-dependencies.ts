@@ -3,7 +3,7 @@
 import { intOf } from '../../api/lenient.ts';
 import type { DiskKind, GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 
 /** Volumes that a guest can't run without. */
 const ESSENTIAL_KINDS: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);

@@ -1,7 +1,8 @@
 /** The migrations of HA's guests in the last day, and who asked for them. */
 
 import { counted, formatAge, inSentence } from '../../answer/units.ts';
-import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';

@@ -1,10 +1,11 @@
 /** Would HA work? The predictions for every guest that HA keeps running, sorted into what an administrator can fix. */
 
 import { counted, formatBytes, inSentence } from '../../answer/units.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, textFor } from '../../util/words/phrase.ts';
 import { betterNodes, constraintsOf, failsBack, hostsOf, withoutPriority } from './ha-rules.ts';

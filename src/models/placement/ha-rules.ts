@@ -15,8 +15,8 @@ import {
   silentFor,
 } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
-import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { isUnknownRule, ruleStatus } from './rule-status.ts';
 
 export interface NodeRule {

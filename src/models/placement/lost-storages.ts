@@ -1,7 +1,7 @@
 /** The storages that go down with a node, because it or one of its guests serves them, and the guests that use them. */
 
 import { shortList } from '../../answer/units.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { mayHideAddress } from '../storage-map/read-guest-addresses.ts';
 import { type GuestUse, guestsOnStorages, isOnNode } from '../storage-map/storage-map.ts';
 import { type ServedStorage, storagesWithUnknownServer } from '../storage-map/storage-servers.ts';

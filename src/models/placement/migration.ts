@@ -3,7 +3,7 @@
 import { shortList, totalSize } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';

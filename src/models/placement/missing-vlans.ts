@@ -1,5 +1,5 @@
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Model, otherHosts } from './model.ts';
 import type { MoveOptions } from './move-options.ts';

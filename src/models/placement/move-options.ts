@@ -1,7 +1,7 @@
 /** Applies the tables of obstacles to a guest: `verdict.ts` explains their form. Every prediction about a guest starts here. */
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import { type CephStall, predictCephStall } from './ceph-loss.ts';
 import { type QuorumOutcome, quorumWithout } from './fencing.ts';

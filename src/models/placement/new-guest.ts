@@ -1,6 +1,6 @@
 /** Where a new guest fits. */
 
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { type FailoverVerdict, judgeFailover } from './capacity.ts';
 import { type CephRoom, cephRoom } from './ceph-room.ts';

@@ -9,7 +9,7 @@ import { vmidsOf } from '../../findings/finding.ts';
 import { whatHappenedTo } from '../../findings/titles.ts';
 import { type GuestConfig, hasHookScript, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { configuredGuests, type Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';

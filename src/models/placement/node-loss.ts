@@ -1,7 +1,7 @@
 /** What happens if a node fails. */
 
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { nodesFencedWithout } from './fencing.ts';
 import { type Model, otherHosts } from './model.ts';
 import {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { type Inventory, parseInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { candidateGuests, parseTarget, readImpactFacts } from './read-impact-facts.ts';
 
 describe('parsing depends_on', () => {

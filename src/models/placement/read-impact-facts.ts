@@ -1,24 +1,17 @@
 /** Parses the argument `depends_on`, and reads what `impact.ts` needs to find the dependents of that target. */
 
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  attempt,
-  attemptReading,
-  deniedAsHidden,
-  type Gaps,
-  gather,
-  hiddenAs,
-  NO_GAPS,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { deniedAsHidden, hiddenAs } from '../../api/make-gaps.ts';
+import { type Gaps, gather, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type BackupJob, readBackupJobs } from '../../pve/backups/read-jobs.ts';
 import type { HaOverview } from '../../pve/ha/read-ha.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import { type Guest, guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
 import { type NodeInterfaces, readNetworks } from '../../pve/sdn/read-address-sources.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { readNodePlacement } from './read-placement.ts';
 
 test("a storage's server is found among a node's guests by the address that it reports", async () => {

@@ -1,19 +1,10 @@
 /** Reads the facts for the placement model (`model.ts`), which predicts whether guests can migrate or be recovered. */
 
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { capFor, withTimeout } from '../../api/call.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  capGaps,
-  type Gaps,
-  gather,
-  hiddenAs,
-  NOT_ASKED,
-  type Reading,
-  unreadGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, hiddenAs, unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
@@ -25,8 +16,9 @@ import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
 import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
-import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';

@@ -1,6 +1,8 @@
 import { shortList } from '../../answer/units.ts';
+import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, capGaps, gather, NO_GAPS, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
@@ -8,7 +10,7 @@ import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { pciDevicesAt, readPciDevices } from '../../pve/hardware/read-hardware.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';

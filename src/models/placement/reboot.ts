@@ -3,7 +3,7 @@
 import type { CheckFinding } from '../../findings/check.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { WriteStop } from '../storage/write-stop.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import { findCephDamage, mayServeData } from './ceph-loss.ts';

@@ -2,7 +2,7 @@
 
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { allowedNodes, type HaModel, isPredictable, isRequestedToRun, narrowToBundleNode } from './ha-rules.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, GIB, storage } from '../../../test/support/health-facts.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { describeStartObstacles, type StartFacts } from './start-obstacles.ts';
 

@@ -5,7 +5,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nodeMemory } from '../nodes/node-memory.ts';

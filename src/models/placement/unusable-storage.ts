@@ -1,5 +1,5 @@
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
-import type { GuestType } from '../../pve/inventory/read-inventory.ts';
+import type { GuestType } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 /** Returns why a node can't use a storage, or undefined if there is no known problem. */

@@ -2,7 +2,7 @@
 
 import { type GuestDisk, storageOf } from '../../pve/guests/guest-disks.ts';
 import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type StoredVolume, volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

@@ -3,7 +3,7 @@
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { complaintsIn } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { GuestLines } from './guest-lines.ts';

@@ -1,6 +1,8 @@
 /** The lines of a node's journal that concern one guest. */
 
-import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { hiddenAs } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
@@ -8,7 +10,7 @@ import { claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { GuestNetwork } from '../../pve/guests/read-guest-network.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readDisks } from '../../pve/nodes/read-disks.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';

@@ -2,7 +2,8 @@
 
 import { capFor } from '../../api/call.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, canQueryAgent, type FileSystem, readFileSystems, sparesAgents } from '../../pve/guests/read-agent.ts';
 import { agentEnabled } from '../../pve/guests/read-guest-config.ts';

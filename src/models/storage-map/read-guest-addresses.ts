@@ -1,12 +1,13 @@
 /** Asks guests for the addresses that their configurations don't show, to find those that serve a storage. */
 
-import { capGaps, type Gaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, canQueryAgent, sparesAgents } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readContainerAddresses, readVmAddresses } from '../../pve/guests/read-guest-network.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { GuestAddresses, StorageMap } from './storage-map.ts';
 import { storagesWithUnknownServer } from './storage-servers.ts';
 

@@ -1,8 +1,10 @@
+import { attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode } from '../../api/fan-out.ts';
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
-import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { type DiskSection, type NodeDisks, readNodeDisks } from '../../pve/nodes/read-node-disks.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageMap } from './storage-map.ts';

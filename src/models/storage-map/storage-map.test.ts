@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { parseZfsDetail, parseZfsPools } from '../../pve/nodes/read-zfs.ts';

@@ -6,7 +6,7 @@
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest, Inventory, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory, StorageRow } from '../../pve/inventory/inventory.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { VolumeGroup } from '../../pve/nodes/read-lvm.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';

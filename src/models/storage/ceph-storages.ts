@@ -1,6 +1,8 @@
 /** What Ceph's state means for the storages on it. */
 
-import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { CephSilent, readCephStatus } from '../../pve/ceph/read-ceph.ts';
 import { hasCephProblem, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
@@ -8,7 +10,7 @@ import { type CephMap, type CephPlace, isOnPool } from '../../pve/ceph-map/ceph-
 import type { CephPool, CephStatus } from '../../pve/ceph-map/parse-ceph.ts';
 import { NO_QUORUM, type Stoppage, stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 const MAX_GUESTS = 60;

@@ -1,7 +1,7 @@
 import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { type LiveState, readVerifiedState } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { CEPH_FULL_RATIO, freeSpaceInPool } from './ceph-room.ts';

@@ -2,7 +2,7 @@
 
 import { shareOf } from '../../answer/units.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
-import type { Node, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Node, StorageRow } from '../../pve/inventory/inventory.ts';
 import { liesOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 

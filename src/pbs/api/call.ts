@@ -1,7 +1,10 @@
+import { problemFrom } from '../../api/attempt.ts';
 import type { CallContext } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { toApiError } from '../../api/errors.ts';
-import { clausesAbout, deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
+import { clausesAbout } from '../../api/gap-words.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import type { Gaps, Reading } from '../../api/reading.ts';
 import { pbs } from './product.ts';
 import type { ServerCall } from './server-call.ts';
 import { withWorkerGuard } from './worker-guard.ts';

@@ -1,8 +1,8 @@
 /** Tells whether a cluster's storage or a sync job's remote is a given backup server. */
 
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 

@@ -2,9 +2,10 @@
  * Detects requests that hang on a backup server. The server counts each datastore's readers, and a request stays in that
  * count until it ends or the server restarts. So a lasting surplus of readers over running tasks points to a lost request.
  */
+
+import { attempt } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { type Rights, readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 import { parseUpid, type Upid } from './upid.ts';

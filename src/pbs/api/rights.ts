@@ -3,10 +3,12 @@
  * without this.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import type { Privilege } from './endpoints.ts';
 import type { ServerCall } from './server-call.ts';
 

@@ -1,19 +1,11 @@
+import { gapFrom } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, listOf, textOf } from '../../api/lenient.ts';
-import {
-  type Gaps,
-  gapFrom,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  type Reading,
-  type ReadProblem,
-  truncationGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { hiddenGaps, truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { isReadable, type ListedDatastore, readDatastoreNames, readListedDatastores } from '../api/listed-datastores.ts';
 import { listableNamespace, type Rights, readRights } from '../api/rights.ts';

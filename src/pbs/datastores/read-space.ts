@@ -1,7 +1,9 @@
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { forecastOf, historySpanOf } from './forecast.ts';
 import { type Datastore, isReadable } from './read-datastores.ts';

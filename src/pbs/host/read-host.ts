@@ -1,6 +1,8 @@
+import { attempt } from '../../api/attempt.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, deniedAsHidden, gather, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden, hiddenGaps } from '../../api/make-gaps.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { ServerCall } from '../api/call.ts';
 import type { Privilege } from '../api/endpoints.ts';

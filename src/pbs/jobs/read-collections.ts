@@ -3,10 +3,11 @@
  * keeps the figures and the task id (UPID) only of the last good run.
  */
 
+import { attempt, isNotApplicable } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, gather, isNotApplicable, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Datastore, isReadable } from '../datastores/read-datastores.ts';

@@ -4,7 +4,8 @@
  */
 
 import { oncePerCall } from '../../api/call-cache.ts';
-import { capGaps, complete, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';

@@ -4,11 +4,12 @@
  */
 
 import pLimit, { type LimitFunction } from 'p-limit';
+import { attemptReading } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, outOfTimeError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
 import { type Place, placeText } from '../datastores/place.ts';

@@ -1,7 +1,8 @@
 /** Parses a snapshot's verification result. A sync job copies the result with the manifest, so it can belong to another copy. */
+
+import { attemptReading } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { textOf } from '../../api/lenient.ts';
-import { attemptReading } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { readSyncJobs } from '../jobs/read-jobs.ts';

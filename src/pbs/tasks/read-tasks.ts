@@ -1,5 +1,6 @@
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
-import { capGaps, type Gaps, hiddenGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { type Rights, readRights } from '../api/rights.ts';
 import { parseUpid, type Upid } from '../api/upid.ts';

@@ -1,6 +1,7 @@
 import { commentOf } from '../../answer/shown-text.ts';
+import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, commaList, isRaw, listOf, numberOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';

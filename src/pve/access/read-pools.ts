@@ -4,8 +4,9 @@ import type { Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
+import type { Guest, Inventory } from '../inventory/inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { isInPool, requirePool } from '../inventory/pools.ts';
-import { type Guest, type Inventory, parseInventory } from '../inventory/read-inventory.ts';
 
 export interface Pool {
   /** Includes the names of parent pools: `prod/web`. */

@@ -1,4 +1,6 @@
-import { attempt, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { NO_GAPS } from '../../api/reading.ts';
 import type { Call } from './call.ts';
 import type { Rights } from './rights.ts';
 

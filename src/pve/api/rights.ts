@@ -1,7 +1,8 @@
 import type { PathParams } from '../../api/allow-list.ts';
 import { isFailure, toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { type Gaps, type Hidden, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { derive } from '../../util/collections/derive.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { jobCoverage, jobSelects } from './job-coverage.ts';
 import { parseBackupJobs } from './read-jobs.ts';
 

@@ -3,9 +3,10 @@
  * recognise, and that could therefore change the selection.
  */
 
-import { type Gaps, unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import type { BackupJob } from './read-jobs.ts';
 

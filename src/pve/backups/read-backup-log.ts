@@ -4,9 +4,10 @@
  */
 
 import { LRUCache } from 'lru-cache';
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
-import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { excerptText } from '../../logs/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
 import { taskExcerpt } from '../tasks/failure-reason.ts';

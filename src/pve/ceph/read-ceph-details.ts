@@ -1,5 +1,6 @@
+import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, gather, mergeGaps, type Reading } from '../../api/reading.ts';
+import { gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type CephDaemon, parseCephDaemons, shortText } from '../ceph-map/parse-ceph.ts';

@@ -1,9 +1,11 @@
-import { attempt, gather, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { CephMap } from '../ceph-map/ceph-map.ts';
 import { parseCrushRules } from '../ceph-map/crush.ts';
 import type { CephStatus } from '../ceph-map/parse-ceph.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Inventory } from '../inventory/inventory.ts';
 import { type CephReading, likelyNodes, readCephOsds, readCephPools } from './read-ceph.ts';
 import { readCephCrush } from './read-ceph-details.ts';
 

@@ -1,7 +1,7 @@
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { isCephTimeout } from '../api/http-error.ts';
 import {
@@ -17,7 +17,7 @@ import {
   parseCephStatus,
   parseCephVersions,
 } from '../ceph-map/parse-ceph.ts';
-import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
 
 /** Maximum number of nodes to try when looking for one with Ceph. */
 const MAX_NODES_TRIED = 6;

@@ -1,12 +1,13 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { capGaps, type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import type { Call } from '../api/call.ts';
-import type { GuestType } from '../inventory/read-inventory.ts';
+import type { GuestType } from '../inventory/inventory.ts';
 import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';
 
 export type FirewallRule = Readonly<ReturnType<typeof parseFirewallRules>[number]>;

@@ -1,8 +1,9 @@
 import { capFor } from '../../api/call.ts';
-import { capGaps, type Gaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
-import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
 const MAX_TEMPLATE_LOOKUPS = 100;

@@ -1,5 +1,5 @@
 import { boolOf, byText, propertiesOf, sizeOf, textOf } from '../../api/lenient.ts';
-import type { GuestType } from '../inventory/read-inventory.ts';
+import type { GuestType } from '../inventory/inventory.ts';
 
 /** The purpose of a guest's volume. */
 export type DiskKind = 'disk' | 'cdrom' | 'cloud-init' | 'efi' | 'tpm' | 'root' | 'mount' | 'bind' | 'state' | 'unused';

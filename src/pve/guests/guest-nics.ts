@@ -1,5 +1,5 @@
 import { boolOf, intOf, numberOf, propertiesOf, textOf } from '../../api/lenient.ts';
-import type { GuestType } from '../inventory/read-inventory.ts';
+import type { GuestType } from '../inventory/inventory.ts';
 import { compareKeys } from './guest-disks.ts';
 
 /** A guest's configured addresses. An address can also be `dhcp`, `auto` or `manual`. */

@@ -2,9 +2,9 @@
 
 import { oneLineOf } from '../../answer/shown-text.ts';
 import { shareOf } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -14,7 +14,7 @@ import { isAgentSilent } from '../api/http-error.ts';
 import type { Privilege } from '../api/privileges.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 import { isFrozen, isRunningVm } from '../inventory/guest-state.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { normalMac } from './guest-nics.ts';
 import { AgentSpared, unlessFreezing } from './spare-agent.ts';
 

@@ -1,6 +1,6 @@
 import { textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
 /** Whether the guest is a VM with a cloud-init drive. */

@@ -1,9 +1,10 @@
 import { counted, shareOf, shortList } from '../../answer/units.ts';
-import { capGaps, type Gaps, hiddenGaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, hiddenGaps, truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
-import { type Guest, type Inventory, isOnline } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../inventory/inventory.ts';
 import type { FileSystem } from './read-agent.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
 import { AGENT_SPARED } from './spare-agent.ts';

@@ -1,13 +1,15 @@
 import { isIP } from 'node:net';
 import { oneLineOf } from '../../answer/shown-text.ts';
 import { counted } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText, listOf, numberOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gather, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { claimedDevices } from './claimed-devices.ts';
 import { type GuestNic, normalMac } from './guest-nics.ts';
 import { canQueryAgent, type GuestInterface, INTERFACE_CHARS, readAgentInterfaces } from './read-agent.ts';

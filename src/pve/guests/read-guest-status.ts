@@ -2,7 +2,7 @@ import { cleaned } from '../../answer/shown-text.ts';
 import { boolOf, fractionOf, intOf, numberOf, type Raw, rawOf, tagsOf, textOf } from '../../api/lenient.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest, GuestType } from '../inventory/read-inventory.ts';
+import type { Guest, GuestType } from '../inventory/inventory.ts';
 
 /** The current state of a guest, as reported by its node. */
 export type GuestStatus = Readonly<ReturnType<typeof parseGuestStatus>>;

@@ -1,13 +1,14 @@
 /** Asks many guests what they report about themselves, without letting unresponsive guest agents occupy a node's API workers. */
 
 import pLimit, { type LimitFunction } from 'p-limit';
+import { gapFrom } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
-import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { type Call, withCache } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import { statusOf } from '../inventory/guest-state.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { agentPrivilege, type OsInfo, pingAgent, readAgentHostName, readAgentInterfaces, readOsInfo } from './read-agent.ts';
 import { agentEnabled, type GuestConfig } from './read-guest-config.ts';
 import { type LiveInterfaces, readContainerAddresses } from './read-guest-network.ts';

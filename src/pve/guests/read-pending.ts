@@ -1,7 +1,7 @@
 import { boolOf, isRaw, listOf, textOf } from '../../api/lenient.ts';
 import { REDACTED } from '../../redact/marker.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { compareKeys } from './guest-disks.ts';
 import { configValues, withPermissionHint } from './read-guest-config.ts';
 

@@ -1,9 +1,10 @@
+import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, gather, type Reading } from '../../api/reading.ts';
+import { gather, type Reading } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 
 export interface Snapshot {
   readonly name: string;

@@ -4,13 +4,13 @@
  */
 
 import pLimit from 'p-limit';
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { ApiError } from '../../api/errors.ts';
 import { listOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { parseTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { isMultiGuestBackup, isTaskType } from '../tasks/task-types.ts';
 import { parsePending } from './read-pending.ts';

@@ -1,6 +1,6 @@
 import { byText, listOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { parseReplicationRow, type ReplicationJob, type ReplicationState } from './read-replication.ts';
 import { failsVaguely, readReplicationLogs } from './read-replication-logs.ts';
 

@@ -1,6 +1,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
+import { attempt, errorOf, isNotApplicable } from '../../api/attempt.ts';
 import { boolOf, byText, commaList, intOf, listOf, type Raw, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, errorOf, type Gaps, gather, isNotApplicable, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, gather, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
 import { unknownSettings } from '../inventory/unknown-settings.ts';

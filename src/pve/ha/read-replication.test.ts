@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rowsOf } from '../../api/lenient.ts';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { parseReplicationJobs, parseReplicationRow, readReplication } from './read-replication.ts';
 
 const inventory = parseInventory([

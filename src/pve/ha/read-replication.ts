@@ -1,13 +1,15 @@
 import { lineOf } from '../../answer/shown-text.ts';
+import { attempt } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { eachNode, eachOnItsNode } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
-import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
+import { offlineGaps } from '../inventory/inventory-gaps.ts';
 import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';
 
 /** Applies to jobs that don't set a schedule. */

@@ -7,7 +7,8 @@
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';

@@ -1,4 +1,4 @@
-import type { Guest } from './read-inventory.ts';
+import type { Guest } from './inventory.ts';
 
 /** Formats a guest as `122 dc01`. */
 export function labelOf({ vmid, name }: Pick<Guest, 'vmid' | 'name'>): string {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NO_GAPS } from '../../api/reading.ts';
 import { guestCounts, isActive, isManaged } from './guest-state.ts';
-import { parseInventory } from './read-inventory.ts';
+import { parseInventory } from './parse-inventory.ts';
 
 test('a count of zero is unknown if guests may be hidden, and so is the running count of an offline node', () => {
   const inventory = parseInventory([

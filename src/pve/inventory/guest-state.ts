@@ -1,5 +1,5 @@
 import type { Gaps } from '../../api/reading.ts';
-import type { Guest, Inventory } from './read-inventory.ts';
+import type { Guest, Inventory } from './inventory.ts';
 
 /** States between running and off: the VM occupies host memory, but its CPUs are stopped. */
 export const HALTED: ReadonlySet<string> = new Set([

@@ -6,15 +6,17 @@
  * The functions here write to the map `correctionsOf(call)`, which every later `readInventory` of the call applies.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
-import { attempt, type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
+import type { Inventory } from './inventory.ts';
 import { readClusterStatus, readCorosyncNodes } from './read-cluster-status.ts';
-import { correctionsOf, type Inventory, readInventory } from './read-inventory.ts';
+import { correctionsOf, readInventory } from './read-inventory.ts';
 
 /** Reads the inventory for an answer about one node, and asks that node if it isn't online. */
 export async function readInventoryAbout(call: Call, node: string): Promise<Inventory> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { daemonDown, NO_QUORUM, silentNode } from '../api/outages.ts';
 import { outageOf } from './outage.ts';
-import { parseInventory } from './read-inventory.ts';
+import { parseInventory } from './parse-inventory.ts';
 
 const inventory = parseInventory([
   { type: 'node', node: 'a', status: 'online' },

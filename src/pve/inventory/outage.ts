@@ -3,8 +3,8 @@ import type { Outage } from '../../api/outage.ts';
 import { phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { NO_QUORUM } from '../api/outages.ts';
 import { isFencedWithoutQuorum } from './guest-state.ts';
+import type { Inventory } from './inventory.ts';
 import { stateText } from './node-state.ts';
-import type { Inventory } from './read-inventory.ts';
 
 const MAX_NAMED_NODES = 3;
 

@@ -1,7 +1,7 @@
 import { ApiError } from '../../api/errors.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from './read-inventory.ts';
+import type { Guest } from './inventory.ts';
 
 /** Valid pool names, nested up to three levels deep. */
 const POOL_NAME = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}(?:\/[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}){0,2}$/;

@@ -1,5 +1,6 @@
 import type { Call } from '../api/call.ts';
-import { type Guest, isOnline, lastInventory } from './read-inventory.ts';
+import { type Guest, isOnline } from './inventory.ts';
+import { lastInventory } from './read-inventory.ts';
 import type { GuestQuery } from './resolve.ts';
 
 /**

@@ -1,10 +1,12 @@
 /** Reads the cluster's members, quorum and votes, as seen by the entry node: the node that receives our requests. */
 
 import { cleaned } from '../../answer/shown-text.ts';
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, deniedAsHidden, type Gaps, gather, mergeGaps, type Reading } from '../../api/reading.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Gaps, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';

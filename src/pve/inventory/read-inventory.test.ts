@@ -1,11 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { parseInventory, readInventory } from './read-inventory.ts';
-
-const NODES = [
-  { type: 'node', node: 'pve1', status: 'online', maxmem: 1 },
-  { type: 'node', node: 'pve2', status: 'offline' },
-];
+import { readInventory } from './read-inventory.ts';
 
 describe('the inventory', () => {
   test.each([[null], [{}], [[]], ['busy'], [[{ type: 'qemu', vmid: 100, node: 'pve1' }]]])(
@@ -14,22 +9,4 @@ describe('the inventory', () => {
       await expect(readInventory(stubCall(() => data))).rejects.toMatchObject({ kind: 'malformed-answer' });
     },
   );
-
-  test('guests of an offline node have an unknown state, whatever the node last reported', () => {
-    const guest = { type: 'qemu', status: 'running', cpu: 0.5, mem: 10, maxmem: 20, uptime: 9 };
-    const { guests } = parseInventory([
-      { ...guest, vmid: 100, node: 'pve1', name: 'here' },
-      { ...guest, vmid: 101, node: 'pve2', name: 'gone' },
-      ...NODES,
-    ]);
-    expect(guests).toMatchObject([
-      { vmid: 100, status: 'running', mem: 10 },
-      { vmid: 101, name: 'gone', status: 'unknown', cpu: undefined, mem: undefined, uptime: undefined, maxMem: 20 },
-    ]);
-  });
-
-  test('a malformed row is dropped, and the others are kept', () => {
-    const { guests, nodes } = parseInventory([...NODES, null, 7, { type: 'qemu' }, { type: 'lxc', vmid: '200', node: 'pve1' }]);
-    expect([guests.map((g) => g.vmid), nodes.length]).toEqual([[200], 2]);
-  });
 });

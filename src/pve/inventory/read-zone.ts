@@ -1,7 +1,7 @@
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../toolkit/time-param.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';

@@ -1,24 +1,18 @@
 /** Finds the guest or node that a tool's arguments name, and explains why if there is none. */
 
 import { inSentence } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
-import { attempt, type Gaps } from '../../api/reading.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
 import { onlyWith, phrase, suggestCall, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
+import { type Guest, type GuestType, type Inventory, isOnline } from './inventory.ts';
+import { guestCoverage, unreachedText } from './inventory-gaps.ts';
 import { isReachable } from './node-state.ts';
-import {
-  type Guest,
-  type GuestType,
-  guestCoverage,
-  type Inventory,
-  isOnline,
-  readGuestFromNode,
-  readInventory,
-  unreachedText,
-} from './read-inventory.ts';
+import { readGuestFromNode, readInventory } from './read-inventory.ts';
 
 /** Limits on what an error or a note lists or repeats. */
 const MAX_LISTED_VMIDS = 10;

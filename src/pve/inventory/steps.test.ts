@@ -3,7 +3,7 @@ import { openHarness } from '../../../test/support/harness.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { onlyGranted, stepFor } from '../../util/words/phrase.ts';
 import { createCall } from '../api/call.ts';
-import { parseInventory } from './read-inventory.ts';
+import { parseInventory } from './parse-inventory.ts';
 import { sdnSteps, withGrantedSteps } from './steps.ts';
 
 const h = await openHarness();

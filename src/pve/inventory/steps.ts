@@ -4,11 +4,12 @@
  */
 
 import type { Answer } from '../../answer/answer.ts';
-import { attempt, mergeGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { mergeGaps } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { type Grant, keepGranted, onlyGranted, type Phrase, suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
-import type { Inventory } from './read-inventory.ts';
+import type { Inventory } from './inventory.ts';
 
 /** Marks a step so that it is offered only to a caller who can read this node's journal, or without a node, all journals. */
 export function withJournal(node: string | undefined, step: Words): Phrase {

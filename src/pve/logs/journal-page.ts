@@ -1,7 +1,7 @@
 /** Reads one page of a node's journal: its last lines, or those before a time or a cursor. */
 
+import { attempt } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { JournalLine, type JournalMark } from '../../redact/text/journal-lines.ts';

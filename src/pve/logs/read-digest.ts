@@ -5,9 +5,11 @@
  */
 
 import { counted, isoTime } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, capGaps, type Gaps, hiddenGaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, hiddenGaps, truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { digestOf } from '../../logs/make-digest.ts';
 import { createTally } from '../../logs/tally.ts';

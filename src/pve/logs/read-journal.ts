@@ -9,9 +9,10 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
+import { gapFrom } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
 import { JournalBudget, MAX_PAGE_LINES, MIN_PAGE_LINES } from './journal-budget.ts';

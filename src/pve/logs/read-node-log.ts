@@ -2,12 +2,14 @@
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { byText, intOf, listOf, numberOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, capGaps, type Gaps, hiddenGaps, mergeGaps } from '../../api/reading.ts';
+import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 
 /** Maximum number of lines that a search reads, newest first. */
 export const MAX_SEARCHED = 5_000;

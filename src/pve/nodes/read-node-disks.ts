@@ -1,5 +1,7 @@
+import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, complete, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { complete, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readAllDisks } from './read-awake-disks.ts';
 import { type Disk, type MountedDirectory, readDirectories, readDisks } from './read-disks.ts';

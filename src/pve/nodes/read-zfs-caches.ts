@@ -1,7 +1,8 @@
 import { shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
-import { complete, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
 

@@ -3,7 +3,8 @@ import { capFor } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, rowsOf } from '../../api/lenient.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 
 export interface ZfsPool {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { MAX_NETWORK_READS, parseIpamStatus, readAddressSources } from './read-address-sources.ts';
 
 test('IPAM rows: tolerates numeric strings, missing keys and junk', () => {

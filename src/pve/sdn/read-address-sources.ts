@@ -1,22 +1,14 @@
+import { attempt, optional } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, listOf, textOf, vmidOf } from '../../api/lenient.ts';
-import {
-  attempt,
-  capGaps,
-  deniedAsHidden,
-  gather,
-  mergeGaps,
-  NO_GAPS,
-  optional,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
+import { gather, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { normalMac } from '../guests/guest-nics.ts';
+import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { parseCorosyncNodes, readClusterStatus } from '../inventory/read-cluster-status.ts';
-import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { type NodeInterface, readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readSdn } from './read-sdn.ts';
 

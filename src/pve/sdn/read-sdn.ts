@@ -4,10 +4,11 @@
  */
 
 import { lineOf } from '../../answer/shown-text.ts';
+import { attempt, isNotApplicable } from '../../api/attempt.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, commaList, isRaw, listOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gather, isNotApplicable, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';

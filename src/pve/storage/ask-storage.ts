@@ -15,7 +15,8 @@ import type { Call } from '../api/call.ts';
 import type { QueryOf } from '../api/endpoints.ts';
 import { WouldHang } from '../api/hang-gate.ts';
 import { overdueRequestsOn } from '../api/lost-requests.ts';
-import { isOnline, readInventory, type StorageRow } from '../inventory/read-inventory.ts';
+import { isOnline, type StorageRow } from '../inventory/inventory.ts';
+import { readInventory } from '../inventory/read-inventory.ts';
 
 const CONTENT_PATH = '/nodes/{node}/storage/{storage}/content';
 /** A node counts as busy once a request has taken this many milliseconds. */

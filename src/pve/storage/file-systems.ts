@@ -1,6 +1,6 @@
 /** Works out which storages share a file system or a ZFS pool, by comparing their sizes and usage. */
 
-import type { Node } from '../inventory/read-inventory.ts';
+import type { Node } from '../inventory/inventory.ts';
 import type { Storage } from './read-storage.ts';
 
 interface SpaceUsage {

@@ -4,15 +4,16 @@
  * but has no details.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Raw } from '../../api/lenient.ts';
 import { boolOf, byText, isRaw, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, type Hidden, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { type Gaps, type Hidden, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
-import type { Guest, GuestType } from '../inventory/read-inventory.ts';
+import type { Guest, GuestType } from '../inventory/inventory.ts';
 import { askStorage, readContent } from './ask-storage.ts';
 
 export interface Backup {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { readGuestVolumes } from './read-guest-volumes.ts';
 
 const storage = (name: string, node: string, shared: 0 | 1, content: string) => ({

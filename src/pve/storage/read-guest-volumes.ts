@@ -1,7 +1,7 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { type Guest, type GuestType, type Inventory, queryableStorages, type StorageRow } from '../inventory/read-inventory.ts';
+import { type Guest, type GuestType, type Inventory, queryableStorages, type StorageRow } from '../inventory/inventory.ts';
 import { parseVolumes, type Volume } from './read-storage-content.ts';
 
 /** A guest disk on a storage. `node` is set only for local storages. */

@@ -1,11 +1,12 @@
+import { attempt } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
 import { overdueRequestsOn } from '../api/lost-requests.ts';
-import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { isOnRoot } from './file-systems.ts';
 import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
 

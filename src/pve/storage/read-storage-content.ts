@@ -1,5 +1,6 @@
 import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { type Gaps, gather, hiddenGaps, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { mergeStorages, parseStorageDefinitions, storagesOf } from './read-storage.ts';
 
 const NODES = [

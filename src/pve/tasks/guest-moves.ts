@@ -3,7 +3,7 @@
 import type { Recovery } from '../../logs/cluster-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, taskVmid } from './read-tasks.ts';
 import { isTaskType } from './task-types.ts';
 

@@ -2,7 +2,7 @@
 
 import { labelOf } from '../inventory/guest-names.ts';
 import { statusOf } from '../inventory/guest-state.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Inventory } from '../inventory/inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
 
 /** Maximum number of guests that are shown with their current state. */

@@ -1,4 +1,4 @@
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
 import { isMultiGuestBackup, isTaskType, locksOf } from './task-types.ts';
 

@@ -1,10 +1,11 @@
 /** Finds the boots that no shutdown preceded. A node runs the task `startall` when it boots, and `stopall` when it shuts down. */
 
 import { eachOnItsNode } from '../../api/fan-out.ts';
-import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Inventory } from '../inventory/inventory.ts';
 import { readTasks, startTicks, type Task } from './read-tasks.ts';
 import { isTaskType } from './task-types.ts';
 

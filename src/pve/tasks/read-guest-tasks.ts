@@ -1,9 +1,10 @@
 /** Reads a guest's latest tasks, and picks those that are running or whose problem is unresolved. */
 
-import { attempt, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
-import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
 import { hasProblem, readEvidence } from './read-causes.ts';
 import { droppedTaskGaps, readKeptSince } from './read-kept-since.ts';

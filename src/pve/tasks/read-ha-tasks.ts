@@ -3,12 +3,13 @@
  * file finds the tasks that HA ran, and pairs them with their requests.
  */
 
+import { attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode } from '../../api/fan-out.ts';
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Inventory } from '../inventory/inventory.ts';
 import { readCauses, sharingLogOf } from './read-causes.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
 import { readTaskLogUpTo } from './read-task-log.ts';

@@ -1,8 +1,10 @@
 /** Works out how far back a node's task list reaches. Proxmox VE drops old tasks, and its response doesn't say so. */
 
 import { formatTime, sum } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { truncationGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 
 /** A node keeps two files of tasks, and drops the older one when the newer has grown to this size. */

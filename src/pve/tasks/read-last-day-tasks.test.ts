@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
-import { parseInventory } from '../inventory/read-inventory.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { readLastDayTasks } from './read-last-day-tasks.ts';
 import { readTasks } from './read-tasks.ts';
 

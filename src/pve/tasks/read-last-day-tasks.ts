@@ -1,7 +1,9 @@
-import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
-import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../inventory/inventory.ts';
 import { CLUSTER_LIST_TASKS_PER_NODE } from './read-kept-since.ts';
 import {
   LONG_TASK_S,

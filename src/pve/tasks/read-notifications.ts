@@ -1,7 +1,8 @@
 import { cleaned, cleanedList, commentOf, namedRows } from '../../answer/shown-text.ts';
+import { attempt } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
-import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
+import { complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { parseMatcherExpression } from './match-expression.ts';
 

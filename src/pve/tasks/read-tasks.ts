@@ -1,7 +1,8 @@
+import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { guestOfTask } from '../../logs/task-workers.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
@@ -10,7 +11,8 @@ import { DAY } from '../../util/time/durations.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Period, widened } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
-import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
+import { offlineGaps } from '../inventory/inventory-gaps.ts';
 import { droppedTaskGaps, keptSinceOf, reachesBack, readKeptSince } from './read-kept-since.ts';
 import { isTaskType } from './task-types.ts';
 

@@ -10,7 +10,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { labelled } from '../inventory/guest-names.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/inventory.ts';
 import { explanationOf, LOCAL_IMAGE } from './explanations.ts';
 import { failureReason, firstWarning, isHarmless, needsLog } from './failure-reason.ts';
 import { migrationTarget } from './involved.ts';

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { bytes, int, list, namedBy, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../models/guests/guest-memory.ts';
 import {
   guestsIn,
@@ -14,14 +15,10 @@ import {
 } from '../../pve/access/read-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { checkPoolName } from '../../pve/inventory/pools.ts';
-import {
-  type Guest,
-  guestCoverage,
-  type Inventory,
-  readInventory,
-  staleInventoryGaps,
-} from '../../pve/inventory/read-inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, type Storage } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

@@ -5,8 +5,9 @@
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { mergeGaps } from '../../api/reading.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { SEVERITIES } from '../../findings/severity.ts';

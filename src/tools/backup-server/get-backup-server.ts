@@ -4,8 +4,9 @@
  */
 
 import { inSentence } from '../../answer/units.ts';
+import { gapFrom } from '../../api/attempt.ts';
 import type { CallContext } from '../../api/call.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type Problem, problemsIn } from '../../findings/causes.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';

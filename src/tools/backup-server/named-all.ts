@@ -1,6 +1,6 @@
+import { attempt } from '../../api/attempt.ts';
 import type { CallContext } from '../../api/call.ts';
 import { textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import { readSurvey, type Selection } from '../../models/backup-server/read-survey.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { placesOf, readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';

@@ -2,7 +2,8 @@
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
-import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import type { Gaps } from '../../api/reading.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';

@@ -3,7 +3,7 @@
 import { sentences } from '../../answer/summary.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
-import { unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, shapeOf, shorterTails, withLineNumbers } from '../../logs/log-excerpt.ts';
 import type { ServerCall } from '../../pbs/api/call.ts';

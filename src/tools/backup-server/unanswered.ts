@@ -2,7 +2,8 @@
 
 import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
-import { type Gaps, isNotApplicable, type ReadProblem } from '../../api/reading.ts';
+import { isNotApplicable } from '../../api/attempt.ts';
+import type { Gaps, ReadProblem } from '../../api/reading.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 
 const MAX_NAMED = 3;

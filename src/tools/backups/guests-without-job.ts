@@ -1,9 +1,11 @@
 import { counted } from '../../answer/units.ts';
-import { type Gaps, gather, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { type Gaps, gather, mergeGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { readSelections } from '../../pve/backups/read-jobs.ts';
-import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { vmidsText } from './freshness.ts';
 

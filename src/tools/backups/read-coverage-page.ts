@@ -5,8 +5,9 @@
  */
 
 import type { SortKey } from '../../answer/spec.ts';
+import { attemptReading } from '../../api/attempt.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { interleave } from '../../logs/incidents.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { createBackupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
@@ -25,7 +26,8 @@ import type { CoverageOptions } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
-import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { wasActiveAfter } from '../../pve/tasks/read-tasks.ts';

@@ -15,7 +15,7 @@ import { readBackupHistory } from '../../models/backups/history/read-history.ts'
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { hasSucceeded, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { allowedAge } from '../../util/time/schedule.ts';

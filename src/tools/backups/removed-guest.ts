@@ -12,7 +12,7 @@ import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { groupOrphans } from '../../models/backups/orphans.ts';
 import { type RemovedGuest, readRemovedGuest } from '../../models/backups/read-removed-guest.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { phrase, suggestCall, variable } from '../../util/words/phrase.ts';

@@ -3,19 +3,15 @@
 import { bytes, int, list, number, percent, type RowOf, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
-import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { mergeGaps } from '../../api/reading.ts';
 import { judgeSizing, type Sizing } from '../../models/placement/right-sizing.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readByGuest, remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import {
-  type Guest,
-  guestCoverage,
-  type Inventory,
-  onlineNodes,
-  staleInventoryGaps,
-} from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { gridOf } from '../metrics/metrics-digest.ts';

@@ -1,6 +1,7 @@
 import { mergeGaps } from '../../api/reading.ts';
 import type { CephAbsent } from '../../pve/ceph/read-ceph.ts';
-import { type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 
 const MAX_NAMED_NODES = 6;
 

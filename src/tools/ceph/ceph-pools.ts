@@ -1,7 +1,8 @@
 /** What get_ceph_status says about pools, OSDs and daemons, and about the storages and guests on each pool. */
 
 import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
-import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { describeRuleShortage, osdUsage } from '../../health/ceph/ceph-parts.ts';
 import { describePoolCopies, poolRisks } from '../../models/placement/ceph-risks.ts';
 import { CEPH_FULL_RATIO, freeSpaceInPool, tightestTakeover } from '../../models/storage/ceph-room.ts';
@@ -12,7 +13,8 @@ import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
-import { guestCoverage, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

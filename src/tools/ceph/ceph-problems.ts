@@ -9,7 +9,7 @@ import { hasTooFewMonitors, NO_MANAGER_NOTE, poolRisks } from '../../models/plac
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { affectedCephParts } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, type CephStatus, isSevereCephCheck } from '../../pve/ceph-map/parse-ceph.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';

@@ -1,20 +1,9 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text, whole } from '../../answer/spec.ts';
-import {
-  attempt,
-  capGaps,
-  errorOf,
-  type Gaps,
-  gather,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  optional,
-  type Reading,
-  unreadGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attempt, errorOf, optional } from '../../api/attempt.ts';
+import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cephDetailsCall, scrubbingNodes, skewedNodes } from '../../health/ceph/ceph-health.ts';
 import { type CephInUse, daemonLogCall } from '../../health/ceph/ceph-parts.ts';
 import { type PickedLine, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
@@ -38,7 +27,9 @@ import {
 import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephCheck, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
-import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { idleTimeService, readServices } from '../../pve/inventory/read-services.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

@@ -1,6 +1,6 @@
 import type { Gaps } from '../../api/reading.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 
 /** Formats a guest for use in a headline, e.g. `web-01 (VM 100) on pve1`. */
 export function guestTitle(guest: Guest): string {

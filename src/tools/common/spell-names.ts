@@ -1,5 +1,5 @@
+import { attempt } from '../../api/attempt.ts';
 import { rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';

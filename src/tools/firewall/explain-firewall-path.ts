@@ -9,8 +9,9 @@ import { PROTOCOL_NAMES, protoName, WITH_PORTS } from '../../models/firewall/por
 import { readNodePath, readPath } from '../../models/firewall/read-path-facts.ts';
 import { type TracedConnection, type TracedNic, type TracedPath, traceAll, traceToNode } from '../../models/firewall/trace.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
-import { type Guest, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';

@@ -1,18 +1,10 @@
 import { z } from 'zod';
 import { entries, int, list, type RowOf, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
+import { attempt, attemptReading, errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  attempt,
-  attemptReading,
-  deniedAsHidden,
-  errorOf,
-  gather,
-  mergeGaps,
-  NOT_ASKED,
-  type Reading,
-  type ReadProblem,
-} from '../../api/reading.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { gather, mergeGaps, NOT_ASKED, type Reading, type ReadProblem } from '../../api/reading.ts';
 import { macroPatterns } from '../../models/firewall/macros.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
@@ -33,7 +25,8 @@ import {
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';

@@ -9,7 +9,7 @@ import { defaultController } from '../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { diskRow } from '../guests/config-rows.ts';
 import { holdsData } from './guest-cells.ts';

@@ -15,7 +15,7 @@ import { agentEnabled, type GuestConfig, summarizeConfig } from '../../pve/guest
 import { assembleNetwork, isIsolated } from '../../pve/guests/read-guest-network.ts';
 import type { Inside, InsidePart } from '../../pve/guests/read-inside.ts';
 import type { Snapshot } from '../../pve/guests/read-snapshots.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { shortNotes } from '../guests/short-notes.ts';

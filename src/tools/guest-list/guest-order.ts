@@ -3,7 +3,7 @@
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { formatBytes, formatDuration, formatNumber, formatPercent } from '../../answer/units.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import type { InventoryRow } from './guest-table.ts';
 

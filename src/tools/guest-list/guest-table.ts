@@ -25,7 +25,7 @@ import { memoryShare, memoryUsed, showsHostMemory } from '../../models/guests/gu
 import { SETTING_NAMES } from '../../models/placement/obstacles/known-settings.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { type FieldRules, type Fields, withEarlierColumns } from '../common/fields.ts';

@@ -8,26 +8,22 @@ import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, namedBy, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
 import { byText } from '../../api/lenient.ts';
 import { outagesBehind } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hostMemoryNotes, listedMemoryNotes } from '../../models/guests/guest-memory.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestFileSystems } from '../../pve/guests/read-guest-file-systems.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { HALTED, runningText, statusOf } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, offlineGaps, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { discountSilentMembers } from '../../pve/inventory/out-of-cluster.ts';
 import { membershipOutages, stepToAbsentNode } from '../../pve/inventory/outage.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
-import {
-  type Guest,
-  guestCoverage,
-  type Inventory,
-  offlineGaps,
-  readInventory,
-  staleInventoryGaps,
-} from '../../pve/inventory/read-inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { namelessNote, requireNode } from '../../pve/inventory/resolve.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';

@@ -8,7 +8,7 @@ import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { hostMemoryNotes } from '../../models/guests/guest-memory.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { ownerKey } from '../common/fields.ts';

@@ -5,7 +5,9 @@
 
 import type { Row } from '../../answer/sections.ts';
 import { shortList } from '../../answer/units.ts';
-import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { readClusterBackups } from '../../models/backups/read-coverage.ts';
 import { guestsPerCall } from '../../models/backups/scan-servers.ts';
@@ -14,7 +16,7 @@ import { readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { createInsideReader, isInsidePart } from '../../pve/guests/read-inside.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readVlansOfVnets } from '../../pve/sdn/read-address-sources.ts';
 import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';

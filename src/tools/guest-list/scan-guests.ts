@@ -6,7 +6,7 @@ import { lateError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 
 /** The most guests that one call reads, which is more than a page has room for. */
 export const MAX_GUESTS = 1_000;

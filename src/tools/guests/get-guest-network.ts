@@ -2,7 +2,7 @@ import { table, text } from '../../answer/spec.ts';
 import { inSentence } from '../../answer/units.ts';
 import { cloudInitNotes } from '../../pve/guests/read-cloud-init.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
 import type { Words } from '../../util/words/phrase.ts';

@@ -1,13 +1,14 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
+import { mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import type { Migration } from '../../models/placement/migration.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
-import { offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import type { ResolvedGuest } from '../../pve/inventory/resolve.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../common/define-tool.ts';

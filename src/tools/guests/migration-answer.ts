@@ -9,7 +9,8 @@ import { memoryNote } from '../../models/placement/model.ts';
 import { type PlacementQuery, readPlacement } from '../../models/placement/read-placement.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 
 export const migrationOutput = {
   migration: record({

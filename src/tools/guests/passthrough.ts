@@ -2,13 +2,15 @@
 
 import { int, list, namedBy, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { firstLines } from '../common/first-lines.ts';
 
 export const passthroughTable = namedBy(

@@ -1,4 +1,5 @@
-import { attempt, complete, gather, isNotApplicable, mergeGaps, NO_GAPS, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { attempt, isNotApplicable } from '../../api/attempt.ts';
+import { complete, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isAgentSilent } from '../../pve/api/http-error.ts';
 import {
@@ -17,7 +18,7 @@ import {
 } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readVmAddresses } from '../../pve/guests/read-guest-network.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { isClockOff } from '../../util/time/clock-tolerance.ts';
 
 /** Data from the guest agent. Any value may be missing. */

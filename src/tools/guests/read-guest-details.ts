@@ -1,5 +1,7 @@
+import { attempt } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
@@ -14,7 +16,8 @@ import { type PendingConfig, readPending } from '../../pve/guests/read-pending.t
 import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
 import { type GuestReplication, readGuestReplication } from '../../pve/ha/read-guest-replication.ts';
 import { type ReplicationJob, readReplicationJobs } from '../../pve/ha/read-replication.ts';
-import { type Guest, type Inventory, isOnline, offlineGaps, staleInventoryGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { offlineGaps, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { type AgentReport, queryAgent } from './read-guest-agent.ts';

@@ -1,11 +1,13 @@
 /** The settings of a guest's node, storages and datacenter that apply to it. */
 
-import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { hiddenAs } from '../../api/make-gaps.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type FirewallOptions, levelEnabled, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { type Dns, readDns } from '../../pve/nodes/read-node-status.ts';

@@ -1,8 +1,9 @@
-import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { lastChangeOf, type PowerFacts } from '../../models/guests/last-change.ts';
 import type { LastChange } from '../../models/guests/power-change.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';

@@ -1,7 +1,8 @@
 /** What get_guest adds to a guest's details: what happened to it lately, and what the health checks find. */
 
+import { attemptPart } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
-import { attemptPart, gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
@@ -19,7 +20,7 @@ import { readGuestLines } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { isOnline } from '../../pve/inventory/inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
 import { timeOfTask } from '../../pve/tasks/read-tasks.ts';

@@ -5,7 +5,7 @@ import { readBackupEvents, reasonsOfEvents, tasksOfEvents } from '../../models/b
 import { readStartFacts } from '../../models/placement/read-start-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT_TASK_S, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';

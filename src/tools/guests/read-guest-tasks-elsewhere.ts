@@ -3,10 +3,12 @@
  * from the current node's list.
  */
 
+import { attempt } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { RECENT_TASK_S, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
 import {
   hasSucceeded,

@@ -4,13 +4,14 @@
  */
 
 import { formatDuration } from '../../answer/units.ts';
-import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { GuestRun } from '../../models/backups/history/history.ts';
 import { errorsStillRelevant, recentRunsOf } from '../../models/backups/history/history.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';

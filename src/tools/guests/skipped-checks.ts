@@ -1,7 +1,8 @@
 /** Names what the examination of a guest left out to stay cheap, for the `Not checked` line. */
 
 import { inSentence } from '../../answer/units.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { FactName } from '../../health/all-facts.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Call } from '../../pve/api/call.ts';

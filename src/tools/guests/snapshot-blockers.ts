@@ -1,6 +1,6 @@
 import type { DiskKind, GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { StorageRow } from '../../pve/inventory/inventory.ts';
 import { LUN_PLUGINS } from '../../pve/inventory/storage-kinds.ts';
 
 const IN_SNAPSHOT: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);

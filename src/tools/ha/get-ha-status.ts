@@ -1,7 +1,8 @@
 import type { Answer } from '../../answer/answer.ts';
 import { bool, duration, int, list, long, prose, record, type SectionsOf, table, text } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
@@ -13,7 +14,9 @@ import { type PickedLine, pickedText } from '../../models/related-lines/read-lin
 import type { Call } from '../../pve/api/call.ts';
 import { type HaOverview, type HaResource, type HaStatus, readHa } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import { type Guest, type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

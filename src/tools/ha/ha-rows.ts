@@ -16,7 +16,7 @@ import {
   heartbeatAge,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */

@@ -4,8 +4,10 @@
  */
 
 import { formatAge, inSentence } from '../../answer/units.ts';
+import { attemptReading } from '../../api/attempt.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations } from '../../health/subject/examine-operations.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -18,7 +20,7 @@ import type { Model } from '../../models/placement/model.ts';
 import { type PickedLine, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { HaManager } from '../../pve/ha/read-ha.ts';
-import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
 import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';

@@ -4,7 +4,7 @@ import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { hasLostSource, lacksRoomOnSource } from '../../health/ha/replication-states.ts';
 import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
 import { REPLICATION_STATUSES, type ReplicationStatus } from '../../pve/ha/replication-status.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 interface Job extends ReplicationJob {

@@ -9,7 +9,8 @@ import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { isPartOfReport } from '../../api/call.ts';
 import { createCallerCache } from '../../api/caller-cache.ts';
-import { gather, mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { gather, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import { AREAS, type Area } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { healthChecks } from '../../health/all-checks.ts';
@@ -33,8 +34,8 @@ import {
   selectChecks,
 } from '../../health/run/select-checks.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Tool } from '../../toolkit/define-tool.ts';

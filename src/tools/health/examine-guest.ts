@@ -1,6 +1,8 @@
 /** check_health for one guest: the verdict of get_guest, and on top of it the checks that get_guest skips. */
 
-import { attempt, type Gaps, mergeGaps, NO_GAPS, problemGaps, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { linksAmong } from '../../findings/causes.ts';
 import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
@@ -14,7 +16,7 @@ import type { SubjectExamination } from '../../health/subject/examine-subject.ts
 import { concerns, isOfInfrastructure } from '../../health/subject/subject.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readGuestDetails, readLiveGuest } from '../guests/read-guest-details.ts';
 import { readGuestReview } from '../guests/read-guest-review.ts';
 import { skippedOnNode } from '../guests/skipped-checks.ts';

@@ -15,7 +15,7 @@ import { type Advice, type Finding, type FindingTarget, titleOf } from '../../fi
 import type { FindingGroup } from '../../findings/groups.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';

@@ -4,37 +4,30 @@ import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
-import { isExpectedGap } from '../../api/expected-gaps.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { acceptedNotes } from '../../findings/accept-text.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
-import { isReportedElsewhere, uncheckedRows, withFallbackReason } from '../../health/run/check-gaps.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { runningText } from '../../pve/inventory/guest-state.ts';
-import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
-import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import type { Words } from '../../util/words/phrase.ts';
-import { onlyWith, phrase, suggestCall, textFor } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, suggestCall, textFor, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { detailsCallFor, optionalSteps, worstCause } from '../common/details-call.ts';
 import { firstLines } from '../common/first-lines.ts';
-import { noGuestsVisible } from '../common/guest-text.ts';
 import { lateSteps } from './continuation.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
 import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
 import { describeFindingCounts, fewChecksRun, summarise, worstPriority } from './headline.ts';
-import { ageNote, healthGapFields, healthGaps, journalGapRows, journalGaps } from './health-gaps.ts';
+import { ageNote } from './health-gaps.ts';
 import { DEPRECATED_OVERVIEW, deprecatedSections, guestTotals, readNextVmid } from './overview-deprecated-keys.ts';
+import { isLeftToCheckHealth, overviewGapFields, overviewGapTables } from './overview-gaps.ts';
+import { describeFigures } from './overview-headline.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
 import { verdictColumns, verdictRecord } from './verdict-record.ts';
-import { checkGapRows, viewSections, viewTables } from './view-tables.ts';
+import { viewSections, viewTables } from './view-tables.ts';
 
 /** Maximum length of the text. The least urgent findings are left out to keep it. */
 const MAX_CHARS = 3_499;
@@ -156,10 +149,9 @@ function buildOverview(
     inText: { guests },
     inView: {
       ...viewSections(problems, verdict.accepted, context),
-      unseen: [...checkGapRows(verdict), ...journalGapRows(examination)],
-      incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
+      ...overviewGapTables(examination),
     },
-    ...healthGapFields(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), nextVmid, corosync)),
+    ...overviewGapFields(call, examination, [nextVmid, corosync]),
     next: suggestNextCalls(examination, problems),
     notes: [
       ...nodeLimitNotes(call, inventory.nodes.length),
@@ -180,10 +172,6 @@ function suggestNextCalls(examination: Examination, problems: Problems): readonl
     ...optionalSteps(examination.verdict.findings),
     ...(problems.length === 0 && skippedJournal ? [JOURNAL_STEP] : []),
   ];
-}
-
-function isLeftToCheckHealth({ skipped }: Pick<CheckGap, 'skipped'>): boolean {
-  return skipped === 'spared';
 }
 
 function nodeLimitNotes(call: Call, nodeCount: number): readonly string[] {
@@ -215,66 +203,4 @@ function* shorterForms(overview: Overview, problems: Problems, context: RowConte
       };
     }
   }
-}
-
-/**
- * Returns the gaps that the overview reports. It leaves to check_health the privileges that the recommended token lacks
- * anyway and, while an outage needs the room, the lesser gaps.
- */
-function selectOverviewGaps(examination: Examination): Gaps {
-  const { verdict, outages } = examination;
-  const staysDuringOutage = (gap: CheckGap): boolean =>
-    isLeftToCheckHealth(gap) || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
-  // A lag only means that some data is a little old.
-  const hasOutage = outages.some(({ isLag }) => !isLag);
-  const checkGaps = hasOutage ? verdict.checkGaps.filter(staysDuringOutage) : verdict.checkGaps;
-  const gaps = healthGaps({ ...examination, verdict: { ...verdict, checkGaps } });
-  const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
-  // Whether the answer is complete depends on all gaps, including those dropped above.
-  const { coverage } = healthGaps(examination);
-  return withFallbackReason('check_health says why some data was not checked', { ...gaps, hidden, coverage });
-}
-
-function describeNodes({ inventory, facts }: Examination): string {
-  const status = facts.membership.data;
-  const total = inventory.nodes.length;
-  const online = inventory.nodes.filter((n) => n.status === 'online').length;
-  const release = facts.release.data;
-  const version = release === undefined ? '' : ` (Proxmox VE ${release.text})`;
-  if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}`;
-  if (status?.lacksCorosync) return `Cluster member ${isolatedNode(status) ?? ''}${version}: NOT QUORATE`;
-  const name = status?.name === undefined ? '' : ` ${status.name}`;
-  const maintenanceNodes = inMaintenance(inventory.nodes);
-  const maintenanceRemark = maintenanceNodes.length === 0 ? '' : ` (${maintenanceText(maintenanceNodes)})`;
-  return `Cluster${name}${version}: ${quorumPrefix(status)}${online} of ${total} nodes online${maintenanceRemark}`;
-}
-
-function describeGuests({ base, inventory }: Examination): string {
-  const noGuestsSentence = noGuestsVisible(inventory, base.guests);
-  if (noGuestsSentence !== undefined) return noGuestsSentence;
-  const nonTemplates = inventory.guests.filter((g) => !g.template);
-  const templates = inventory.guests.length - nonTemplates.length;
-  const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';
-  const guests = `${counted(nonTemplates.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(nonTemplates)}${where})`;
-  return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
-}
-
-function describeFigures(examination: Examination): readonly (string | false)[] {
-  const { facts } = examination;
-  const { data: endedTasks, factGaps: taskGaps } = facts.ended;
-  const failedTasks = endedTasks?.filter((task) => task.state === 'failed').length;
-  const hasClusterWideGap = taskGaps.some(({ nodes }) => nodes === undefined);
-  const isLowerBound = failedTasks !== 0 && hasClusterWideGap;
-  const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
-  return [
-    describeNodes(examination),
-    describeGuests(examination),
-    ceph !== undefined && `Ceph reports ${ceph}`,
-    failedTasks !== undefined && `${isLowerBound ? 'At least ' : ''}${counted(failedTasks, 'failed task')} in the last 24 h`,
-  ];
-}
-
-function quorumPrefix(status: ClusterStatus | undefined): string {
-  if (status?.quorate === undefined) return '';
-  return status.quorate ? 'quorate, ' : 'NOT QUORATE, ';
 }

@@ -6,7 +6,8 @@
 import type { Answer } from '../../answer/answer.ts';
 import { formatDuration, inSentence } from '../../answer/units.ts';
 import { clearerName } from '../../answer/weigh-gaps.ts';
-import { type ExpectedGap, type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type ExpectedGap, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';

@@ -2,8 +2,9 @@
 
 import { bytes, deprecated, duration, extra, int, list, number, percent, table, text, time } from '../../answer/spec.ts';
 import { shareOf } from '../../answer/units.ts';
+import { optional } from '../../api/attempt.ts';
 import { byText, vmidOf } from '../../api/lenient.ts';
-import { optional, type Reading } from '../../api/reading.ts';
+import type { Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { outlookOf } from '../../health/storage/storage-fullness.ts';
 import { writeStopsOf } from '../../health/subject/write-stops.ts';

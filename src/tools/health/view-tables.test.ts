@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
-import { capGaps, NO_GAPS } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { NO_GAPS } from '../../api/reading.ts';
 import { onNode } from '../../findings/finding.ts';
 import { problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';

@@ -1,21 +1,11 @@
 import { z } from 'zod';
 import { bool, entries, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
 import { counted, inSentence, shortList } from '../../answer/units.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  type Gaps,
-  gather,
-  hiddenAs,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { hiddenAs, hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { reachesNobody } from '../../health/notifications/failure-recipients.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../../pve/inventory/read-cluster-status.ts';

@@ -5,7 +5,8 @@
 
 import { z } from 'zod';
 import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
-import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-memory.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
@@ -27,7 +28,8 @@ import {
 import { lastSizeChange, type SizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
-import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { type MetricsTarget, type Point, readHistory, type SeriesSpec, TIMEFRAMES } from '../../pve/metrics/read-metrics.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';

@@ -1,22 +1,11 @@
 import { z } from 'zod';
 import { bool, extra, int, list, namedBy, number, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  type Gaps,
-  gather,
-  hiddenAs,
-  hiddenGaps,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  unreadGaps,
-  visiblePrefix,
-  withGaps,
-} from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { hiddenAs, hiddenGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
@@ -31,14 +20,9 @@ import {
   type UsbDevice,
 } from '../../pve/hardware/read-hardware.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import {
-  type Guest,
-  guestCoverage,
-  type Inventory,
-  offlineGaps,
-  onlineNodes,
-  readInventory,
-} from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
 import { unique } from '../../util/collections/unique.ts';

@@ -6,9 +6,10 @@
 import { z } from 'zod';
 import { bytes, int, list, long, number, percent, prose, record, table, text } from '../../answer/spec.ts';
 import { shareOf, shortList } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hasErrors, judgeDisk, oddCounters, temperatureOf } from '../../health/disks/disk-health.ts';
 import { judgePool, layoutOf } from '../../health/disks/zfs-health.ts';
@@ -18,7 +19,9 @@ import { isFullerThanPool, zfsPoolOf } from '../../models/storage/storage-health
 import { readStorageMap } from '../../models/storage-map/read-storage-map.ts';
 import { loadOnDisk, type StorageMap } from '../../models/storage-map/storage-map.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { withJournal } from '../../pve/inventory/steps.ts';
 import { type Disk, diskNamed, readDisks } from '../../pve/nodes/read-disks.ts';

@@ -4,7 +4,7 @@ import { counted, formatBytes, formatPercent, formatRate, shareOf, sum } from '.
 import type { RankedFinding } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import type { DiskUse } from './read-disk-use.ts';
 
 export interface Load {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type MemoryFacts, memoryUse } from './node-memory-use.ts';
 
 // The cast leaves out the fields that don't bear on memory.

@@ -2,7 +2,7 @@
 
 import { formatBytes } from '../../answer/units.ts';
 import { sumOverActiveGuests } from '../../models/nodes/node-memory.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 export interface MemoryFacts {
   readonly node: string;

@@ -4,7 +4,7 @@ import { counted, formatDuration, inSentence, isoTime, shareOf } from '../../ans
 import type { Gaps } from '../../api/reading.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
 import { guestCounts } from '../../pve/inventory/guest-state.ts';
-import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeClock, NodeStatus, Pressure, Subscription } from '../../pve/nodes/read-node-status.ts';
 import { kernelPending, type NodeVersions } from '../../pve/nodes/read-node-versions.ts';

@@ -1,5 +1,6 @@
 import { inSentence } from '../../answer/units.ts';
-import { type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';

@@ -1,9 +1,10 @@
 import { sum } from '../../answer/units.ts';
-import { deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { readGuestHistories } from '../../models/metrics/read-guest-histories.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 
 const LAST_HOUR = { timeframe: 'hour', cf: 'AVERAGE', points: 70 } as const;

@@ -1,13 +1,14 @@
 /** Reads which guests are behind a node's load, for the answer about the node or about a guest on it. */
 
-import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
 import { cpuLoad, diskLoad, isBusy, isShortOf, type Load, memoryLoad } from './node-load.ts';
 import { readDiskUse } from './read-disk-use.ts';

@@ -1,4 +1,6 @@
-import { attemptReading, capGaps, deniedAsHidden, mergeGaps, type Reading, unreadGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { capGaps, deniedAsHidden, unreadGaps } from '../../api/make-gaps.ts';
+import { mergeGaps, type Reading } from '../../api/reading.ts';
 import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import { bestCopy } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
@@ -6,7 +8,8 @@ import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from '
 import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
-import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { type GuestVolumes, readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
 

@@ -1,19 +1,13 @@
 /** How a node is doing: what the health checks find, what loads it, and what has happened to it lately. */
 
-import {
-  attempt,
-  attemptReading,
-  complete,
-  deniedAsHidden,
-  gather,
-  NOT_ASKED,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { complete, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { examineSubject, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, markStaleNodes, type Node } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory, Node } from '../../pve/inventory/inventory.ts';
+import { markStaleNodes } from '../../pve/inventory/read-inventory.ts';
 import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
 import type { NodeClock, NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';

@@ -1,7 +1,8 @@
 /** Reads the sections of get_node_status that take a request or two each, and turns them into records and summaries. */
 
 import { formatDuration, inSentence } from '../../answer/units.ts';
-import { attempt, gather, NOT_ASKED } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { gather, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { clockFault } from '../../health/nodes/clock-fault.ts';
 import type { Call } from '../../pve/api/call.ts';

@@ -4,8 +4,9 @@
  */
 
 import { bool, int, list, record, table, text, whole } from '../../answer/spec.ts';
+import { attempt } from '../../api/attempt.ts';
 import { propertiesOf } from '../../api/lenient.ts';
-import { attempt, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { judgeTargets, storagesUsedBy } from '../../health/subject/judge-targets.ts';
 import { describeStall } from '../../models/placement/loss-text.ts';
@@ -19,7 +20,8 @@ import { worstWriteStop } from '../../models/storage/write-stop.ts';
 import { describeServer } from '../../models/storage-map/map-text.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';

@@ -9,7 +9,7 @@ import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import type { Action, Reboot, Step } from '../../models/placement/reboot.ts';
 import { STOP_WORDS } from '../../models/storage/write-stop.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { asSentence } from '../common/first-lines.ts';

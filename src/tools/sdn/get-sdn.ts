@@ -1,9 +1,12 @@
 import { z } from 'zod';
 import { bool, int, list, table, text } from '../../answer/spec.ts';
 import { counted, inSentence, shortList } from '../../answer/units.ts';
+import { attempt, errorOf } from '../../api/attempt.ts';
 import { byText } from '../../api/lenient.ts';
-import { attempt, errorOf, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
-import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { externalIpamNote, type Ipam, type IpamEntry, readIpam } from '../../pve/sdn/read-address-sources.ts';
 import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

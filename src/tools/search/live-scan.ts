@@ -1,4 +1,6 @@
-import { attempt, type Gaps, hiddenGaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { hiddenGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
@@ -12,7 +14,7 @@ import {
 import { agentEnabled, type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type LiveInterfaces, parseLxcInterfaces } from '../../pve/guests/read-guest-network.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** The data to request from the guests. */
 export interface LiveQuery {

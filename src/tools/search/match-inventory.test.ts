@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { searchConfig, searchInventory } from './match-inventory.ts';
 import { parseSearch } from './parse-search.ts';
 

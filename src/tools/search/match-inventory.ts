@@ -6,7 +6,7 @@ import { guestOs } from '../../pve/guests/guest-os.ts';
 import type { OsInfo } from '../../pve/guests/read-agent.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';

@@ -2,7 +2,7 @@
 
 import { propertiesOf, sizeOf } from '../../api/lenient.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** A setting that is searched for, in lower case. An empty value matches any value. */
 export interface Setting {

@@ -4,20 +4,17 @@ import type { Answer } from '../../answer/answer.ts';
 import { inOrder } from '../../answer/page.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
-import { attemptReading, type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import {
-  type Guest,
-  guestCoverage,
-  type Inventory,
-  readInventory,
-  staleInventoryGaps,
-  storageCoverage,
-} from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, staleInventoryGaps, storageCoverage } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { namelessNote } from '../../pve/inventory/resolve.ts';
 import { type AddressSources, externalIpamNote, readAddressSources } from '../../pve/sdn/read-address-sources.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';

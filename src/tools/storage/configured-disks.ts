@@ -5,9 +5,11 @@
 
 import { bytes, int, namedBy, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Guest, guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import {

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
 import { GIB } from '../../../test/support/health-facts.ts';
 import { linesOf } from '../../../test/support/read-answer.ts';
-import { parseInventory } from '../../pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
 import { mergeStorages, parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { unmountedWarning } from './empty-storage.ts';
 

@@ -2,7 +2,7 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 

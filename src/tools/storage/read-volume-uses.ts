@@ -1,9 +1,12 @@
-import { attemptReading, capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { createVolumeJudge, type PlacedDisk, type VolumeUse } from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
-import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 
 /** Maximum number of configurations to read in one step. */

@@ -1,10 +1,12 @@
 /** Reads the volumes (backups, disks, ISO images and so on) of one storage or of several. */
 
 import { fanOut } from '../../api/fan-out.ts';
-import { capGaps, type Hidden, problemGaps, type Reading, type Where, withGaps } from '../../api/reading.ts';
+import { capGaps, problemGaps } from '../../api/make-gaps.ts';
+import { type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
 import { markUnfinishedSnapshots } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { ContentQuery } from './configured-disks.ts';

@@ -1,7 +1,8 @@
 /** The first two lines of list_storage's answer. */
 
 import { counted, formatBytes, inSentence, shareOf, wholePercent } from '../../answer/units.ts';
-import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import type { Gaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';

@@ -3,7 +3,7 @@
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';

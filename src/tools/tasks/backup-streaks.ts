@@ -1,12 +1,13 @@
 /** Finds the recovery of a streak of failed backups: the later run that succeeded. */
 
-import { problemGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { problemGaps } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { findRecoveringRun } from '../../models/backups/history/job-results.ts';
 import { searchRecovery } from '../../models/backups/history/logs-for-jobs.ts';
 import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';

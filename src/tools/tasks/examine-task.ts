@@ -1,11 +1,12 @@
 /** Runs the health checks on the nodes, storages and guests that a task needed, whether or not its log names them. */
 
-import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { wholeNamePattern } from '../../models/related-lines/guest-patterns.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { escapedForPattern, findInvolved, type Involved, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { sharingLogOf } from '../../pve/tasks/read-causes.ts';

@@ -3,9 +3,11 @@
  * cause.
  */
 
-import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readTasks, type Task, type TaskList } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { type FailedTask, readLockHolder } from './read-lock-holder.ts';

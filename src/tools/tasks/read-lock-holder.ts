@@ -1,7 +1,8 @@
 /** Finds the task that was running when a failed one began, and so may have held the lock that it needed. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { startTicks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';

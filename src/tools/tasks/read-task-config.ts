@@ -1,10 +1,11 @@
 /** The configuration of a failed task's guest, and what it says about a start. */
 
-import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { NOT_ASKED, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { startSettings } from '../common/start-settings.ts';

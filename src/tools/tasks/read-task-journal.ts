@@ -1,6 +1,7 @@
 /** What the journal says about a task's guests and their node while it ran. QEMU's own errors are there, and not in the task's log. */
 
-import { capGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
 import {
@@ -13,7 +14,7 @@ import {
 import { pickedText, pickLines } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';

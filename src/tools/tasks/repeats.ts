@@ -1,7 +1,7 @@
 /** Finds the tasks that ran repeatedly in a period, and the guests that keep restarting. */
 
 import { formatDuration } from '../../answer/units.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { MAX_GUEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';

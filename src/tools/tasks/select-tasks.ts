@@ -1,10 +1,12 @@
 /** Reads the nodes' task lists for list_recent_tasks, and applies its filters. */
 
+import { errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
-import { errorOf, type Gaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { type Gaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { type BackupEvents, readBackupEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { ALL_TASKS_LIMIT } from '../../pve/tasks/read-kept-since.ts';

@@ -4,7 +4,7 @@ import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { labelled } from '../../pve/inventory/guest-names.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import { type Task, type TaskState, type TaskStatus, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';

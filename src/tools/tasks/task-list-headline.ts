@@ -1,7 +1,7 @@
 /** The first two lines of list_recent_tasks' answer: how many tasks match, and which was the latest to fail. */
 
 import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
-import { visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { hasProblem } from '../../pve/tasks/read-causes.ts';
 import { FAILURES, newestTaskFirst, type Task } from '../../pve/tasks/read-tasks.ts';

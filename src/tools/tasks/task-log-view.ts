@@ -1,7 +1,8 @@
 /** Reads a task's log for get_task, and chooses what to show: an excerpt, the head or tail, or the matches of a search. */
 
 import { counted } from '../../answer/units.ts';
-import { attempt, type Reading } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import type { Reading } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { grepLines, type Matches } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, withoutLongRuns } from '../../logs/log-excerpt.ts';

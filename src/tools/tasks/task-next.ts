@@ -2,7 +2,7 @@
 
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';

@@ -7,7 +7,7 @@ import { bootText } from '../../logs/digest-lines.ts';
 import { problemName } from '../../logs/faults.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';

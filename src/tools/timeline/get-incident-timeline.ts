@@ -20,7 +20,9 @@ import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/
 import { withNames } from '../../models/incidents/shared-parts.ts';
 import { mergeEvents, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { lateStartText } from '../../pve/logs/read-digest.ts';

@@ -1,6 +1,6 @@
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Node } from '../../pve/inventory/inventory.ts';
 
 /**
  * Creates an event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known.

@@ -5,7 +5,7 @@ import { whatHappened } from '../../findings/titles.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { Death } from './read-deaths.ts';

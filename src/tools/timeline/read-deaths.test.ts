@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { guest } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { readDeaths, TASKS_PER_NODE } from './read-deaths.ts';

@@ -3,14 +3,16 @@
  * journal, a stopped guest's metrics date only its last.
  */
 
+import { attemptReading } from '../../api/attempt.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
 import { gradeUnexpectedStop } from '../../health/guests/guest-intent.ts';
 import { endedUnexpectedly } from '../../models/guests/last-change.ts';
 import { findUnfulfilledStart, readLastStarts } from '../../models/guests/read-last-starts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { hasSucceeded, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';

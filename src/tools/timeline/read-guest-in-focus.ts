@@ -3,7 +3,8 @@
  * does this for the guest's current node; a timeline needs it for every node that the guest was on.
  */
 
-import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt } from '../../api/attempt.ts';
+import { mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
@@ -15,8 +16,8 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 
 /**

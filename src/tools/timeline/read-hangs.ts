@@ -1,16 +1,9 @@
 /** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
 
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  capGaps,
-  deniedAsHidden,
-  type Gaps,
-  NO_GAPS,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
@@ -23,7 +16,7 @@ import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
 /**

@@ -1,5 +1,5 @@
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { intervalsOf, type Point, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
 import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { MINUTE } from '../../util/time/durations.ts';

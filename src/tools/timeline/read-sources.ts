@@ -1,18 +1,8 @@
 import { isoTime } from '../../answer/units.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode, readByNode } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  capGaps,
-  deniedAsHidden,
-  gather,
-  hiddenAs,
-  mergeGaps,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, deniedAsHidden, hiddenAs } from '../../api/make-gaps.ts';
+import { gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { type BackupEvents, NO_BACKUP_EVENTS, readBackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { isGap, observe } from '../../models/metrics/observe.ts';
@@ -20,7 +10,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
-import { type Guest, guestCoverage, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../../pve/logs/read-node-log.ts';
 import { type AptRun, readAptRuns } from '../../pve/maintenance/read-apt-history.ts';
 import { type MetricsTarget, type Point, readHistory } from '../../pve/metrics/read-metrics.ts';

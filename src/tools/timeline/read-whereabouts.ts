@@ -1,12 +1,13 @@
 /** Finds out which nodes a guest was on during a timeline's period, which nodes were fenced, and which tasks HA ran. */
 
-import { attempt, attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading } from '../../api/attempt.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type Fencing, fencingsIn } from '../../models/incidents/fencings.ts';
 import { readTakeovers } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { HaStatus } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
-import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { type NodeDigest, readDigests } from '../../pve/logs/read-digest.ts';
 import { migrationBehind, nodeAt, takeoversIn } from '../../pve/tasks/guest-moves.ts';
 import { mayBeRunByHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';

@@ -10,7 +10,8 @@ import { levelOfLine } from '../../logs/line-level.ts';
 import { guestNamedIn } from '../../logs/line-shape.ts';
 import { isTransient } from '../../logs/tone.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Inventory, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
 import {
   type FoundLine,
   type FoundLines,

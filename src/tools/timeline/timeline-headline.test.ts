@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, repeated } from '../../../test/support/digest.ts';
 import { summaryOf } from '../../answer/summary.ts';
-import { capGaps, type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
 import { incidentsIn } from '../../models/incidents/incidents.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';

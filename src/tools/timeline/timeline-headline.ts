@@ -6,7 +6,8 @@
 
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
-import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/gap-words.ts';
+import type { Gaps } from '../../api/reading.ts';
 import type { Level, LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';

@@ -21,7 +21,7 @@ import { LEVELS, type Level } from '../../logs/digest.ts';
 import { type Incident, incidentByEvent, isSerious } from '../../models/incidents/incidents.ts';
 import { EVENT_SOURCES, orderWithinMoment, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { causeName, devicesIn, guestsIn, incidentName, incidentReason, incidentText, incidentTitle } from './incident-words.ts';

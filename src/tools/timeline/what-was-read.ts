@@ -2,7 +2,7 @@
 
 import { bool, extra, list, record, table, text, time } from '../../answer/spec.ts';
 import type { Gaps } from '../../api/reading.ts';
-import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { TimelineQuery, TimelineSources } from './read-sources.ts';
 
 export const whatWasReadOutput = {

@@ -6,7 +6,7 @@ import type { BackupCopy } from '../../../src/models/backups/copy.ts';
 import { NO_SERVER_BACKUPS } from '../../../src/models/backups/read-coverage.ts';
 import { listedCopies, type ServerListing } from '../../../src/models/backups/servers/listing.ts';
 import type { BackupJob } from '../../../src/pve/backups/read-jobs.ts';
-import type { Guest } from '../../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../src/pve/inventory/inventory.ts';
 import { backup } from '../../support/backup-facts.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { selectChecks } from '../../../src/health/run/select-checks.ts';
-import { parseInventory } from '../../../src/pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../../src/pve/inventory/parse-inventory.ts';
 import { scopeOf } from '../../support/health-facts.ts';
 import { type StubAnswer, stubCall } from '../../support/stub-call.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { problemFrom } from '../../../src/api/reading.ts';
+import { problemFrom } from '../../../src/api/attempt.ts';
 import { timeoutError } from '../../../src/api/transport-error.ts';
 import { unreachableError } from '../../../src/api/unreachable-error.ts';
 import { pve } from '../../../src/pve/api/product.ts';

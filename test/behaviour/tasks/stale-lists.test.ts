@@ -1,7 +1,7 @@
 /** What the readers make of task lists that have lost their older part, or missed the end of a task. */
 
 import { describe, expect, test } from 'vitest';
-import { parseInventory } from '../../../src/pve/inventory/read-inventory.ts';
+import { parseInventory } from '../../../src/pve/inventory/parse-inventory.ts';
 import { readGuestTasks } from '../../../src/pve/tasks/read-guest-tasks.ts';
 import { readLastDayTasks } from '../../../src/pve/tasks/read-last-day-tasks.ts';
 import { hadStartedBy, parseTasks, readTasks, type TaskQuery } from '../../../src/pve/tasks/read-tasks.ts';

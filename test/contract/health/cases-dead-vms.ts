@@ -1,4 +1,4 @@
-import type { Guest } from '../../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../src/pve/inventory/inventory.ts';
 import { DAY, detail, details, guest, NOW } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 

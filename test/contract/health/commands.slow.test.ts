@@ -11,7 +11,7 @@ import type { Check } from '../../../src/health/engine/define-check.ts';
 import { readHealthBase, readHealthFacts } from '../../../src/health/engine/read-facts.ts';
 import { factsOf as neededBy } from '../../../src/health/run/judge.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
-import { isOnline } from '../../../src/pve/inventory/read-inventory.ts';
+import { isOnline } from '../../../src/pve/inventory/inventory.ts';
 import { openOffice } from '../../recorded/office.ts';
 import { callAs, type Harness, openHarness } from '../../support/harness.ts';
 import { factsOf, NOW, scopeOf } from '../../support/health-facts.ts';

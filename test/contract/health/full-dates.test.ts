@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { readHealthFacts } from '../../../src/health/engine/read-facts.ts';
 import { forecast } from '../../../src/models/metrics/forecast.ts';
-import type { Guest } from '../../../src/pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../src/pve/inventory/inventory.ts';
 import type { Storage } from '../../../src/pve/storage/read-storage.ts';
 import { isoDay } from '../../../src/util/time/typed-times.ts';
 import { findingsOf } from '../../support/findings-of.ts';

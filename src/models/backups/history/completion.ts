@@ -6,7 +6,7 @@
  * need no such check: a file gets its name once it is complete.
  */
 
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';

@@ -3,7 +3,7 @@
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive, derivedBy } from '../../../util/collections/derive.ts';

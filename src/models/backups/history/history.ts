@@ -6,7 +6,7 @@
 import type { BackupLog, GuestPart } from '../../../pve/backups/backup-log.ts';
 import type { TaskRecord } from '../../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
 import { type Task, taskVmid, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../../pve/tasks/survived-errors.ts';

@@ -9,7 +9,7 @@ import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { retentionText } from '../../../pve/storage/read-storage.ts';
 import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';

@@ -7,7 +7,7 @@
  * Times are in seconds since the epoch, and lists have the newest first. A result of 0 rules out no backup.
  */
 
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { hasSucceeded, type Task, timeOfTask, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { parseArchiveName } from './fates.ts';

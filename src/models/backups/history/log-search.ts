@@ -4,7 +4,7 @@
  */
 
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';

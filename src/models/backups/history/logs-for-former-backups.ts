@@ -8,7 +8,7 @@
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay, latestPerTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts';

@@ -9,7 +9,7 @@
  */
 
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts';

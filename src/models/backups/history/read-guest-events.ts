@@ -1,10 +1,11 @@
 /** What a guest's own list of tasks lacks: the runs for several guests, and the deletions of its backups. */
 
 import { counted } from '../../../answer/units.ts';
-import { capGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { capGaps, unreadGaps } from '../../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/inventory.ts';
 import { FAILURES, hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';

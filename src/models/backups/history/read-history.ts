@@ -4,25 +4,16 @@
  */
 
 import { shortList } from '../../../answer/units.ts';
+import { attempt, attemptPart, attemptReading } from '../../../api/attempt.ts';
 import { withTimeoutUnlessReport } from '../../../api/call.ts';
 import { oncePerCall } from '../../../api/call-cache.ts';
 import { lateGaps } from '../../../api/fan-out.ts';
-import {
-  attempt,
-  attemptPart,
-  attemptReading,
-  complete,
-  type Gaps,
-  mergeGaps,
-  NOT_ASKED,
-  type Reading,
-  truncationGaps,
-  withGaps,
-} from '../../../api/reading.ts';
+import { truncationGaps } from '../../../api/make-gaps.ts';
+import { complete, type Gaps, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { MAX_BACKUP_LINES, readBackupLog, type TaskRecord } from '../../../pve/backups/read-backup-log.ts';
 import { readVisibleJobs } from '../../../pve/backups/read-jobs.ts';
-import { type Inventory, isOnline, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { type Inventory, isOnline, onlineNodes } from '../../../pve/inventory/inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
 import { ALL_TASKS_LIMIT } from '../../../pve/tasks/read-kept-since.ts';
 import { newestTaskFirst, readClusterTasks, readTasks, type Task } from '../../../pve/tasks/read-tasks.ts';

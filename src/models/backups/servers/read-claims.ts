@@ -2,12 +2,14 @@
 
 import { type CallContext, withTimeout } from '../../../api/call.ts';
 import { toApiError } from '../../../api/errors.ts';
-import { mergeGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { unreadGaps } from '../../../api/make-gaps.ts';
+import { mergeGaps, type Reading, withGaps } from '../../../api/reading.ts';
 import { type Identity, serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import { type Call, clusterCallsIn } from '../../../pve/api/call.ts';
-import { guestCoverage, readInventory } from '../../../pve/inventory/read-inventory.ts';
+import { guestCoverage } from '../../../pve/inventory/inventory-gaps.ts';
+import { readInventory } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { asClause, type Words } from '../../../util/words/phrase.ts';

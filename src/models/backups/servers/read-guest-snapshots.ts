@@ -1,7 +1,8 @@
 /** Reads the snapshots of guests' groups. A server opens a file for each, so one answer reads only so many. */
 
 import { withTimeout } from '../../../api/call.ts';
-import { capGaps, type Reading, withGaps } from '../../../api/reading.ts';
+import { capGaps } from '../../../api/make-gaps.ts';
+import { type Reading, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, onServer } from '../../../pbs/api/call.ts';
 import { countOf, readSnapshotsOf, SNAPSHOT_BUDGET } from '../../../pbs/snapshots/read-snapshots.ts';
 import type { Call } from '../../../pve/api/call.ts';

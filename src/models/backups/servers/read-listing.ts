@@ -4,8 +4,10 @@
  */
 
 import { inSentence } from '../../../answer/units.ts';
+import { attemptReading } from '../../../api/attempt.ts';
 import { withTimeout } from '../../../api/call.ts';
-import { attemptReading, capGaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { capGaps, unreadGaps } from '../../../api/make-gaps.ts';
+import { mergeGaps, NO_GAPS, type Reading, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, labelledWithServer } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';

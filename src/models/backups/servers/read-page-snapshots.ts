@@ -7,7 +7,7 @@ import { compareSortKeys } from '../../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../../answer/spec.ts';
 import { type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { PageRequest } from '../../../toolkit/define-tool.ts';
 import { type ClusterBackups, withSnapshots } from '../read-coverage.ts';
 import { groupsOf } from './listing.ts';

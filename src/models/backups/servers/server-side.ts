@@ -4,8 +4,8 @@
  */
 
 import { isoTime } from '../../../answer/units.ts';
+import { attempt } from '../../../api/attempt.ts';
 import { withTimeout } from '../../../api/call.ts';
-import { attempt } from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
 import { readRights } from '../../../pbs/api/rights.ts';
 import { seesAllTasks } from '../../../pbs/tasks/read-tasks.ts';

@@ -5,7 +5,7 @@ import { claimedDevices } from '../../../pve/guests/claimed-devices.ts';
 import { defaultCpuType } from '../../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { oneLine } from '../../../redact/plain-text.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
 import { cpusToStart, isEssentialDisk } from '../guest-dependencies.ts';

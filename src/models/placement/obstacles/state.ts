@@ -3,7 +3,7 @@
 import { formatBytes, inSentence, shortList } from '../../../answer/units.ts';
 import type { HaResource } from '../../../pve/ha/read-ha.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { QuorumOutcome } from '../fencing.ts';
 import { type HaConstraints, isRequestedToRun, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';

@@ -2,7 +2,7 @@
 
 import { inSentence } from '../../../answer/units.ts';
 import { atLeast } from '../../../api/release.ts';
-import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
+import type { StorageRow } from '../../../pve/inventory/inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { worstWriteStop } from '../../storage/write-stop.ts';

@@ -1,0 +1,95 @@
+/** Turns the error of a failed read into a gap, so that the call can go on, and back into an error if it can't. */
+
+import { capitalise } from '../util/words/capitalise.ts';
+import { phrase } from '../util/words/phrase.ts';
+import type { CallContext } from './call.ts';
+import { ApiError, lateError, toApiError } from './errors.ts';
+import { complete, type Gaps, NO_GAPS, type Reading, type ReadProblem, type Where, withGaps } from './reading.ts';
+import { TransportError } from './transport-error.ts';
+
+export function problemFrom(thrown: unknown, where: Where): ReadProblem {
+  const error: ApiError = toApiError(thrown, placeText(where));
+  const { kind, words, reason, needs, hides, outage, about } = error;
+  // A timeout of one request doesn't show that its node is unreachable, since the cluster has answered others.
+  const isRequestTimeout = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
+  return {
+    where,
+    kind: isRequestTimeout ? 'timeout' : kind,
+    message: words,
+    needs,
+    ...(reason === undefined ? {} : { reason }),
+    ...(hides === undefined ? {} : { hides }),
+    ...(outage === undefined ? {} : { outage }),
+    ...(about === undefined ? {} : { about: [about] }),
+    ...(error.isNodeBlocked && { isNodeBlocked: true }),
+  };
+}
+
+function placeText({ cluster, node, storage, vmid }: Where): string | undefined {
+  const parts = [
+    ...(vmid === undefined ? [] : [`guest ${vmid}`]),
+    ...(storage === undefined ? [] : [`storage ${storage}`]),
+    ...(node === undefined ? [] : [`node ${node}`]),
+    ...(cluster === undefined ? [] : [`cluster ${cluster}`]),
+  ];
+  return parts.length === 0 ? undefined : parts.join(', ');
+}
+
+/**
+ * Records an error as missing data. Errors that affect the whole call (cancellation, bad argument, rejected token) are rethrown.
+ */
+export function gapFrom(thrown: unknown, where: Where): Gaps {
+  const error = toApiError(thrown, placeText(where));
+  if (error.kind === 'cancelled' || error.kind === 'bad-argument' || error.kind === 'unauthenticated') throw error;
+  return { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
+}
+
+/**
+ * Runs a read without letting its failure abort the tool call. On failure, `data` is undefined and the result says what is missing.
+ */
+export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<Reading<T | undefined>> {
+  try {
+    return complete(await read());
+  } catch (thrown) {
+    return { data: undefined, ...gapFrom(thrown, where) };
+  }
+}
+
+/** Like {@link attempt}, but for a function that already returns a `Reading`. */
+export async function attemptReading<T>(read: () => Promise<Reading<T>>, where: Where = {}): Promise<Reading<T | undefined>> {
+  const outcome = await attempt(where, read);
+  return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
+}
+
+/** Like {@link attemptReading}, but stops waiting at the call's deadline, and then reports that `what` was not read in time. */
+export async function attemptPart<T>(
+  call: CallContext,
+  what: string,
+  read: Promise<Reading<T>>,
+  where: Where = {},
+): Promise<Reading<T | undefined>> {
+  const reading = await call.wait(attemptReading(() => read, where));
+  return reading ?? { data: undefined, ...gapFrom(lateError(capitalise(what), what), where) };
+}
+
+/** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */
+export function isNotApplicable({ kind }: Pick<ReadProblem, 'kind'>): boolean {
+  return kind === 'not-configured' || kind === 'unsupported-by-this-release';
+}
+
+/** Like {@link attempt}, but an unsupported or unconfigured feature doesn't count as missing data. */
+export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | undefined>> {
+  const { data, ...gaps } = await attempt({}, read);
+  return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
+}
+
+/**
+ * Turns a problem into an error, for when there is no data to return.
+ *
+ * @param what the data that could not be read, such as `HA status`
+ */
+export function errorOf({ kind, message, needs }: ReadProblem, what?: string): ApiError {
+  // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
+  const why = needs === undefined ? phrase`: ${message}` : ' with this token.';
+  return new ApiError(kind, what === undefined ? message : phrase`${what} can't be read${why}`, { needs });
+}

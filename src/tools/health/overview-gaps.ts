@@ -1,0 +1,55 @@
+/** Chooses which missing data get_cluster_overview reports. */
+
+import { isExpectedGap } from '../../api/expected-gaps.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
+import { isReportedElsewhere, uncheckedRows, withFallbackReason } from '../../health/run/check-gaps.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { healthGapFields, healthGaps, journalGapRows, journalGaps } from './health-gaps.ts';
+import { checkGapRows } from './view-tables.ts';
+
+/** @param otherGaps those of the overview's reads besides the health check */
+export function overviewGapFields(
+  call: Call,
+  examination: Examination,
+  otherGaps: readonly Gaps[],
+): ReturnType<typeof healthGapFields> {
+  return healthGapFields(mergeGaps(selectOverviewGaps(examination), journalGaps(call, examination), ...otherGaps));
+}
+
+interface GapTables {
+  readonly unseen: readonly ReturnType<typeof checkGapRows | typeof journalGapRows>[number][];
+  readonly incomplete_checks: ReturnType<typeof uncheckedRows>;
+}
+
+/** Returns the view's tables of the missing data, and of the checks that lacked it. */
+export function overviewGapTables(examination: Examination): GapTables {
+  const { verdict } = examination;
+  return {
+    unseen: [...checkGapRows(verdict), ...journalGapRows(examination)],
+    incomplete_checks: uncheckedRows(verdict.checkGaps.filter((gap) => gap.preventsCheck || !isReportedElsewhere(gap))),
+  };
+}
+
+export function isLeftToCheckHealth({ skipped }: Pick<CheckGap, 'skipped'>): boolean {
+  return skipped === 'spared';
+}
+
+/**
+ * Returns the gaps that the overview reports. It leaves to check_health the privileges that the recommended token lacks
+ * anyway and, while an outage needs the room, the lesser gaps.
+ */
+function selectOverviewGaps(examination: Examination): Gaps {
+  const { verdict, outages } = examination;
+  const staysDuringOutage = (gap: CheckGap): boolean =>
+    isLeftToCheckHealth(gap) || (isUnexpectedGap(gap) && isReportedElsewhere(gap));
+  // A lag only means that some data is a little old.
+  const hasOutage = outages.some(({ isLag }) => !isLag);
+  const checkGaps = hasOutage ? verdict.checkGaps.filter(staysDuringOutage) : verdict.checkGaps;
+  const gaps = healthGaps({ ...examination, verdict: { ...verdict, checkGaps } });
+  const hidden = gaps.hidden.filter((needs) => !isExpectedGap({ needs }));
+  // Whether the answer is complete depends on all gaps, including those dropped above.
+  const { coverage } = healthGaps(examination);
+  return withFallbackReason('check_health says why some data was not checked', { ...gaps, hidden, coverage });
+}
