@@ -10,7 +10,8 @@ import type { Clock } from '../util/time/clock.ts';
 import type { QuerySpec } from './allow-list.ts';
 import { createConnection } from './connection.ts';
 import { atLeast, parseRelease } from './release.ts';
-import { createSession, type Session } from './session.ts';
+import type { ApiResponse } from './response.ts';
+import { createSession, type Session, withoutCall } from './session.ts';
 
 const opened: { close(): unknown }[] = [];
 afterEach(async () => {
@@ -186,4 +187,31 @@ test.each([
 ])('the total for a response with %j is %s', async (beside, total) => {
   const { session } = await sessionAt((_path, response) => response.end(JSON.stringify({ data: [], ...beside })));
   expect((await createCall(session).get('/cluster/tasks', {})).total).toBe(total);
+});
+
+describe('what a requester remembers', () => {
+  test('its store gets the response, and then answers in place of the server', async () => {
+    const { server, session } = await sessionAt((_path, response) => send(response, []));
+    const saved: ApiResponse[] = [];
+    const store = { find: () => saved[0], save: (response: ApiResponse) => void saved.push(response) };
+    const requester = { ...withoutCall(session.clock.now() + 60_000), store };
+    const first = await session.get('/cluster/resources', {}, {}, requester);
+    expect(saved).toEqual([first]);
+
+    session.clearCache();
+    expect(await session.get('/cluster/resources', {}, {}, requester)).toBe(first);
+    expect(server.asked).toHaveLength(1);
+  });
+
+  test('a failed request that the gate also makes is repeated only for another requester', async () => {
+    const { server, session } = await sessionAt((_path, response) => response.writeHead(500).end());
+    const read = (failures: Map<string, unknown>): Promise<string> =>
+      outcome(session.get('/cluster/resources', {}, {}, { ...withoutCall(session.clock.now() + 60_000), failures }));
+    const failures = new Map<string, unknown>();
+    expect([await read(failures), await read(failures)]).toEqual(['upstream', 'upstream']);
+    expect(server.asked).toHaveLength(1);
+
+    await read(new Map());
+    expect(server.asked).toHaveLength(2);
+  });
 });

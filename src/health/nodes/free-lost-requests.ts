@@ -1,6 +1,6 @@
 /**
  * Finds out whether a node's lost requests have ended. The session's *ledger* records them, and the limiter counts each as
- * blocking one of the node's API workers until it is removed. `readViaGate` sends a request through that limiter.
+ * blocking one of the node's API workers until it is removed. `readViaGate` sends a request through the gate and that limiter.
  */
 
 import { attempt } from '../../api/attempt.ts';
@@ -22,7 +22,7 @@ export async function retryLost({ session: { ledger }, readViaGate }: Call, node
 }
 
 /**
- * Makes the limiter review the node's lost requests. It does so before any request that can hang, so this sends one, and the
+ * Makes the gate review the node's lost requests. It does so before any request that can hang, so this sends one, and the
  * response doesn't matter.
  */
 function triggerReview(readViaGate: Call['readViaGate'], node: string): Promise<unknown> {

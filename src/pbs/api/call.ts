@@ -15,7 +15,7 @@ const guarded = oncePerCall(withWorkerGuard);
 
 /**
  * Returns a call for each backup server that this caller can query; always the same objects. Their requests pass through
- * worker-guard.ts, which keeps a hung datastore from freezing the server.
+ * worker-guard.ts, which keeps a datastore that hangs from freezing the server.
  */
 export function backupServersOf(context: CallContext): readonly ServerCall[] {
   return context.callsOn(pbs).map((unguarded) => guarded(unguarded));

@@ -5,7 +5,7 @@
  * src/api/workers/limiter.ts). The gate decides from the node's lost requests, whose statuses lost-requests.ts explains, and
  * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting. Its steps are:
  *
- * 1. A bounded request, which the node itself times out, passes unless lost requests fill both slots (`isShutOut`).
+ * 1. A bounded request, which the node itself times out, passes unless timed-out requests fill both slots (`isShutOut`).
  * 2. If a lost request is due for a retry, that goes first, because its answer would free the slot.
  * 3. The request is refused if the remaining lost requests or the warning signs speak against it.
  *
