@@ -15,7 +15,7 @@ import { labelled } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeFailedGuests, type GuestOutcome, hasVagueStatus } from '../../pve/tasks/task-failure.ts';
+import { describeFailedGuests, type GuestOutcome, hasJobErrors, hasVagueStatus } from '../../pve/tasks/task-failure.ts';
 import { defineCheck } from '../engine/define-check.ts';
 import { causedByFullStorage, causedByJob, isBackingUp } from './backup-causes.ts';
 import { coverageByVmid, haveRecentBackups, OPTIONAL_COVERAGE_FACTS, onJob, overdueJobs } from './judged-backups.ts';
@@ -86,9 +86,8 @@ function splitIntoFaults({ last: lastRun, guests, isOneFault: haveAllFailedAlike
   if (guests.length === 0) return [wholeRun];
   if (haveAllFailedAlike === true && guests.flatMap(guestCauses).length === 0) return [{ ...wholeRun, guests }];
   const guestFaults = guests.map((guest) => ({ fault: String(guest.vmid), guests: [guest] }));
-  // A run that reaches its end, but has failed on some guests, says `job errors`.
   const isForSeveralGuests = lastRun.id === undefined;
-  const wasInterrupted = isForSeveralGuests && lastRun.state === 'failed' && lastRun.status !== 'job errors';
+  const wasInterrupted = isForSeveralGuests && lastRun.state === 'failed' && !hasJobErrors(lastRun);
   return wasInterrupted ? [...guestFaults, wholeRun] : guestFaults;
 }
 

@@ -6,7 +6,7 @@ import { type Finding, related } from '../../findings/finding.ts';
 import { describeRecentFailures, type RecentFailures } from '../../models/backups/history/frequent-failures.ts';
 import type { BackupRun } from '../../models/backups/history/history.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { describeFailedGuests } from '../../pve/tasks/task-failure.ts';
+import { describeFailedGuests, hasJobErrors } from '../../pve/tasks/task-failure.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineCheck } from '../engine/define-check.ts';
 import { onJob } from './judged-backups.ts';
@@ -61,7 +61,6 @@ function toFinding(failures: RecentFailures, guests: readonly Guest[], now: numb
   };
 }
 
-/** A run of several guests that reaches its end, but has failed on some of them, says `job errors`. */
 function mayHaveSavedSome({ task }: BackupRun): boolean {
-  return task.id === undefined && task.status === 'job errors';
+  return task.id === undefined && hasJobErrors(task);
 }

@@ -1,6 +1,6 @@
 /** Finds the flaws of individual backups. All but a suspicious drop in size are fatal: they make the backup unusable. */
 
-import { counted, formatBytes, isoTime } from '../../answer/units.ts';
+import { counted, formatBytes, isoMinute } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { BackupCopy } from './copy.ts';
@@ -97,5 +97,5 @@ function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw
 }
 
 function placeAndTime({ storage, time }: BackupCopy): string {
-  return time === undefined ? storage : `${storage}, ${isoTime(time)?.slice(0, 16)}Z`;
+  return time === undefined ? storage : `${storage}, ${isoMinute(time)}`;
 }

@@ -3,7 +3,7 @@
  * apply.
  */
 
-import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
+import { counted, formatDuration, isoMinute, isoTime, shortList } from '../../answer/units.ts';
 import { requirementText } from '../../api/requirement.ts';
 import { unknownJobText } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
@@ -84,7 +84,7 @@ export function overdueText({ state, judged: lastScheduled, usableCopies, age = 
 }
 
 export function vanishedText({ time, fate, storage, deletion }: GuestRun, runs: readonly GuestRun[]): string {
-  const backup = `the successful backup from ${isoTime(time)?.slice(0, 16)}Z`;
+  const backup = `the successful backup from ${isoMinute(time)}`;
   if (fate === 'astray') return `${backup} is in a directory or datastore that ${storage} no longer uses`;
   const deleted = deletion?.user === undefined ? 'has been deleted' : `was deleted by ${deletion.user}`;
   return `${backup} ${deleted}${runs.some((run) => run.fate === 'unsure') ? '; an older one may exist' : ''}`;
@@ -114,7 +114,7 @@ function unseenRunText({ runs, usableCopies: [newest], state }: GuestCoverage): 
   const run = runs.find(({ ok, fate }) => ok && (fate === undefined || fate === 'kept'));
   const isUnseen = state === 'unreachable' || state === 'hidden';
   if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
-  return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
+  return `a run backed it up at ${isoMinute(run.time)}${run.storage === undefined ? '' : `, to ${run.storage}`}`;
 }
 
 /** Quotes only the most severe error. */

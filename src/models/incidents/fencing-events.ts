@@ -1,7 +1,7 @@
 /** Turns HA's fencing of a node into one timeline event, and recognises the other events that it causes on every node. */
 
+import { isoMinute } from '../../answer/units.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { minuteOf } from '../metrics/observation-text.ts';
 import { type Fencing, fencingStory, MAX_FENCING_SECONDS } from './fencings.ts';
 import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
@@ -11,7 +11,7 @@ const NOTICED_WITHIN_SECONDS = 10;
 
 export function fencingEvent(fencing: Fencing): TimelineEvent {
   const { node, time } = fencing;
-  const timeOfDay = minuteOf(time).slice('YYYY-MM-DDT'.length);
+  const timeOfDay = isoMinute(time).slice('YYYY-MM-DDT'.length);
   const what = fencingStory(fencing, `at ${timeOfDay}`).join('; ');
   return { time, source: 'ha', level: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
 }

@@ -13,7 +13,7 @@ import {
   formatRate,
   formatTime,
   inSentence,
-  isoTime,
+  isoMinute,
   wholePercent,
 } from '../../answer/units.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
@@ -69,7 +69,7 @@ export function observationText(observation: Observation): string {
     if (observation.kind === 'end') return 'nothing has been recorded since then';
     if (observation.isFirst && observation.isOngoing) return 'the history has no measurements';
     // The node or guest may not have existed yet.
-    if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
+    if (observation.isFirst) return `the history has no measurements before ${isoMinute(observation.to)}`;
     return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
   }
   const along = observation.along.slice(0, MAX_OTHER_SERIES).map(otherSeriesText);
@@ -132,7 +132,7 @@ function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, level: 
 function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText): string {
   const change = `${verbOf(step)} from ${level(step.before)} to ${level(step.after)}`;
   if (step.isRamp !== true) return change;
-  const end = step.isOngoing ? ' so far' : `, until ${minuteOf(step.to)}`;
+  const end = step.isOngoing ? ' so far' : `, until ${isoMinute(step.to)}`;
   return `${change} in ${formatDuration(lengthOf(step))}${end}`;
 }
 
@@ -141,7 +141,7 @@ function climbText({ low, top, highest, resets, isOngoing }: Extract<Observation
   const lastReset = resets.at(-1);
   if (lastReset === undefined) return isOngoing ? `${climb}, and is still climbing` : climb;
   const when = resets.length === 1 ? 'at' : `${resets.length} times, last at`;
-  const withResets = `${climb}; it fell back ${when} ${minuteOf(lastReset.from)}`;
+  const withResets = `${climb}; it fell back ${when} ${isoMinute(lastReset.from)}`;
   return isOngoing ? `${withResets}, and is climbing again` : withResets;
 }
 
@@ -190,13 +190,8 @@ function rhythmText({ every, times, from, to }: Rhythm): string {
   return `daily between ${clockOf(typical.from)} and ${clockOf(typical.to)}, ${frequency}`;
 }
 
-/** The time to the minute, such as `2026-11-29T02:00Z`. */
-export function minuteOf(epochSeconds: number): string {
-  return `${isoTime(epochSeconds)?.slice(0, 16) ?? '?'}Z`;
-}
-
 function clockOf(epochSeconds: number): string {
-  return minuteOf(epochSeconds).slice(11);
+  return isoMinute(epochSeconds).slice(11);
 }
 
 /** Such as `restore (qmrestore 102) by root@pam`. */
@@ -266,7 +261,7 @@ export function leadClauses(circumstances: Circumstances): readonly string[] {
   const task = leadingTask(circumstances);
   const isChange = 'series' in observation;
   const what = observationText(isChange ? { ...observation, along: [] } : observation);
-  const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
+  const parts = [observation.kind === 'rhythm' ? what : `at ${isoMinute(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
   if (beganAtStart) parts.push(startText(circumstances));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));

@@ -3,6 +3,7 @@
  * explaining.
  */
 
+import { isoMinute } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
@@ -23,7 +24,6 @@ import { linesAboutGuest } from '../related-lines/guest-lines.ts';
 import { isLoad } from './busy-guests.ts';
 import { BOOT_TO_METRICS_SECONDS, isAccountedFor } from './explain.ts';
 import { readMigrations } from './guest-location.ts';
-import { minuteOf } from './observation-text.ts';
 import type { Observation } from './observe.ts';
 import type { Circumstances } from './read-circumstances.ts';
 
@@ -148,7 +148,7 @@ export function onsetJournalNotes(
   if (node !== target.node) notes.push(`The guest was on ${node} then, so the journal is that node's.`);
   if (isQuiet)
     notes.push(
-      `The journal of ${node} has nothing unusual${aboutGuest} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`,
+      `The journal of ${node} has nothing unusual${aboutGuest} from ${isoMinute(period.from)} to ${isoMinute(period.to)}.`,
     );
   return notes;
 }

@@ -166,6 +166,11 @@ function findProgress(guestLines: readonly LogLine[], failure = ''): Pick<GuestO
   return { ...findSnapshotTime(guestLines), ...(isSaved && { isSaved }) };
 }
 
+/** Whether a backup run reached its end, but failed on some of its guests. */
+export function hasJobErrors(task: Pick<Task, 'status'> | undefined): boolean {
+  return task?.status === 'job errors';
+}
+
 /** Whether a run failed on each of several guests in the same way. That is one fault, such as a full storage, and not one each. */
 export function allGuestsFailedAlike(outcomes: readonly GuestOutcome[]): boolean {
   const reasons = new Set(outcomes.map(({ why = '' }) => shapeOf(why)));

@@ -1,6 +1,6 @@
 /** Words the warnings that come and go, for the mail and the page alike. */
 
-import { isoTime, shortList } from '../../answer/units.ts';
+import { isoMinute, shortList } from '../../answer/units.ts';
 import type { SavedFinding } from '../../findings/health-run.ts';
 import { titleWithObjects } from '../../findings/titles.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -16,7 +16,7 @@ const MAX_NAMED = 5;
 
 /** The time has no seconds, because that is the form which the mail and the page convert to local time. */
 export function lastSeenText(seenAt: number): string {
-  return `last seen ${isoTime(seenAt)?.slice(0, 16)}Z`;
+  return `last seen ${isoMinute(seenAt)}`;
 }
 
 /** Names the recurring warnings, and when each was last seen. Empty if there are none. */

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
+import { formatDuration, isoMinute, shareOf, wholePercent } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Gaps, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -14,7 +14,7 @@ import { isAccountedFor } from '../../models/metrics/explain.ts';
 import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
 import { findMetricsHoles, type MetricsHole } from '../../models/metrics/gaps.ts';
 import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
-import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
+import { leadClauses } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
 import { type Circumstances, lastStartOf, readCircumstances } from '../../models/metrics/read-circumstances.ts';
 import {
@@ -376,7 +376,7 @@ function isWanted(observation: Observation, requestedSeries: readonly SeriesSpec
 
 function samplesText(grid: Grid, [first]: readonly MetricsHole[]): string {
   if (first === undefined) return `${resolutionText(grid)}, no gaps`;
-  return `${resolutionText(grid)}${first.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
+  return `${resolutionText(grid)}${first.isFirst ? `, none before ${isoMinute(first.to)}` : ''}`;
 }
 
 /** Counts the holes, except the one before the first measurement: the node or guest may not have existed yet. */
@@ -413,7 +413,7 @@ function missingDataNotes(
     notes.push(
       newest === undefined
         ? `Node ${target.node} is not online and recorded nothing in this period. Try a longer timeframe.`
-        : `Node ${target.node} is not online. These are older measurements, the last from ${minuteOf(newest)}.`,
+        : `Node ${target.node} is not online. These are older measurements, the last from ${isoMinute(newest)}.`,
     );
   const empty = wanted.filter((series) => !digests.some((digest) => digest.series === series)).map((series) => series.name);
   if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);

@@ -3,10 +3,9 @@
  * timeframe for a call of get_metrics, and the period within it.
  */
 
-import { formatDuration, isoTime } from '../../answer/units.ts';
+import { formatDuration, isoMinute, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { atLeast } from '../../api/release.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readNodesZone } from '../../pve/inventory/read-zone.ts';
 import { intervalsOf, type MetricsTarget, type Point, TIMEFRAMES, type Timeframe } from '../../pve/metrics/read-metrics.ts';
@@ -104,7 +103,7 @@ export function pointsIn(points: readonly Point[], period: Period | undefined): 
  * so a "day" is 35 hours and a "year" is 16 months.
  */
 export function periodText({ timeframe, period }: MetricsRange, points: readonly Point[]): string {
-  if (period !== undefined) return `from ${minuteOf(period.from)} to ${minuteOf(period.to)}`;
+  if (period !== undefined) return `from ${isoMinute(period.from)} to ${isoMinute(period.to)}`;
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const isAsNamed = span === 0 || Math.abs(span / TIMEFRAME_SECONDS[timeframe] - 1) <= 0.1;
   return `over the past ${isAsNamed ? timeframe : formatDuration(span)}`;
@@ -139,16 +138,16 @@ export function periodNotes(range: ResolvedRange, points: readonly Point[]): rea
   if (period === undefined) {
     // Before 9.0, a day's history lacks what is going on just now.
     const lags = timeframe === 'day' && clocks.now - recorded.to > TOLERATED_SHORTFALL_S;
-    return lags ? [...notes, `This history ends at ${minuteOf(recorded.to)}; timeframe=hour shows the rest.`] : notes;
+    return lags ? [...notes, `This history ends at ${isoMinute(recorded.to)}; timeframe=hour shows the rest.`] : notes;
   }
   const coarsestInterval = Math.max(0, ...during(intervals, period).map(lengthOf));
   if (recorded.from - period.from > TOLERATED_SHORTFALL_S)
-    notes.push(`The history only reaches back to ${minuteOf(recorded.from)}.`);
+    notes.push(`The history only reaches back to ${isoMinute(recorded.from)}.`);
   if (coarsestInterval > MINUTE)
     notes.push(
       `That far back, Proxmox VE keeps one average and one maximum per ${formatDuration(coarsestInterval)}; times are no more exact.`,
     );
   if (period.to - recorded.to > TOLERATED_SHORTFALL_S)
-    notes.push(`This history ends at ${minuteOf(recorded.to)}; a later since= shows the rest.`);
+    notes.push(`This history ends at ${isoMinute(recorded.to)}; a later since= shows the rest.`);
   return notes;
 }

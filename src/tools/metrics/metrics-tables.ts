@@ -16,9 +16,9 @@ import {
   text,
   time,
 } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, isoMinute } from '../../answer/units.ts';
 import type { MetricsHole } from '../../models/metrics/gaps.ts';
-import { busyGuestsText, circumstancesText, minuteOf, taskThenText } from '../../models/metrics/observation-text.ts';
+import { busyGuestsText, circumstancesText, taskThenText } from '../../models/metrics/observation-text.ts';
 import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -145,8 +145,8 @@ export function spanSection(measured: readonly Point[], grid: Grid, gaps: readon
     .slice(-MAX_LISTED_GAPS)
     .map((gap) =>
       gap.isFirst
-        ? `before ${minuteOf(gap.to)}`
-        : `${minuteOf(gap.from)} to ${minuteOf(gap.to)} (${formatDuration(lengthOf(gap))})`,
+        ? `before ${isoMinute(gap.to)}`
+        : `${isoMinute(gap.from)} to ${isoMinute(gap.to)} (${formatDuration(lengthOf(gap))})`,
     );
   const earlier = gaps.length > MAX_LISTED_GAPS ? [`${gaps.length - MAX_LISTED_GAPS} earlier`] : [];
   return {

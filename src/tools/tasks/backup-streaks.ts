@@ -10,6 +10,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
+import { hasJobErrors } from '../../pve/tasks/task-failure.ts';
 import { isMultiGuestBackup, isTaskType } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of streaks that are looked up in the history. */
@@ -39,7 +40,7 @@ export async function withBackupRecoveries(
   const failedBackups = streaks.filter(({ lastFailure }) => isTaskType(lastFailure, 'backup') && lastFailure.state === 'failed');
   // A run ends with "job errors" if it failed for some guests. It can be a recovery only through `successfulJobRuns`, whose
   // log has already shown that it saved this guest, so it needs no look-up.
-  const streaksToLookUp = failedBackups.filter(({ laterSuccess }) => laterSuccess?.status !== 'job errors').slice(0, MAX_STREAKS);
+  const streaksToLookUp = failedBackups.filter(({ laterSuccess }) => !hasJobErrors(laterSuccess)).slice(0, MAX_STREAKS);
   if (streaksToLookUp.length === 0) return withGaps(streaks);
   const nodes = streaksToLookUp.map(({ lastFailure }) => lastFailure.node);
   const { data, problems } = await readBackupHistory(

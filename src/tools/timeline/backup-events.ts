@@ -1,12 +1,11 @@
 /** Turns the runs of backup jobs for several guests, and the deletions of backups, into the events of one guest. */
 
-import { formatDuration } from '../../answer/units.ts';
+import { formatDuration, isoMinute } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { GuestRun } from '../../models/backups/history/history.ts';
 import { type BackupEvents, reasonsOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { MAX_STATUS_CHARS, type Task } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
 import { timesText } from '../tasks/repeats.ts';
@@ -46,7 +45,7 @@ function describeSuccesses(vmid: number, longestRun: GuestRun, successfulRuns: r
   const { took: seconds, downtime } = longestRun.log ?? {};
   const runs = successfulRuns.map(({ task }) => task);
   const upTo = runs.length === 1 ? '' : 'up to ';
-  const last = minuteOf(Math.max(...runs.map(({ start = 0 }) => start)));
+  const last = isoMinute(Math.max(...runs.map(({ start = 0 }) => start)));
   const times = runs.length === 1 ? '' : ` ${timesText(runs)}, last at ${last}`;
   const took = seconds === undefined ? '' : `, in ${upTo}${formatDuration(seconds)}`;
   const offline = downtime === undefined ? '' : `; the guest was offline for ${formatDuration(downtime)}`;

@@ -7,13 +7,12 @@
  */
 
 import { shortenedTo } from '../../answer/render.ts';
-import { counted, shortList } from '../../answer/units.ts';
+import { counted, isoMinute, shortList } from '../../answer/units.ts';
 import { REPORT_SECONDS } from '../../logs/fold-lines.ts';
 import { interleave, SAME_INCIDENT_S } from '../../logs/incidents.ts';
 import { foldNodes } from '../../models/incidents/echoes.ts';
 import { type Incident, incidentByEvent } from '../../models/incidents/incidents.ts';
 import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { devicesIn, eventKindName, guestsIn, incidentText } from './incident-words.ts';
@@ -213,7 +212,7 @@ function recurrenceRemark({ lead, episodes }: Incident): readonly string[] {
   const latest = recurrences.at(-1);
   if (latest === undefined) return [];
   const howOften = recurrences.length > 1 ? `${recurrences.length} times, last ` : '';
-  return [`came back ${howOften}at ${minuteOf(latest.from)}`];
+  return [`came back ${howOften}at ${isoMinute(latest.from)}`];
 }
 
 /** Counts an incident's events that have no row, and names their kinds, guests and devices unless its row already does. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { between, END, historyOf, hoursBefore, type Minutes, taskOf } from '../../../test/support/histories.ts';
 import { askLive, now } from '../../../test/support/live-cluster.ts';
+import { isoMinute } from '../../answer/units.ts';
 import { rowsOf } from '../../api/lenient.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
@@ -28,7 +28,7 @@ function eventsOf(history: History, span: Period, tasks: readonly Task[] = []) {
 
 test('a row that stands at the start of the period has the time at which it began', () => {
   const hasStart = (span: Period) =>
-    eventsOf(ofNode('pve1', once), span).map(({ what }) => what.includes(minuteOf(END - 30 * HOUR)));
+    eventsOf(ofNode('pve1', once), span).map(({ what }) => what.includes(isoMinute(END - 30 * HOUR)));
   expect([hasStart(hours(28, 20)), hasStart(hours(32, 20))]).toEqual([[true], [false]]);
 });
 

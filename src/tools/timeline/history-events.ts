@@ -3,11 +3,12 @@
  * series, such as a CPU peak, or a *silence*: a stretch without measurements. A change of the kind `rhythm` recurs regularly.
  */
 
+import { isoMinute } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { BOOT_TO_METRICS_SECONDS, closeUpOf, hostAt, leadingTask, stopsTarget, tasksAt } from '../../models/metrics/explain.ts';
-import { circumstancesText, minuteOf, observationName, tasksThenText } from '../../models/metrics/observation-text.ts';
+import { circumstancesText, observationName, tasksThenText } from '../../models/metrics/observation-text.ts';
 import { type Observation, observe } from '../../models/metrics/observe.ts';
 import type { MetricsTarget, Point } from '../../pve/metrics/read-metrics.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -116,7 +117,7 @@ function observedStart(observation: Observation, span: Period): number {
 function earlierText(observation: Observation): string {
   const { kind, from, isFirst: beginsWithHistory } = observation;
   if (kind === 'rhythm' || precedesFirstMeasurement(observation)) return '';
-  return `; it began before this period, ${beginsWithHistory ? 'by' : 'at'} ${minuteOf(from)}`;
+  return `; it began before this period, ${beginsWithHistory ? 'by' : 'at'} ${isoMinute(from)}`;
 }
 
 interface PeakToCompare {

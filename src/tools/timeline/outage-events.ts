@@ -1,9 +1,8 @@
 /** Turns the guests that went down or hang into events. */
 
-import { shareOf, wholePercent } from '../../answer/units.ts';
+import { isoMinute, shareOf, wholePercent } from '../../answer/units.ts';
 import { whatHappened } from '../../findings/titles.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -16,7 +15,7 @@ export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] 
   return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((guestDeaths) => {
     const [{ guest, node, time, level }] = guestDeaths;
     const howOften =
-      guestDeaths.length === 1 ? '' : ` ${guestDeaths.length} times, last at ${minuteOf(guestDeaths.at(-1)?.time ?? time)}`;
+      guestDeaths.length === 1 ? '' : ` ${guestDeaths.length} times, last at ${isoMinute(guestDeaths.at(-1)?.time ?? time)}`;
     const currentState = guest.status === 'stopped' ? '; it is stopped now' : '';
     const reason = `no task stopped it: it was shut down from inside, crashed or was killed${currentState}`;
     return {
@@ -48,7 +47,7 @@ export function hangEvent(
     return hasIoError && share !== undefined ? [`storage ${storage} is ${wholePercent(share)} used`] : [];
   });
   const isStorageAtFault = hasIoError && guestStorages.length === 1;
-  const when = lastActiveAt === undefined ? "it isn't known since when" : `it was last active at ${minuteOf(lastActiveAt)}`;
+  const when = lastActiveAt === undefined ? "it isn't known since when" : `it was last active at ${isoMinute(lastActiveAt)}`;
   const reason = [finding.evidence, ...usage, when].join('; ');
   return {
     time: Math.max(lastActiveAt ?? Math.floor(inventory.readAt), span.from),

@@ -1,10 +1,9 @@
 /** Turns tasks and replication runs into events. */
 
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, isoMinute } from '../../answer/units.ts';
 import type { Level } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
@@ -65,14 +64,14 @@ function toTaskEvent(
   const subject = describeTask(lastFailure, origins);
   const commonFields = { source: 'task', node: lastFailure.node, vmid: taskVmid(lastFailure), upid } as const;
   if (count === 1 && ranThroughout(lastFailure, span))
-    return { ...commonFields, time: span.from, level: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` };
+    return { ...commonFields, time: span.from, level: 'info', what: `${subject} ran throughout, since ${isoMinute(start)}` };
 
   const { time, occurrences, outcome } =
     count === 1 ? summariseRun(lastFailure, start, span) : summariseSeries(runs, start, span);
   const level = TASK_LEVELS[lastFailure.state];
   const reason = findFailureReason(runs, causes);
   const reasonText = reason === undefined ? '' : `: ${reason}`;
-  const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${minuteOf(laterSuccess.start ?? 0)})`;
+  const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${isoMinute(laterSuccess.start ?? 0)})`;
   return {
     ...commonFields,
     episodes: occurrences.map((at) => ({ from: at, to: at })),
@@ -122,7 +121,7 @@ function summariseSeries({ lastFailure, count, since, repeats }: FoldedRuns, las
   return {
     time,
     occurrences: [time, Math.min(lastFailure.end ?? lastStart, span.to)],
-    outcome: `${RESULTS[lastFailure.state]} ${howOften}, last at ${minuteOf(lastStart)}`,
+    outcome: `${RESULTS[lastFailure.state]} ${howOften}, last at ${isoMinute(lastStart)}`,
   };
 }
 
@@ -190,7 +189,7 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
   });
   const failures = counted(failCount, 'failure');
   const history =
-    lastSuccess === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSuccess)}`;
+    lastSuccess === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${isoMinute(lastSuccess)}`;
   const lastFailure: TimelineEvent = {
     ...toEvent(lastTry, 'error', `failed (${history})${error === undefined ? '' : `: ${error}`}`),
     reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${history})`,
@@ -207,5 +206,5 @@ function failingJobEvents({ job, state }: Replication, span: Period): readonly T
   }
   if (!isLastRunAfterPeriod) return [lastFailure];
   // Neither known run lies in the period, but the job was failing throughout it.
-  return [toEvent(span.from, 'warning', `has not succeeded since ${minuteOf(lastSuccess)}`)];
+  return [toEvent(span.from, 'warning', `has not succeeded since ${isoMinute(lastSuccess)}`)];
 }

@@ -5,7 +5,7 @@
  */
 
 import { sentences } from '../../answer/summary.ts';
-import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence, isoMinute } from '../../answer/units.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { Level, LineGroup } from '../../logs/digest.ts';
@@ -15,7 +15,6 @@ import { PRIORITIES } from '../../logs/journal-entry.ts';
 import { fencingStory } from '../../models/incidents/fencings.ts';
 import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
 import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
-import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
@@ -134,7 +133,7 @@ function quietLines(events: readonly TimelineEvent[], period: Period, context: C
 
 /** Returns a formatter that includes the date only if the period is longer than a day. */
 function timeFormatter({ from, to }: Period): FormatTime {
-  return (time) => (to - from > DAY ? minuteOf(time) : minuteOf(time).slice('YYYY-MM-DDT'.length));
+  return (time) => (to - from > DAY ? isoMinute(time) : isoMinute(time).slice('YYYY-MM-DDT'.length));
 }
 
 /** Says that the journal begins within the period, if it does: as a clause to append, and as a sentence. */
@@ -238,7 +237,7 @@ function unreadSentence({ gaps, hasJournal }: Context): Sentence {
 
 function countsText(events: readonly TimelineEvent[], { from, to }: Period, { gaps, incidents }: Context): string {
   const eventCount = counted(events.length, `${visiblePrefix(gaps)}event`);
-  const span = `${eventCount} from ${minuteOf(from)} to ${minuteOf(to)} (${formatDuration(to - from)})`;
+  const span = `${eventCount} from ${isoMinute(from)} to ${isoMinute(to)} (${formatDuration(to - from)})`;
   const count = (level: Level): string => counted(events.filter((event) => event.level === level).length, level);
   const { length } = incidents.filter(({ level }) => level !== 'info');
   if (events.length === 0) return span;

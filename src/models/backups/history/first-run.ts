@@ -5,6 +5,7 @@ import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
+import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive, derivedBy } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
@@ -63,7 +64,7 @@ const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob):
   return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
 });
 
-/** Whether a run tried every guest, and its log shows them all. The status `job errors` means that only some guests failed. */
+/** Whether a run tried every guest, and its log shows them all. */
 function hasReachedAllGuests(run: BackupRun): boolean {
-  return !lacksWholeLog(run) && (hasSucceeded(run.task) || run.task.status === 'job errors');
+  return !lacksWholeLog(run) && (hasSucceeded(run.task) || hasJobErrors(run.task));
 }

@@ -8,6 +8,7 @@ import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { vmidsOfTask } from '../../../pve/tasks/involved.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../../pve/tasks/streaks.ts';
+import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { isOtherJobsRun } from './due-jobs.ts';
@@ -78,9 +79,9 @@ function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly 
   return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
 }
 
-/** Whether a run failed on some guests, which makes its status `job errors`, but not on this one. */
+/** Whether a run failed on some guests, but not on this one. */
 function hasFailedOnlyOthers({ task, log }: BackupRun, vmid: number | undefined): boolean {
-  return vmid !== undefined && task.status === 'job errors' && !vmidsOfTask(task, log?.guests ?? []).includes(vmid);
+  return vmid !== undefined && hasJobErrors(task) && !vmidsOfTask(task, log?.guests ?? []).includes(vmid);
 }
 
 function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRun[] {

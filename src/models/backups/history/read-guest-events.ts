@@ -8,6 +8,7 @@ import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/inventory.ts';
 import { FAILURES, hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay } from '../../../pve/tasks/streaks.ts';
+import { hasJobErrors } from '../../../pve/tasks/task-failure.ts';
 import { isMultiGuestBackup } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { parseDeletionTarget } from './fates.ts';
@@ -119,7 +120,7 @@ function mayHaveMissed(run: BackupRun, guest: Guest | undefined, savedAt: number
   if (lacksWholeLog(run)) return true;
   // A run that never came to the guest no longer matters once another has saved it.
   if (!wasActiveAfter(run.task, savedAt)) return false;
-  return run.task.status !== 'job errors' && run.jobs.some((job) => guest && jobSelects(job, guest));
+  return !hasJobErrors(run.task) && run.jobs.some((job) => guest && jobSelects(job, guest));
 }
 
 export const NO_BACKUP_EVENTS: BackupEvents = { runs: [], running: undefined, deletions: [] };
