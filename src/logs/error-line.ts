@@ -17,11 +17,17 @@ const PLAIN_WORDING: LogWording = { harmless: [], vague: [], errors: [] };
 
 const ERROR_WORDS = new RegExp(
   `\\b(?:${[
+    // `IOError`, `couldn't open the disk`
     "\\w*errors?|fail(?:ed|ure|s)?|fatal|panic(?:ked)?|can ?not|can't|could ?n[o']t|unable|abort(?:ed)?|killed|interrupted",
+    // `address already in use`
     'denied|refused|rejected|forbidden|not (?:permitted|allowed)|locked|busy|already (?:exists|in use|used)|expired',
+    // `too many open files`
     'no space|out of (?:space|memory)|not enough|insufficient|exceed(?:s|ed)|too (?:many|large|long|small|old)',
+    // `volume doesn't exist`
     "does(?: not|n't) exist|no such|missing|not (?:found|supported|available|online|a directory)|unsupported|unavailable",
+    // `timed out`, `connection reset`
     'timed? ?out|unreachable|no route to host|broken pipe|connection (?:reset|closed|lost)|stale file handle',
+    // `checksum mismatch`
     'corrupt(?:ed|ion)?|mismatch|invalid|illegal|unexpected|read-only file system|segmentation fault',
   ].join('|')})\\b`,
   'i',
@@ -29,30 +35,39 @@ const ERROR_WORDS = new RegExp(
 
 /**
  * Matches weaker evidence: a negation, or a message from Perl. Such a line counts only directly before a vague error or the
- * end.
+ * end. For example `no quorum`, `died at … line 12`.
  */
 const WEAK = /(?:^|\s)(?:no|not)\s|n't\s| at … line \d+/i;
 
 /** Lines after which a run continues. */
 const WARNINGS: readonly RegExp[] = [
+  // `tar: warning: file changed`
   /^(?:\S+ ?: ){0,2}(?:warn(?:ing)?\b|W: )/i,
+  // `lock is busy, retrying...`
   /\b(?:ignor(?:ed|ing)|continuing|falling back|retrying)\W*$|\btrying to continue\b/i,
 ];
 
+/** For example `finished with 0 errors`. */
 const NO_ERRORS = /\b(?:(?:0|no|without) errors?|errors?: 0|failed: 0|0 failed|error correction)\b/i;
 
 /** Errors that say that something failed, but not why. */
 const VAGUE: readonly RegExp[] = [
+  // `exited with status 2`
   /\b(?:exit(?:ed)?(?: with)?(?: error)? (?:code|status)|with status|returned|got signal):? \(?\d+\)?\W*$/i,
+  // `migration aborted`
   /\b(?:failed|aborted|errors|problems)\W*$/i,
+  // `command 'lvs' failed: got timeout`
   /\bcommand '.*' failed: got timeout$/,
+  // `Broken pipe (os error 32)`
   /\bbroken pipe\W*(?:\(os error 32\))?$/i,
+  // `see the task log`
   /\b(?:check|see) (?:the )?(?:\w+ )?log|\bprevious errors\b|\bnot recoverable\b/i,
 ];
 
-/** Matches a percentage. An error that is followed by progress didn't end the run. */
+/** Matches a percentage. An error that is followed by progress didn't end the run. For example `copied 2 GiB (12.5%)`. */
 const PROGRESS = /(?:^|[\s(])\d+(?:\.\d+)? ?%/;
 
+/** For example `2026-03-01 02:00:05 ERROR:`, `Mar  1 02:00:05 INFO:`. */
 const TIME_AND_LABEL =
   /^(?:\s+|\d{4}-\d\d-\d\d[ T][\d:.]+(?:Z|[+-]\d\d:?\d\d)?:?|\w{3} [ \d]\d \d\d:\d\d:\d\d |\[\w{3} \w{3} [^\]]*\]|(?:TASK )?ERROR:|INFO:|E:|std(?:err|out):|-->)+/;
 
@@ -61,6 +76,7 @@ export function messageOf(line: string): string {
   return line.replace(TIME_AND_LABEL, '').trim();
 }
 
+/** For example `'failed-jobs'`, but not `can't and won't`. */
 const QUOTED_TEXT = /(?<!\w)(['"`])[^'"`]*\1(?!\w)/g;
 /** Matches `--option`, and any word with `/`, `=` or `@`, except `I/O` and `input/output`. */
 const OPTION_OR_PATH = /(?<!\S)(?!i\/o|input\/output)(?:--|[^\s/=@]*[/=@])\S*/gi;
@@ -131,6 +147,7 @@ function indexOfBestError(kinds: readonly LineKind[]): number | undefined {
 /** Reduces the commands that a message quotes to their program, e.g. `command 'zfs send …' failed`. */
 function withoutArguments(message: string): string {
   return message.replace(
+    // `command 'zfs send -Rp tank/data/vm-100-disk-0@nightly' failed`
     /\bcommand '(?:set -o pipefail && )?([^\s']{1,80}(?: [a-z]+(?= ))?) .{30,8000}?' failed/g,
     "command '$1 …' failed",
   );
@@ -140,6 +157,7 @@ function withoutArguments(message: string): string {
 function withoutJson(message: string): string {
   const start = message.search(/\[?\{ ?"/);
   if (start < 0) return message;
+  // `"message": "bucket is full"`
   const fields = message.slice(start).matchAll(/"(?:message|msg|error|reason)" ?: ?"((?:[^"\\]|\\.){1,2000})"/g);
   const texts = new Set([...fields].map(([, text]) => text));
   if (texts.size === 0) return message;
@@ -172,6 +190,7 @@ export function shortenError(message: string, max: number): string {
   return `${head} ${end}`.slice(0, max);
 }
 
+/** For example `out of data space`, `not enough free space`. */
 export const NO_SPACE = /ENOSPC|no space left|out of (?:\w+ )?space|(?:not enough|insufficient) (?:free )?space|quota exceeded/i;
 
 export function saysNoSpace(error: string | undefined): boolean {

@@ -26,15 +26,21 @@ const SENTENCE_WORDS = words(
   'zie staat bij het de geen patrz jest viz je см',
 );
 
-/** Prefixes of the API's error messages. */
+/** Prefixes of the API's error messages. For example `value must be longer`, `invalid_grant`, `connection refused`. */
 const ERROR_MESSAGE =
   /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid[ _]\w|(?:access|unauthorized|unsupported|expired)_[a-z]+\b|unable to|authentication (?:failed|failure|required|error)|could not|failed to|got timeout|(?:[a-z]{3,16}[ts]ion|access|checksum|command|file|input\/output|log-?in|request) (?:failed|failure|error|denied|refused|mismatch|timed out|not)\b)/i;
 
-/** Dashes, table header separators, ellipses and template variables. */
+/**
+ * Dashes, table header separators, ellipses and template variables.
+ * For example `:---:`, `<your key>`, `{{ pw }}`, `$DB_PASS`, `%PW%`.
+ */
 const PLACEHOLDER =
   /^(?::?-+:?|\.\.|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
 
-/** The file in which a key is kept. Not every path counts: a password or a key in base64 can start with a slash, too. */
+/**
+ * The file in which a key is kept. Not every path counts: a password or a key in base64 can start with a slash, too.
+ * For example `/etc/backup/nas.key`, but not `/k3Jx/9aQ`.
+ */
 const KEY_FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:keyring|\.(?:key|pem|pw|enc|secret|conf))[,;:)]?$/;
 
 /** Values longer than this are never considered harmless. */
@@ -43,6 +49,7 @@ const MAX_LENGTH = 256;
 const MAX_REMARK_CHARS = 500;
 
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
+/** For example `see wiki`, but not `see4me`. */
 const FIRST_WORD = /^[\p{L}']+(?=[\s.,;)]|$)/u;
 
 /** Whether a value is safe to show. `restOfLine` starts at the value. */
@@ -60,13 +67,15 @@ export function isHarmless(value: string, restOfLine: string = value): boolean {
 
 /**
  * Matches words that contain digits or symbols but aren't passwords: sizes, dates, addresses, versions, paths, host names and
- * options.
+ * options. For example `512mb`, `v1.2-rc1`, `node-12`, `ann@example.com`, `~/keys`, `--force`, `02:00:5e:10:00:01`.
  */
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 
+/** For example `("word"),`. */
 const SURROUNDING_PUNCTUATION = /^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g;
 const MIN_PASSWORD_CHARS = 5;
+/** For example `kx82ja`, `Winter#`, but not `pve1`. */
 const SYMBOL_OR_LETTER_AFTER_DIGIT = /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u;
 
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */

@@ -37,7 +37,10 @@ const ZONE = `(?<zone>${[...ZONES.keys()].join('|')}|[a-z]+/[a-z_/]+)?(?:(?<sign
 /** Matches `3pm`, `03:00` or `03:00:15.5`, but not a bare number. */
 const TIME =
   '(?<hour>[01]?\\d|2[0-4])(?=:| ?[ap]m)(?::(?<minute>[0-5]\\d))?(?::(?<second>[0-5]\\d)(?:\\.\\d+)?)? ?(?<half>[ap]m\\b)?';
-/** Finds a time with its optional zone, as a word or after the `t` of an ISO time. */
+/**
+ * Finds a time with its optional zone, as a word or after the `t` of an ISO time.
+ * For example `monday at 3pm cet`, `2026-12-24t03:00z`.
+ */
 const CLOCK = new RegExp(`(?:^| |(?<=\\d)t)(?:at )?${TIME} ?${ZONE}(?= |$)`);
 
 /** From and to, in hours after midnight. They are generous, because people remember roughly. */
@@ -56,13 +59,13 @@ const MAX_FUTURE_S = 7 * DAY;
 const WEEKDAYS = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
 /** Reduces everyday phrases to the forms that are parsed below. */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, ''],
-  [/([ap])\.m\.?/, '$1m'],
-  [/\bat (\d\d?)$/, '$1:00'],
-  [/\blast (?=night|evening)/, 'yesterday '],
-  [/\bthis (?=morning|afternoon|evening)/, 'today '],
-  [/\b(?:to|over)night\b/, 'night'],
-  [/^(?:this |last )?weekend$/, 'saturday'],
+  [/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, ''], // `since the weekend`
+  [/([ap])\.m\.?/, '$1m'], // `3 p.m.`
+  [/\bat (\d\d?)$/, '$1:00'], // `monday at 3`
+  [/\blast (?=night|evening)/, 'yesterday '], // `last night`
+  [/\bthis (?=morning|afternoon|evening)/, 'today '], // `this morning`
+  [/\b(?:to|over)night\b/, 'night'], // `overnight`
+  [/^(?:this |last )?weekend$/, 'saturday'], // `last weekend`
   [/\bthis week\b/, 'monday'],
   [/\bnoon\b/, '12:00'],
   [/\bmidnight\b/, '0:00'],
@@ -77,13 +80,13 @@ export function momentsMeant(text: string, now: number, localZone: TimeZone): re
   // Grafana writes months as M, and minutes as m.
   const typed = text
     .trim()
-    .replace(/^(now ?- ?\d+)M$/, '$1mo')
+    .replace(/^(now ?- ?\d+)M$/, '$1mo') // `now-2M`
     .toLowerCase()
     .replace(/\s+/g, ' ');
   const plain = REWRITES.reduce((words, [pattern, replacement]) => words.replace(pattern, replacement), typed);
   const age = ageIn(plain);
   if (age !== undefined) return [{ at: Math.floor(now - age), form: 'age' }];
-  // A Unix timestamp, in seconds or milliseconds.
+  // A Unix timestamp, in seconds or milliseconds: `@1790000000`, `1790000000000`
   const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
   if (seconds !== undefined) return [{ at: Number(seconds), form: 'time' }];
   return parseDayAndTime(plain, now, localZone);
@@ -155,6 +158,7 @@ function midnightOf(time: number): number {
 function midnightsMeant(dayText: string, today: number): readonly number[] {
   const daysAgo = DAYS_BACK.get(dayText) ?? /^(\d{1,3}) days? ago$/.exec(dayText)?.[1];
   if (daysAgo !== undefined) return [today - Number(daysAgo) * DAY];
+  // `last monday`, `thu dec 24`
   const [, lastPrefix, firstWord = '', date = ''] = /^(last )?(\S+) ?(.*)$/.exec(dayText) ?? [];
   const weekday = firstWord.length < 3 ? -1 : WEEKDAYS.findIndex((name) => name.startsWith(firstWord));
   if (weekday < 0) return midnightsOfDate(dayText, today + MAX_FUTURE_S);
