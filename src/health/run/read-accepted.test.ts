@@ -36,7 +36,7 @@ test("entries follow a cluster to its new address, and another cluster's don't a
   const { identity } = await readClusterMarks(call, await readInventory(call));
   expect(identity).toEqual({ name: 'demo', ca: expect.stringMatching(/^[0-9A-F]{16}$/) });
   const outcomeOf = async (entry: object) => {
-    file.entries = [{ ...FULL, ...entry }];
+    file.acceptances = [{ ...FULL, ...entry }];
     const { accepted, lapsed } = await verdictOf();
     return lapsed[0]?.lapse ?? accepted.length;
   };
@@ -51,9 +51,9 @@ test("a consequence is judged alike if its cause's check wasn't asked for", asyn
   await openWith(file);
   const [{ check, finding }] = (await verdictOf('PVE-G01')).findings;
   const cause = { id: check.id, on: finding.on.name, fault: finding.fault ?? '' };
-  file.entries = [{ ...FULL, cause }];
+  file.acceptances = [{ ...FULL, cause }];
   expect((await verdictOf()).lapsed).toMatchObject([{ lapse: 'cause-gone' }]);
-  file.entries = [
+  file.acceptances = [
     { ...FULL, cause },
     { ...cause, reason: 'r' },
   ];
