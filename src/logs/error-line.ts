@@ -47,7 +47,7 @@ const WARNINGS: readonly RegExp[] = [
   /\b(?:ignor(?:ed|ing)|continuing|falling back|retrying)\W*$|\btrying to continue\b/i,
 ];
 
-/** For example `finished with 0 errors`. */
+/** Matches a report of success, such as `finished with 0 errors`. */
 const NO_ERRORS = /\b(?:(?:0|no|without) errors?|errors?: 0|failed: 0|0 failed|error correction)\b/i;
 
 /** Errors that say that something failed, but not why. */
@@ -67,7 +67,7 @@ const VAGUE: readonly RegExp[] = [
 /** Matches a percentage. An error that is followed by progress didn't end the run. For example `copied 2 GiB (12.5%)`. */
 const PROGRESS = /(?:^|[\s(])\d+(?:\.\d+)? ?%/;
 
-/** For example `2026-03-01 02:00:05 ERROR:`, `Mar  1 02:00:05 INFO:`. */
+/** Matches the start of a line, such as `2026-03-01 02:00:05 ERROR:` or `Mar  1 02:00:05 INFO:`. */
 const TIME_AND_LABEL =
   /^(?:\s+|\d{4}-\d\d-\d\d[ T][\d:.]+(?:Z|[+-]\d\d:?\d\d)?:?|\w{3} [ \d]\d \d\d:\d\d:\d\d |\[\w{3} \w{3} [^\]]*\]|(?:TASK )?ERROR:|INFO:|E:|std(?:err|out):|-->)+/;
 
@@ -76,7 +76,7 @@ export function messageOf(line: string): string {
   return line.replace(TIME_AND_LABEL, '').trim();
 }
 
-/** For example `'failed-jobs'`, but not `can't and won't`. */
+/** Matches `'failed-jobs'`, but not `can't and won't`. */
 const QUOTED_TEXT = /(?<!\w)(['"`])[^'"`]*\1(?!\w)/g;
 /** Matches `--option`, and any word with `/`, `=` or `@`, except `I/O` and `input/output`. */
 const OPTION_OR_PATH = /(?<!\S)(?!i\/o|input\/output)(?:--|[^\s/=@]*[/=@])\S*/gi;
@@ -190,7 +190,7 @@ export function shortenError(message: string, max: number): string {
   return `${head} ${end}`.slice(0, max);
 }
 
-/** For example `out of data space`, `not enough free space`. */
+/** Matches `out of data space` or `not enough free space`. */
 export const NO_SPACE = /ENOSPC|no space left|out of (?:\w+ )?space|(?:not enough|insufficient) (?:free )?space|quota exceeded/i;
 
 export function saysNoSpace(error: string | undefined): boolean {

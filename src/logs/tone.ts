@@ -176,7 +176,7 @@ const HARMLESS_OPERATION = /operation="(?:ptrace|signal|getattr|file_inherit|fil
 /** Operations that only a runtime for nested containers really needs. */
 const NESTING_OPERATION = /operation="(?:u?mount|change_profile)"/;
 
-/** For example `link is up`, but not `not successful`. */
+/** Matches `link is up`, but not `not successful`. */
 const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|restored|(?<!not )successful(?:ly)?)\b/i;
 
 /** Words that often mean only that something optional isn't there, or that a feature goes unused. */

@@ -49,7 +49,7 @@ const MAX_LENGTH = 256;
 const MAX_REMARK_CHARS = 500;
 
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
-/** For example `see wiki`, but not `see4me`. */
+/** Matches `see` in `see wiki`, but not in `see4me`. */
 const FIRST_WORD = /^[\p{L}']+(?=[\s.,;)]|$)/u;
 
 /** Whether a value is safe to show. `restOfLine` starts at the value. */
@@ -72,10 +72,10 @@ export function isHarmless(value: string, restOfLine: string = value): boolean {
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 
-/** For example `("word"),`. */
+/** Matches all but the letters of `("word"),`. */
 const SURROUNDING_PUNCTUATION = /^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g;
 const MIN_PASSWORD_CHARS = 5;
-/** For example `kx82ja`, `Winter#`, but not `pve1`. */
+/** Matches `kx82ja` or `Winter#`, but not `pve1`. */
 const SYMBOL_OR_LETTER_AFTER_DIGIT = /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u;
 
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
