@@ -1,7 +1,4 @@
-/**
- * Collects the data that each check had to do without (its `CheckGap`s), and converts that into the gaps and rows of an
- * answer.
- */
+/** Collects the data that each check had to do without, and converts that into the gaps and rows of an answer. */
 
 import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { privilegesText, type Requirement, requirementText } from '../../api/requirement.ts';
@@ -77,13 +74,8 @@ export function failedOptionalGaps(checks: readonly Check[], facts: HealthFacts)
 
 /** Returns the checks' optional data that the token isn't allowed to read. */
 export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
-  const refused = optionalGapsOf(checks, facts).filter(
-    ({ missingPrivilege, kind }) => missingPrivilege !== undefined || kind === 'forbidden',
-  );
-  const byData = groupBy(
-    refused,
-    ({ what, missingPrivilege }) => `${what} without ${missingPrivilege?.privilege ?? 'permission'}`,
-  );
+  const refused = optionalGapsOf(checks, facts).filter((gap) => gap.missingPrivilege !== undefined || gap.kind === 'forbidden');
+  const byData = groupBy(refused, (gap) => `${gap.what} without ${gap.missingPrivilege?.privilege ?? 'permission'}`);
   return [...byData].map(([id, gaps]) => ({ id, checks: unique(gaps.map(({ check }) => check.id)) }));
 }
 

@@ -90,10 +90,8 @@ export async function examineSubject(
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: hasSysAudit.data ?? true };
-  const preloaded = {
-    ...poolFacts(new Map([[subject.directDependencies.node, traced.data]]), traced),
-    ...subject.preloadedFacts,
-  };
+  const pools = poolFacts(new Map([[subject.directDependencies.node, traced.data]]), traced);
+  const preloaded = { ...pools, ...subject.preloadedFacts };
   const outline = outlineOf(subject, traced.data);
   const context = checkContext(call.now(), call.session.health.thresholds);
   const setup: Setup = { call, base, subject, outline, preloaded, acceptances, context };
@@ -168,11 +166,8 @@ function judge(
     ...verdict.checkGaps.filter(({ what }) => what !== UNKNOWN_RULES),
     ...unknownRuleGaps(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
   ];
-  return {
-    ...verdict,
-    checkGaps,
-    findings: verdict.findings.filter((finding) => concerns(finding, subject, outline.dependencies)),
-  };
+  const findings = verdict.findings.filter((finding) => concerns(finding, subject, outline.dependencies));
+  return { ...verdict, checkGaps, findings };
 }
 
 function outlineOf({ guest, isNode = false, directDependencies }: Subject, traced: TracedDependencies): SubjectOutline {

@@ -30,12 +30,8 @@ export function verificationOf(copy: BackupCopy): Verification {
 export function bestCopy(usableCopies: readonly BackupCopy[]): BackupCopy | undefined {
   const undoubted = usableCopies.filter(({ isDoubtful }) => isDoubtful !== true);
   const copiesOfNewest = undoubted.filter(({ time }) => time === undoubted[0]?.time);
-  return (
-    copiesOfNewest.find((copy) => verificationOf(copy) === 'yes') ??
-    copiesOfNewest.find(isBeyondDoubt) ??
-    copiesOfNewest[0] ??
-    usableCopies[0]
-  );
+  const verified = copiesOfNewest.find((copy) => verificationOf(copy) === 'yes');
+  return verified ?? copiesOfNewest.find(isBeyondDoubt) ?? copiesOfNewest[0] ?? usableCopies[0];
 }
 
 const VERIFICATION_TEXT: Readonly<Record<Verification, string>> = {

@@ -1,7 +1,4 @@
-/**
- * Puts what is wrong with a guest's backups into words. A result of `false` or `undefined` means that an issue doesn't
- * apply.
- */
+/** Puts what is wrong with a guest's backups into words. `false` or `undefined` means that an issue doesn't apply. */
 
 import { counted, formatDuration, isoMinute, isoTime, shortList } from '../../answer/units.ts';
 import { requirementText } from '../../api/requirement.ts';

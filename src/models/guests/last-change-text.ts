@@ -1,7 +1,4 @@
-/**
- * Puts a guest's last start or stop into words. If no task made the change, it has no actor (`by`), but a circumstance such as
- * a backup may explain it. `earlierStart` is set only if the guest went down without a task.
- */
+/** Puts a guest's last start or stop into words. */
 
 import { formatDuration } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';

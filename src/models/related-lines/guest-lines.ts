@@ -60,10 +60,8 @@ function createClassifier(guest: LoggedGuest, host: HostNames): (group: LineGrou
   const identityPattern = anyOf(identityPatterns(config));
   const addressPattern = anyOf(addressPatterns(config, addresses));
   const resourcePattern = anyOf(config === undefined ? [] : usedPatterns(config, host));
-  const dependencyPattern = anyOf([
-    ...dependencies.flatMap((dependency) => dependencyPatterns(dependency, host)),
-    ...links.map(wholeNamePattern),
-  ]);
+  const patternsOfDependencies = dependencies.flatMap((dependency) => dependencyPatterns(dependency, host));
+  const dependencyPattern = anyOf([...patternsOfDependencies, ...links.map(wholeNamePattern)]);
   return (group) => {
     // Search the names too, because a long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');

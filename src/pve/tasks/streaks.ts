@@ -120,12 +120,8 @@ export function joinByCause(
 
 /** @param runs newest first */
 export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
-  return {
-    lastFailure: runs[0],
-    count: runs.length,
-    users: unique(runs.flatMap(({ user }) => user ?? [])),
-    since: runs.at(-1)?.start,
-  };
+  const users = unique(runs.flatMap(({ user }) => user ?? []));
+  return { lastFailure: runs[0], count: runs.length, users, since: runs.at(-1)?.start };
 }
 
 /**

@@ -131,18 +131,13 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
 }
 
 /** Returns the `verified` cell. Known or suspected damage takes precedence over the result of verification. */
-function verificationLabel(
-  snapshot: Snapshot,
-  { doubtfulSnapshots, verified: verificationResults }: GroupVerdict,
-): string | undefined {
+function verificationLabel(snapshot: Snapshot, { doubtfulSnapshots, verified }: GroupVerdict): string | undefined {
   if (snapshot.hasDamagedManifest) return 'damaged';
-  return doubtfulSnapshots.has(snapshot) ? 'doubtful' : verificationResults.get(snapshot);
+  return doubtfulSnapshots.has(snapshot) ? 'doubtful' : verified.get(snapshot);
 }
 
-function lastVerified({ snapshots, verified: verificationResults }: GroupVerdict): Snapshot | undefined {
-  return snapshots?.find(
-    (snapshot) => verificationResults.get(snapshot) === 'ok' || verificationResults.get(snapshot) === 'outdated',
-  );
+function lastVerified({ snapshots, verified }: GroupVerdict): Snapshot | undefined {
+  return snapshots?.find((snapshot) => verified.get(snapshot) === 'ok' || verified.get(snapshot) === 'outdated');
 }
 
 /** Lists the group's origin, if it is a copy itself, and its synced copies and tapes, each with its state. */

@@ -45,10 +45,8 @@ export function restorabilityLines(coverage: GuestCoverage, now: number) {
   const headlineIssues = listHeadlineIssues(coverage).slice(0, 2).join(', and ');
   if (coverage.restorable === 'fresh' && coverage.isRecent && headlineIssues === '')
     return { headline: `Guest ${labelInSentence(coverage.guest)} has a fresh backup: ${bestBackup}.` };
-  return {
-    headline: sentences([verdictText(coverage, headlineIssues)]),
-    subline: bestBackup && sentences([capitalise(bestBackup)]),
-  };
+  const headline = sentences([verdictText(coverage, headlineIssues)]);
+  return { headline, subline: bestBackup && sentences([capitalise(bestBackup)]) };
 }
 
 /**
@@ -188,10 +186,7 @@ function problemSentences(verdicts: readonly GuestCoverage[]): Sentence[] {
   const failedVerification = guestsWhere(verdicts, ({ copies }) => failedNewest(copies) !== undefined);
   const withErrors = guestsWhere(verdicts, ({ errors }) => errors.some(isHarmful));
   const failedLastRun = guestsWhere(verdicts, ({ lastRun }) => lastRun?.ok === false);
-  const withoutSecondCopy = guestsWhere(
-    verdicts,
-    ({ usableCopies, safety }) => usableCopies.length > 0 && safety?.hasSecond === 'no',
-  );
+  const withoutSecondCopy = guestsWhere(verdicts, (each) => each.usableCopies.length > 0 && each.safety?.hasSecond === 'no');
   return [
     failedVerification.length > 0 && `The newest backup of ${vmidsText(failedVerification)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,

@@ -67,11 +67,7 @@ export function describeBackups(backups: GuestBackups, nowMs: number): string {
   const { best } = backups;
   if (newest?.isDoubtful && best !== undefined && !best.isDoubtful)
     return `the backups on ${newest.storage} are in doubt; ${bestCopyText(best, nowMs / 1000)}`;
-  const parts = [
-    describeNewest(backups, nowMs),
-    describeDoubtOrSafety(backups, nowMs / 1000),
-    newest && lossText(backups.leftOut),
-  ];
+  const parts = [describeNewest(backups, nowMs), describeHowSafe(backups, nowMs / 1000), newest && lossText(backups.leftOut)];
   return parts.filter((part) => part !== undefined).join('; ');
 }
 
@@ -83,7 +79,7 @@ export function ownershipClauses({ storages, others, otherName }: GuestBackups):
 }
 
 /** Says how safe the newest backup is or, if the storages have no usable one, which copy to restore from. */
-function describeDoubtOrSafety({ storages, safety, best }: GuestBackups, now: number): string | undefined {
+function describeHowSafe({ storages, safety, best }: GuestBackups, now: number): string | undefined {
   const newest = storages[0]?.newest;
   if (best === undefined) return undefined;
   if (newest === undefined) return bestCopyText(best, now);

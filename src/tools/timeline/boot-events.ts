@@ -62,18 +62,8 @@ function toBootEvent(node: string, boot: Pick<Boot, 'time' | 'previousEnd'> & Pa
     shutdownTrigger !== undefined && (shutdownTrigger.fault !== undefined || shutdownTrigger.family === 'power');
   const name = wasShutdownForced ? problemName(shutdownTrigger) : undefined;
   const what = `node ${node} ${words}`;
-  return {
-    time,
-    source: 'boot',
-    level: BOOT_LEVELS[previousEnd],
-    node,
-    vmid: undefined,
-    what,
-    name,
-    previousEnd,
-    wasQuiet,
-    lastSeen,
-  };
+  const level = BOOT_LEVELS[previousEnd];
+  return { time, source: 'boot', level, node, vmid: undefined, what, name, previousEnd, wasQuiet, lastSeen };
 }
 
 /** Guests that start on the same node within this many seconds of each other are reported as one event. */
