@@ -89,7 +89,8 @@ export function refusedOptionalData(checks: readonly Check[], facts: HealthFacts
 }
 
 function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly CheckGap[] {
-  return checks.flatMap((check) => gapsInFacts(check, check.uses, facts));
+  const examiningChecks = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
+  return collectCheckGaps(examiningChecks, facts);
 }
 
 /** Returns the gaps that a check would have if it examined these facts, and needed none. */
