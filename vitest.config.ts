@@ -4,6 +4,17 @@ const hooks = new URL('dev/test/register-hooks.mjs', import.meta.url).href;
 // This process needs them for `globalSetup`.
 await import(hooks);
 
+const tuning = new URL('dev/test/keep-v8-flags.mjs', import.meta.url).href;
+const V8_FLAGS = [
+  // In tests, V8 spends more time on inlining functions than that saves.
+  '--no-turbo-inlining',
+  // Code that one file has finished with would be compiled again for the next.
+  '--no-flush-bytecode',
+  // With 64 MiB for new objects, most of a simulated cluster is garbage before it has to be copied.
+  '--min-semi-space-size=64',
+  '--max-semi-space-size=64',
+];
+
 const ALL = ['{src,test,packages/*/src}/**/*.test.ts'];
 /** Tests of load, paging, time-outs, whole clusters and whole processes, and the simulator's own. `npm test` runs all others. */
 const SLOW = ['{src,test}/**/*.slow.test.ts', 'test/{e2e,faults,recorded}/**/*.test.ts', 'packages/*/src/**/*.test.ts'];
@@ -13,8 +24,7 @@ export default defineConfig(({ mode }) => ({
   test: {
     // Node.js imports the files itself. Vite's runner is slower to load them, and to call from one to another.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    // In short tests, V8 spends more time on inlining functions than that saves.
-    execArgv: ['--enable-source-maps', '--import', hooks, ...(mode === 'fast' ? ['--no-turbo-inlining'] : [])],
+    execArgv: ['--enable-source-maps', '--import', hooks, '--import', tuning, ...V8_FLAGS],
     // Test files share imported modules, and each cleans up after itself.
     isolate: false,
     // The view shows local time.

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
 import Provider from 'oidc-provider';
+import requestContext from 'oidc-provider/lib/helpers/als.js';
 
 /** The provider's accounts, and the groups that it puts into their tokens. */
 const GROUPS: Record<string, string[]> = { operator: ['staff', 'proxmox'], visitor: ['staff'] };
@@ -52,6 +53,8 @@ export async function startProvider(jwk: object) {
     close() {
       server.closeAllConnections();
       server.close();
+      // While an AsyncLocalStorage is enabled, Node.js tracks every promise, which would slow all later test files.
+      requestContext.disable();
     },
   };
 }
