@@ -32,9 +32,9 @@ const SAFE: Readonly<Record<string, string>> = {
 
 const LASTING = [
   // What ends with its call is kept with `oncePerCall`.
-  /(\w+)(?::[^=\n]+)? =\s+new Weak(?:Map|Set)\b/g,
-  /(\w+)(?::[^=\n]+)? =\s+new LRUCache\b/g,
-  /(\w+) = perServer\b/g,
+  /\b(\w+)(?::[^=\n]+)? =\s+new Weak(?:Map|Set)\b/g,
+  /\b(\w+)(?::[^=\n]+)? =\s+new LRUCache\b/g,
+  /\b(\w+) = perServer\b/g,
   // At the top level of a module: a variable, or a collection that starts empty and isn't declared read-only or named as a constant.
   /^(?:export )?let (\w+)/gm,
   /^(?:export )?const ([a-z]\w*)(?:: (?!readonly|Readonly)[^=\n]+)? =\s+(?:new (?:Map|Set)(?:<.*>)?\(\)|\[\]|\{\});/gm,

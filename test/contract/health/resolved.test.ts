@@ -1,10 +1,12 @@
 /** "Resolved" needs a pass. Each check's firing case loses a fact, its objects or one value, and then is really repaired. */
+import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
+import { checkContext } from '../../../src/findings/check.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { factDefinitionOf } from '../../../src/health/all-facts.ts';
 import { NO_PASS_EVIDENCE } from '../../../src/health/engine/pass-evidence.ts';
 import { changesAfter } from '../../support/changes-after.ts';
-import type { GivenFacts } from '../../support/health-facts.ts';
+import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 import { isReading, REMOVAL_REPAIRS } from './not-readings.ts';
 
@@ -50,11 +52,15 @@ describe.each(healthChecks)('$id', (check) => {
   const changes = changesAfter([check], fires);
   const resolves = (given: GivenFacts): boolean => changes(given).some(({ kind }) => kind === 'resolved');
   const facts = [...check.needs, ...check.also, ...check.uses];
+  const judge = (given: GivenFacts) => check.judge(factsOf(given), checkContext(NOW * 1000, {}));
+  const findings = judge(fires);
 
   function resolvesWithout(path: string): boolean {
     try {
       // The cast is wrong for a value that its type promises. No reader omits those, so the code may trip over them.
-      return resolves(without(fires, path.split('.')) as GivenFacts);
+      const given = without(fires, path.split('.')) as GivenFacts;
+      // Most losses leave the findings exactly as they were, and judging costs far less than comparing two reports.
+      return !isDeepStrictEqual(judge(given), findings) && resolves(given);
     } catch (thrown) {
       if (thrown instanceof TypeError || thrown instanceof RangeError) return false;
       throw thrown;
