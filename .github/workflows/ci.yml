@@ -29,8 +29,11 @@ jobs:
         with:
           node-version: ${{ matrix.node }}
           cache: npm
+      # The slow suites run on the oldest and the newest Node.js.
       - run: bash .ci/run
-        if: matrix.os == 'ubuntu-latest'
+        if: matrix.os == 'ubuntu-latest' && (matrix.node == 20 || matrix.node == 26)
+      - run: npm ci --no-audit --no-fund && npm test
+        if: matrix.os == 'ubuntu-latest' && matrix.node != 20 && matrix.node != 26
       # More than `npm test`, because the commands and their files must work on Windows too.
       - run: npm ci --no-audit --no-fund && npm run build && npx vitest run --exclude "**/*.slow.test.ts"
         if: matrix.os != 'ubuntu-latest'

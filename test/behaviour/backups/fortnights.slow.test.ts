@@ -1,4 +1,7 @@
 import { test } from 'vitest';
+import { storyCount } from '../../support/story-count.ts';
 import { playFortnights } from './fortnights.ts';
 
-test.each([2, 3])('the verdicts on backups hold through random fortnights, with seed %i', (seed) => playFortnights(seed, 25));
+test.each([2, 3])('the verdicts on backups hold through random fortnights, with seed %i', (seed) =>
+  playFortnights(seed, storyCount(25)),
+);

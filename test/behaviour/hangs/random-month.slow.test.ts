@@ -1,16 +1,17 @@
 import { test, vi } from 'vitest';
+import { storyCount } from '../../support/story-count.ts';
 import { blockingReads, playRandomDays, playSlowListings, wholeReports } from './random-month.ts';
 
 // Thirty whole reports take minutes on a busy machine.
 vi.setConfig({ testTimeout: 900_000 });
 
-const SEEDS = Array.from({ length: 20 }, (_, index) => 3 + index);
+const SEEDS = Array.from({ length: storyCount(20) }, (_, index) => 3 + index);
 
 test.each(SEEDS)('in random month %i, a worker stays free, and one passing loss heals', (seed) =>
   playRandomDays(seed, 30, blockingReads()),
 );
 
-test.each([1, 2])('in random month %i, the reports also name whatever stays unread', (seed) =>
+test.each([1, 2].slice(0, storyCount(2)))('in random month %i, the reports also name whatever stays unread', (seed) =>
   playRandomDays(seed, 30, wholeReports()),
 );
 
