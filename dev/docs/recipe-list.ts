@@ -43,7 +43,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What is going on with web-01?',
-        note: 'One call shows everything about a guest, by name or VMID.',
+
         calls: one('get_guest', { name: 'web-01' }),
       },
       { ask: 'Which guests have "web" in their name, address or tags?', calls: one('search_inventory', { query: 'web' }) },
@@ -53,7 +53,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     'Backups and storage': [
       {
         ask: 'Which guests have no backup I could restore?',
-        note: 'The API hides the backup list from PVEAuditor tokens, so the tool goes by the logs of backup tasks and says what is still hidden.',
+        note: 'Without a list of backups, it uses task logs.',
         calls: one('check_backup_coverage'),
       },
       {
@@ -83,13 +83,13 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What is in the logs on a node?',
-        note: 'Needs the optional logs toolset and the Sys.Syslog privilege.',
+        note: 'Needs the optional logs toolset and Sys.Syslog.',
         as: 'logs',
         calls: one('get_node_log', { node: 'pve1' }),
       },
       {
         ask: 'Why did it reboot? What happened, and in what order?',
-        note: 'With the Sys.Syslog privilege, it reads the journal too.',
+        note: 'With Sys.Syslog, it reads the journal too.',
         as: 'logs',
         calls: one('get_incident_timeline', { since: '24h' }),
       },
@@ -122,7 +122,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'Which updates are pending?',
-        note: "Needs the optional maintenance toolset. On nodes before 9.2.31, PVEAuditor sees only the updates of Proxmox VE's own packages.",
+        note: "Needs the optional maintenance toolset. Before 9.2.31, PVEAuditor sees only the updates of Proxmox VE's own packages.",
         calls: one('list_updates'),
       },
     ],

@@ -18,7 +18,7 @@ export function settingsPage(envExample: string): string {
     '',
     '## Flags',
     '',
-    'These are the flags of the server. Every other command lists its own with `--help`.',
+    'The server takes these flags. Other commands list theirs with `--help`.',
     '',
     '```text',
     serveCommand()
@@ -30,14 +30,23 @@ export function settingsPage(envExample: string): string {
     '',
     '## The configuration file',
     '',
-    'Use a configuration file for [several clusters](clusters.md), or to [change thresholds](health.md#changing-thresholds) of the health check.',
+    'Use a configuration file for [several clusters](clusters.md) or [other thresholds](health.md#changing-thresholds).',
     'Your editor can validate it against [its schema](schema/config.json).',
     '',
     '| field | meaning |',
     '| --- | --- |',
-    ...fields(JsonSchema.parse(configJsonSchema()), ''),
+    ...dropRepeatedFields(fields(JsonSchema.parse(configJsonSchema()), '')),
+    '',
+    '`backupServers.NAME` takes the same fields as `clusters.NAME`, except `toolsets`.',
     '',
   ].join('\n');
+}
+
+/** Drops each row of a backup server that only repeats a cluster's. */
+function dropRepeatedFields(rows: readonly string[]): readonly string[] {
+  const clusterRows = rows.filter((row) => row.includes('`clusters.NAME.'));
+  const repeats = new Set(clusterRows.map((row) => row.replace('`clusters.', '`backupServers.')));
+  return rows.filter((row) => !repeats.has(row));
 }
 
 /** Converts one section of .env.example into a table. Each comment in that file describes the variables below it. */
