@@ -5,7 +5,7 @@
  * - `undelivered.txt`: what its third run sent, with a command that worked.
  * - `state/`: pve1's proxy gave up on a request for LVM, and the datastore `main` hung during a request.
  *
- * The `state/` of 0.7.0 and of 0.8.0 has the same two accidents, and the retry of the request for LVM, which was lost too.
+ * The `state/` of 0.7.0 to 0.9.0 has the same two accidents, and the retry of the request for LVM, which was lost too.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ import { NAMESPACES, readerOn, serverWithNas } from '../../support/server-with-n
 import { letWeeklyBackupsSucceed } from './earlier-demo.ts';
 
 const SAVED = 'test/contract/releases/saved/3fd7657e';
-const WITH_RETRY = ['be346135', '850bd614'].map((release) => `test/contract/releases/saved/${release}/state`);
+const WITH_RETRY = ['be346135', '850bd614', '86ccc4e3'].map((release) => `test/contract/releases/saved/${release}/state`);
 const NODE_FILE = 'node-request-25876ca6.json';
 const SERVER_FILE = 'pbs-request-131c5987.json';
 /** The cluster behind `undelivered.html`. */
@@ -82,7 +82,10 @@ test.each([`${SAVED}/state`, ...WITH_RETRY])('all that is stored in %s is read',
 });
 
 test.each(WITH_RETRY)('after the lost retry in %s, the node gets no third request until it is unblocked', async (folder) => {
-  const lab = await openWorkers();
+  const [nodeFile] = readdirSync(folder).filter((file) => file.startsWith('node-'));
+  const { sentAt, bootedAt } = JSON.parse(readFileSync(`${folder}/${nodeFile}`, 'utf8'));
+  const lab = await openWorkers({ now: sentAt });
+  lab.bootedAt = bootedAt;
   cpSync(folder, lab.stateFolder, { recursive: true });
   lab.skip(86_400);
   const ask = () => lab.start({ url: 'https://127.0.0.1:18006' }).ask('disks/zfs');
