@@ -83,7 +83,7 @@ export const withoutJobChecks: readonly Check[] = [
       if (onlyGuest !== undefined) {
         const config = details?.get(onlyGuest.vmid)?.config;
         const unselected = { guest: onlyGuest, config, backups: coverage.get(onlyGuest.vmid), servesTargets: false };
-        return findingsForOneGuest(unselected, jobs, context.now);
+        return [findingForOneGuest(unselected, jobs, context.now)];
       }
       const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
       const unsavedInUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
@@ -144,14 +144,13 @@ function unselectedGuestFinding(unselected: UnselectedGuest, jobs: readonly Back
 }
 
 /**
- * Reports one guest's part in a cluster whose jobs are all disabled. Only the other guests' backups would show whether the
+ * Reports one guest's part in a cluster without an enabled job. Only the other guests' backups would show whether the
  * cluster's fault is this guest or `all`, so accepting either accepts this finding, and it is never critical.
  */
-function findingsForOneGuest(unselected: UnselectedGuest, jobs: readonly BackupJob[], now: number): readonly Finding[] {
+function findingForOneGuest(unselected: UnselectedGuest, jobs: readonly BackupJob[], now: number): Finding {
   const { guest } = unselected;
-  if (findDisabledJobs(jobs, [guest]).length === 0) return [];
   const identity = { on: { ...CLUSTER, vmids: [guest.vmid] }, fault: String(guest.vmid), formerFault: 'all' };
-  return [{ ...unselectedGuestFinding(unselected, jobs, now), ...adviseOnAllJobsDisabled(jobs, [guest]), ...identity }];
+  return { ...unselectedGuestFinding(unselected, jobs, now), ...adviseOnAllJobsDisabled(jobs, [guest]), ...identity };
 }
 
 function adviseOnGuestsDisabledJobs(disabledJobs: readonly BackupJob[]): StateAdvice {

@@ -1,4 +1,4 @@
-/** What the answers about one guest say when the only backup job is disabled. */
+/** What the answers about one guest say when the only backup job is disabled, or there is none. */
 
 import { expect, test } from 'vitest';
 import { DAY, HomeLab } from '../../support/home-lab.ts';
@@ -27,6 +27,16 @@ test.each([
   expect(alarms).toEqual(['PVE-B02']);
   expect(summary).toContain('job nightly is disabled');
 });
+
+test.each(['get_guest', 'check_health'])(
+  'without any job, %s warns only of a guest in use that lacks a recent backup',
+  async (tool) => {
+    const lab = createLab();
+    lab.jobs.pop();
+    const answers = await Promise.all([100, 101, 102].map((vmid) => ask(lab, tool, { vmid })));
+    expect(answers.map(({ alarms }) => alarms)).toEqual([['PVE-B02'], [], []]);
+  },
+);
 
 test.each([101, 102])('guest %i, which has a recent backup or is switched off, raises no alarm', async (vmid) => {
   expect((await ask(createLab(), 'get_guest', { vmid })).alarms).toEqual([]);
