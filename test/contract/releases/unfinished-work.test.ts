@@ -6,6 +6,7 @@
  * - `state/`: pve1's proxy gave up on a request for LVM, and the datastore `main` hung during a request.
  *
  * The `state/` of 0.7.0 to 0.9.0 has the same two accidents, and the retry of the request for LVM, which was lost too.
+ * For 0.9.0, no proxy gave up: the program stopped waiting, so its requests are `left`, not `failed`.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
