@@ -53,7 +53,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     'Backups and storage': [
       {
         ask: 'Which guests have no backup I could restore?',
-        note: 'Without a list of backups, it uses task logs.',
+        note: "If the token can't list backups, the tool reads task logs.",
         calls: one('check_backup_coverage'),
       },
       {
