@@ -64,7 +64,7 @@ const VAGUE: readonly RegExp[] = [
   /\b(?:check|see) (?:the )?(?:\w+ )?log|\bprevious errors\b|\bnot recoverable\b/i,
 ];
 
-/** Matches a percentage. An error that is followed by progress didn't end the run. For example `copied 2 GiB (12.5%)`. */
+/** Matches a percentage, as in `copied 2 GiB (12.5%)`. An error that is followed by progress didn't end the run. */
 const PROGRESS = /(?:^|[\s(])\d+(?:\.\d+)? ?%/;
 
 /** Matches the start of a line, such as `2026-03-01 02:00:05 ERROR:` or `Mar  1 02:00:05 INFO:`. */

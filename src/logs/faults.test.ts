@@ -29,7 +29,7 @@ const EXAMPLES: Record<FaultKind, string> = {
   'network-card': 'kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:',
 };
 
-test.each(Object.entries(FAULTS))('%s is recognised, and has the level of its grade', (kind, { seriousness }) => {
+test.each(Object.entries(FAULTS))('%s is recognised, and has the level of its seriousness', (kind, { seriousness }) => {
   const { faults, unusual } = digestOfRows([[900, EXAMPLES[kind] ?? expect.unreachable('The fault needs an example.')]]);
   expect(faults).toMatchObject([{ kind }]);
   expect(unusual).toMatchObject([{ fault: kind, level: seriousness === 'mild' ? 'warning' : 'error' }]);

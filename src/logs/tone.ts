@@ -96,8 +96,8 @@ const HARMLESS = anyOf(
 );
 
 /**
- * Matches a VM that was killed from a shell or by a tool such as `kill`. Proxmox VE ends a VM with the same signal, but from
- * a task or from qmeventd. For example `terminating on signal 15 from pid 4242 (-bash)`.
+ * Matches a VM that was killed from a shell or by a tool such as `kill`: `terminating on signal 15 from pid 4242 (-bash)`.
+ * Proxmox VE ends a VM with the same signal, but from a task or from qmeventd.
  */
 const KILLED_BY_HAND = /terminating on signal \d+ from pid \d+ \((?:\S*\/)?-?(?:p?kill|killall|[a-z]{0,2}sh|[bh]?top|earlyoom)\)/;
 

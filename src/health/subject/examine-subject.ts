@@ -203,7 +203,7 @@ export function poolFacts(byNode: ReadonlyMap<string, TracedDependencies>, gaps:
     .filter(hasFailed)
     .map(({ why, kind, about }): FactGap => ({ why, kind, about, skipped: 'not-applicable' }));
   const unread = failedReads.length === 0 ? NOT_READ : { data: undefined, factGaps: failedReads };
-  function factOf<T>(pick: (parts: TracedDependencies['nodeLayout']) => T | undefined): Fact<PerNode<T>> {
+  function factOf<T>(pick: (nodeLayout: TracedDependencies['nodeLayout']) => T | undefined): Fact<PerNode<T>> {
     const entries = [...byNode].flatMap(([node, { nodeLayout }]) => {
       const data = pick(nodeLayout);
       return data === undefined ? [] : [[node, data] as const];

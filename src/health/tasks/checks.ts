@@ -116,11 +116,10 @@ export const taskChecks: readonly Check[] = [
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
         // A later success settles it, except for a backup: the later one may have gone to another storage.
-        ({ lastFailure, laterSuccess }) =>
-          movesData(lastFailure) && (laterSuccess === undefined || isTaskType(lastFailure, 'backup')),
+        ({ lastTask, laterSuccess }) => movesData(lastTask) && (laterSuccess === undefined || isTaskType(lastTask, 'backup')),
       );
       const faults = died.flatMap((streak) => splitByGuest(toFault(streak, taskCauses), guestOutcomes));
-      return toFindings(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.lastFailure) })));
+      return toFindings(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.lastTask) })));
     },
   }),
   backupErrorsCheck,
@@ -135,8 +134,8 @@ export function hangingBackup(node: string): Cause {
 }
 
 function toFault(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
-  const { lastFailure } = streak;
-  return { streak, fault: taskName(lastFailure), reason: causes?.get(lastFailure.upid) ?? lastFailure.status };
+  const { lastTask } = streak;
+  return { streak, fault: taskName(lastTask), reason: causes?.get(lastTask.upid) ?? lastTask.status };
 }
 
 /**
@@ -148,7 +147,7 @@ function attributeFailure(
   failedRuns: FactData['failedRuns'] | undefined,
   outcomes: FactData['guestOutcomes'] | undefined,
 ): readonly TaskFault[] {
-  const { upid, id, node } = failure.streak.lastFailure;
+  const { upid, id, node } = failure.streak.lastTask;
   const job = failedRuns?.find((run) => run.last.upid === upid)?.job;
   if (job === undefined) return splitByGuest(failure, outcomes).map((entry) => ({ ...entry, causedBy: causesOf(entry) }));
   const causedBy = [...sameFault({ check: 'PVE-B14', name: onJob(job).name, node }), ...causesOf(failure)];
@@ -164,13 +163,13 @@ function attributeFailure(
 
 /** One fault for each guest that a backup task of several guests missed. */
 function splitByGuest(taskFault: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
-  const { lastFailure } = taskFault.streak;
-  const { upid, id, type } = lastFailure;
+  const { lastTask } = taskFault.streak;
+  const { upid, id, type } = lastTask;
   const guestOutcomes = outcomes?.get(upid) ?? [];
   const missed = guestOutcomes.filter(({ result }) => result !== 'ok');
   if (!isMultiGuestBackup({ type, id })) return [taskFault];
   if (missed.length === 0 || allGuestsFailedAlike(guestOutcomes))
-    return [{ ...taskFault, fault: nameOfRun(lastFailure, guestOutcomes) }];
+    return [{ ...taskFault, fault: nameOfRun(lastTask, guestOutcomes) }];
   return missed.map(({ vmid, why }) => ({ ...taskFault, fault: `vzdump ${vmid}`, reason: why ?? taskFault.reason }));
 }
 
@@ -188,17 +187,17 @@ function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
  * Points to the findings that say more about a failed task: a stale lock (G01), a guest that is still down (G37), an
  * expiring certificate (C01), or the enterprise repository without a subscription (U07).
  */
-function causesOf({ streak: { lastFailure }, reason = '' }: TaskFault): readonly Cause[] {
-  const { type, node, status = '' } = lastFailure;
-  const vmid = taskVmid(lastFailure);
-  if (isTaskType(lastFailure, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
+function causesOf({ streak: { lastTask }, reason = '' }: TaskFault): readonly Cause[] {
+  const { type, node, status = '' } = lastTask;
+  const vmid = taskVmid(lastTask);
+  if (isTaskType(lastTask, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
   if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
-  if (isTaskType(lastFailure, 'start'))
+  if (isTaskType(lastTask, 'start'))
     return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
   if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
-  if (isTaskType(lastFailure, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason))
+  if (isTaskType(lastTask, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason))
     return [{ check: 'PVE-U07', node }];
-  return locksLeftBy(lastFailure);
+  return locksLeftBy(lastTask);
 }
 
 /**
@@ -215,17 +214,17 @@ function locksLeftBy(task: Task): readonly Cause[] {
 
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
 function toFindings(faults: readonly TaskFault[]): readonly Finding[] {
-  return [...groupBy(faults, ({ streak, fault }) => `${streak.lastFailure.node} ${fault}`).values()].map((sameFaults) => {
+  return [...groupBy(faults, ({ streak, fault }) => `${streak.lastTask.node} ${fault}`).values()].map((sameFaults) => {
     const { streak, fault, title, reason, whyHarmless, causedBy } =
       sameFaults.find((entry) => entry.whyHarmless === undefined) ?? sameFaults[0];
-    const { type, node } = streak.lastFailure;
+    const { type, node } = streak.lastTask;
     const count = sameFaults.reduce((sum, entry) => sum + entry.streak.count, 0);
     const details = [count > 1 && `${count} times`, whyHarmless];
     return {
       on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
       fault,
       faultTitle: title,
-      happened: `${capitalise(actionName(streak.lastFailure))} ${ENDINGS[streak.lastFailure.state] ?? 'failed'}`,
+      happened: `${capitalise(actionName(streak.lastTask))} ${ENDINGS[streak.lastTask.state] ?? 'failed'}`,
       evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, MAX_REASON_CHARS)]),
       figures: withDetails(title ?? fault, details),
       reason,

@@ -61,7 +61,7 @@ const failureLogs = sysAuditFact(
   { requestsPerCluster: MAX_LOGS_READ },
   async ({ call, base, once }) => {
     const latestFailures = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(
-      ({ lastFailure }) => lastFailure,
+      ({ lastTask }) => lastTask,
     );
     return readEvidence(call, base.inventory.guests, { explain: latestFailures, max: capFor(call, MAX_LOGS_READ) });
   },

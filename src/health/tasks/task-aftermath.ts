@@ -33,20 +33,20 @@ export function whyNoActionNeeded(
   streak: Streak,
   { guests, allGuests, latestTasks = [], lastRuns }: Aftermath,
 ): string | undefined {
-  const { lastFailure, laterSuccess } = streak;
-  if (isTaskType(lastFailure, 'backup')) return lastRuns && findRecoveringRun(lastRuns, streak) ? 'succeeded later' : undefined;
+  const { lastTask, laterSuccess } = streak;
+  if (isTaskType(lastTask, 'backup')) return lastRuns && findRecoveringRun(lastRuns, streak) ? 'succeeded later' : undefined;
   if (laterSuccess !== undefined) return 'succeeded later';
-  if (INTERRUPTED.test(lastFailure.status ?? '') && !endedInShutdown(lastFailure, latestTasks)) return 'cancelled';
-  if (isTaskType(lastFailure, 'transfer')) return 'only a file transfer';
-  const vmid = taskVmid(lastFailure);
+  if (INTERRUPTED.test(lastTask.status ?? '') && !endedInShutdown(lastTask, latestTasks)) return 'cancelled';
+  if (isTaskType(lastTask, 'transfer')) return 'only a file transfer';
+  const vmid = taskVmid(lastTask);
   if (vmid === undefined) return undefined;
   const isTaskGuest = (guest: Guest): boolean => guest.vmid === vmid;
   const laterSuccesses = latestTasks.filter(
-    (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, lastFailure) < 0,
+    (task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, lastTask) < 0,
   );
   const isGone = allGuests !== undefined && !allGuests.some(isTaskGuest);
   if (isGone && laterSuccesses.some((task) => isTaskType(task, 'destroy'))) return 'removed since';
-  const intent = INTENDED_STATES.find(({ actions }) => isTaskType(lastFailure, ...actions));
+  const intent = INTENDED_STATES.find(({ actions }) => isTaskType(lastTask, ...actions));
   if (intent === undefined) return undefined;
   if (guests?.find(isTaskGuest)?.status === intent.state) return `${intent.state} now`;
   // HA's own task only leaves a request, so its success proves nothing.

@@ -36,12 +36,11 @@ export async function readTasksAt(
   const didNodeAnswer = data !== undefined && data.answered > 0;
   if (!didNodeAnswer) return withGaps(undefined, gaps);
 
-  const isListCut = data.mayHaveOlder;
   const oldestStart = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
   // A list that was cut reaches back to its oldest task, and a whole one as far as the node keeps tasks.
-  const listedSince = isListCut ? oldestStart : (data.keptSince.get(node) ?? 0);
+  const listedSince = data.mayHaveOlder ? oldestStart : (data.keptSince.get(node) ?? 0);
   const limitGaps = capGaps(
-    isListCut && oldestStart > firstMoment,
+    data.mayHaveOlder && oldestStart > firstMoment,
     'older tasks',
     `only the newest ${MAX_TASKS} tasks of ${node} were read`,
   );

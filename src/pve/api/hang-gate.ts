@@ -195,7 +195,7 @@ function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clea
 }
 
 /**
- * Returns the review without pvestatd's silence if that is merely stopped, which mustn't prevent a retry. Finding that
+ * Returns the review without pvestatd's silence if the daemon is merely stopped, which mustn't prevent a retry. Finding that
  * out takes a request for the node's services, and so a free slot.
  */
 async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {

@@ -16,11 +16,7 @@ function history(...runs: readonly string[]) {
 }
 
 const rows = (runs: readonly string[], states: readonly TaskState[] = ['failed']) =>
-  taskStreaks(history(...runs), states).map(({ lastFailure, count, since = 0 }) => [
-    lastFailure.upid,
-    count,
-    (NIGHT - since) / 86_400,
-  ]);
+  taskStreaks(history(...runs), states).map(({ lastTask, count, since = 0 }) => [lastTask.upid, count, (NIGHT - since) / 86_400]);
 
 test.each([
   ['repeated failures of the same task form one row', ['qmstart 100 bad', 'qmstart 100 worse'], [['0', 2, 1]]],
@@ -73,6 +69,6 @@ test.each([
     start: (task.start ?? 0) + i * 3_600,
   }));
   const streaks = taskStreaks(tasks, ['failed']);
-  const causes = new Map(joinableStreaks(streaks).map(({ lastFailure: { upid } }) => [upid, logs[Number(upid)] ?? '']));
+  const causes = new Map(joinableStreaks(streaks).map(({ lastTask: { upid } }) => [upid, logs[Number(upid)] ?? '']));
   expect(joinByCause(streaks, causes, tasks).map(({ count }) => count)).toEqual(counts);
 });

@@ -13,10 +13,10 @@ import { isMultiGuestBackup } from './task-types.ts';
  */
 export const MAX_START_DELAY_S = 120;
 
-/** Repeated runs of the same task that all had a problem. */
+/** Runs of the same task that count as one: repeated failures or, in a list of tasks, routine successes too. */
 export interface Streak {
   /** The newest run. */
-  readonly lastFailure: Task;
+  readonly lastTask: Task;
   readonly count: number;
   /** Who started the runs, the newest first. */
   readonly users: readonly string[];
@@ -34,7 +34,7 @@ export interface Streak {
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   return [...groupBy(tasks, subjectKey).values()]
     .flatMap((runs) => streaksOfSubject(runs, states))
-    .sort((a, b) => newestTaskFirst(a.lastFailure, b.lastFailure));
+    .sort((a, b) => newestTaskFirst(a.lastTask, b.lastTask));
 }
 
 /** Like `taskStreaks`, for separate lists of problem tasks and of the latest tasks, whose successes can end a streak. */
@@ -83,10 +83,8 @@ function findStreakToExtend(task: Task, openStreaks: readonly DraftStreak[]): Dr
 
 /** Returns the streaks whose logs `joinByCause` needs: those of backup jobs, where a node has more than one. */
 export function joinableStreaks(streaks: readonly Streak[]): readonly Streak[] {
-  const jobStreaks = streaks.filter(({ lastFailure }) => isMultiGuestBackup(lastFailure));
-  return [...groupBy(jobStreaks, ({ lastFailure }) => lastFailure.node).values()]
-    .filter((sameNode) => sameNode.length > 1)
-    .flat();
+  const jobStreaks = streaks.filter(({ lastTask }) => isMultiGuestBackup(lastTask));
+  return [...groupBy(jobStreaks, ({ lastTask }) => lastTask.node).values()].filter((sameNode) => sameNode.length > 1).flat();
 }
 
 /**
@@ -100,15 +98,15 @@ export function joinByCause(
   causes: ReadonlyMap<string, string>,
   tasks: readonly Task[],
 ): readonly Streak[] {
-  const causeKey = ({ lastFailure }: Streak): string => {
-    const cause = causes.get(lastFailure.upid);
+  const causeKey = ({ lastTask }: Streak): string => {
+    const cause = causes.get(lastTask.upid);
     // Without a known cause, a streak gets a unique key, and so stays separate.
-    if (cause === undefined) return lastFailure.upid;
+    if (cause === undefined) return lastTask.upid;
     // Two streaks have the same next success only if none lies between them, so that goes into the key.
     const nextSuccess = tasks.findLast(
-      (task) => task.state === 'ok' && subjectKey(task) === subjectKey(lastFailure) && newestTaskFirst(task, lastFailure) < 0,
+      (task) => task.state === 'ok' && subjectKey(task) === subjectKey(lastTask) && newestTaskFirst(task, lastTask) < 0,
     );
-    return [subjectKey(lastFailure), nextSuccess?.upid, cause].join(' ');
+    return [subjectKey(lastTask), nextSuccess?.upid, cause].join(' ');
   };
   return [...groupBy(streaks, causeKey).values()].map((sameCause) => ({
     ...sameCause[0],
@@ -121,7 +119,7 @@ export function joinByCause(
 /** @param runs newest first */
 export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
   const users = unique(runs.flatMap(({ user }) => user ?? []));
-  return { lastFailure: runs[0], count: runs.length, users, since: runs.at(-1)?.start };
+  return { lastTask: runs[0], count: runs.length, users, since: runs.at(-1)?.start };
 }
 
 /**

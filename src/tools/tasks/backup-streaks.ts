@@ -37,12 +37,12 @@ export async function withBackupRecoveries(
   inventory: Inventory,
   streaks: readonly Streak[],
 ): Promise<Reading<readonly Streak[]>> {
-  const failedBackups = streaks.filter(({ lastFailure }) => isTaskType(lastFailure, 'backup') && lastFailure.state === 'failed');
+  const failedBackups = streaks.filter(({ lastTask }) => isTaskType(lastTask, 'backup') && lastTask.state === 'failed');
   // A run ends with "job errors" if it failed for some guests. It can be a recovery only through `successfulJobRuns`, whose
   // log has already shown that it saved this guest, so it needs no look-up.
   const streaksToLookUp = failedBackups.filter(({ laterSuccess }) => !hasJobErrors(laterSuccess)).slice(0, MAX_STREAKS);
   if (streaksToLookUp.length === 0) return withGaps(streaks);
-  const nodes = streaksToLookUp.map(({ lastFailure }) => lastFailure.node);
+  const nodes = streaksToLookUp.map(({ lastTask }) => lastTask.node);
   const { data, problems } = await readBackupHistory(
     call,
     inventory,

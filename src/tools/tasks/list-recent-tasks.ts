@@ -144,7 +144,7 @@ async function groupRuns(call: Call, selection: TaskSelection, page: PageRequest
     ? await groupProblemRuns(call, selection)
     : groupRoutineRuns(selection, page.asked);
   const entries = streaks
-    .map((streak) => ({ ...streak, ...streak.lastFailure }))
+    .map((streak) => ({ ...streak, ...streak.lastTask }))
     .sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
   const { after, limit } = page;
   const pageEntries = entries
@@ -165,10 +165,10 @@ async function groupProblemRuns(call: Call, selection: TaskSelection): Promise<G
   const { args, inventory, reading, backupEvents, candidates: runsInAnyState, isInPeriod } = selection;
   // The successful runs are needed too, because they end a streak.
   const runs = [...runsInAnyState, ...successfulJobRuns(backupEvents.data, reading.data.tasks)].sort(newestTaskFirst);
-  const periodStreaks = taskStreaks(runs, statesMeant(args.state) ?? []).filter(({ lastFailure }) => isInPeriod(lastFailure));
+  const periodStreaks = taskStreaks(runs, statesMeant(args.state) ?? []).filter(({ lastTask }) => isInPeriod(lastTask));
   const { data: streaks, ...recoveryGaps } = await withBackupRecoveries(call, inventory, periodStreaks);
   // These logs are read for every page, so that all pages join the same rows.
-  const joinableRuns = joinableStreaks(streaks).map(({ lastFailure }) => lastFailure);
+  const joinableRuns = joinableStreaks(streaks).map(({ lastTask }) => lastTask);
   const causes = guestBackupCauses(selection) ?? (await readCauses(call, joinableRuns, inventory.guests, MAX_LOGS));
   return { streaks: joinByCause(streaks, causes.data, runs), causes, gaps: [recoveryGaps] };
 }
@@ -216,7 +216,7 @@ async function diagnose(
   const lockHolder = isUnresolved ? await readLockHolderClause(call, quotedTask, reading.data.tasks) : NOT_ASKED;
   return {
     causeOf: ({ upid }) => knownCauses.get(upid) ?? evidence.data.causes.get(upid),
-    recoveries: new Map(entries.map(({ lastFailure, laterSuccess }) => [lastFailure, laterSuccess])),
+    recoveries: new Map(entries.map(({ lastTask, laterSuccess }) => [lastTask, laterSuccess])),
     stuckTasks: findStuckTasks(call, selection, page.asked),
     lockHolderClause: lockHolder.data,
     hasMergedRows: entries.length < tasks.length,

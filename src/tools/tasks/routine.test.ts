@@ -23,7 +23,7 @@ test('a short period is not folded', () => {
 test('a failure among successful runs stands alone, with the run that succeeded after it', () => {
   const tasks = daily('aptupdate').map((run, ago) => (ago === 2 ? { ...run, state: 'failed' as const } : run));
   expect(
-    foldRoutine(tasks, 7 * DAY).map(({ lastFailure, count, laterSuccess }) => [lastFailure.state, count, laterSuccess?.upid]),
+    foldRoutine(tasks, 7 * DAY).map(({ lastTask, count, laterSuccess }) => [lastTask.state, count, laterSuccess?.upid]),
   ).toEqual([
     ['failed', 1, 'aptupdate1'],
     ['ok', 4, undefined],

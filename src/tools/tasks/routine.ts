@@ -29,7 +29,7 @@ export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs
   const routineRuns = new Set(routineGroups.flat());
   const oneOffTasks = tasks.filter((task) => !routineRuns.has(task));
   // Maps the last failure of each streak to the later run that succeeded.
-  const recoveries = new Map(taskStreaks(tasks, FAILURES).map(({ lastFailure, laterSuccess }) => [lastFailure, laterSuccess]));
+  const recoveries = new Map(taskStreaks(tasks, FAILURES).map(({ lastTask, laterSuccess }) => [lastTask, laterSuccess]));
   return [
     ...oneOffTasks.map((task) => ({ ...streakOf([task]), laterSuccess: recoveries.get(task), isRoutine: false })),
     ...routineGroups.flatMap(mergeByResult).map((streak) => ({ ...streak, isRoutine: true })),

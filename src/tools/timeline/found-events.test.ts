@@ -8,7 +8,7 @@ test.each([
   ['pvestatd[9]', "storage 'nas' is not online", 4],
   ['systemd[1]', "certbot.service: Failed with result 'exit-code'.", 4],
   ['kernel', 'ata3: hard resetting link', 6],
-])('a search levels %s: %s as the digest does', (who, text, priority) => {
+])('a search gives %s: %s the same level as the digest', (who, text, priority) => {
   const [lines] = digestOfRows([[900, `${who}: ${text}`, priority]]).unusual;
   // The level rests on these fields alone.
   const found = { program: lines?.program, family: lines?.family, priority, text } as FoundLine;

@@ -192,7 +192,7 @@ function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery,
 function readTaskLogs(call: Call, inventory: Inventory, { from, to, guest }: TimelineQuery, tasks: readonly Task[]) {
   const oldestFirst = foldRoutine(tasks, to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   return readEvidence(call, inventory.guests, {
-    explain: oldestFirst.map(({ lastFailure }) => lastFailure),
+    explain: oldestFirst.map(({ lastTask }) => lastTask),
     max: MAX_CAUSES,
     quote: guest && tasks.find(hasProblem),
   });

@@ -58,17 +58,16 @@ function toTaskEvent(
   causes: ReadonlyMap<string, string>,
   origins: TaskOrigins,
 ): TimelineEvent | undefined {
-  const { lastFailure, count, laterSuccess } = runs;
-  const { start, upid } = lastFailure;
+  const { lastTask, count, laterSuccess } = runs;
+  const { start, upid } = lastTask;
   if (start === undefined) return undefined;
-  const subject = describeTask(lastFailure, origins);
-  const commonFields = { source: 'task', node: lastFailure.node, vmid: taskVmid(lastFailure), upid } as const;
-  if (count === 1 && ranThroughout(lastFailure, span))
+  const subject = describeTask(lastTask, origins);
+  const commonFields = { source: 'task', node: lastTask.node, vmid: taskVmid(lastTask), upid } as const;
+  if (count === 1 && ranThroughout(lastTask, span))
     return { ...commonFields, time: span.from, level: 'info', what: `${subject} ran throughout, since ${isoMinute(start)}` };
 
-  const { time, occurrences, outcome } =
-    count === 1 ? summariseRun(lastFailure, start, span) : summariseSeries(runs, start, span);
-  const level = TASK_LEVELS[lastFailure.state];
+  const { time, occurrences, outcome } = count === 1 ? summariseRun(lastTask, start, span) : summariseSeries(runs, start, span);
+  const level = TASK_LEVELS[lastTask.state];
   const reason = findFailureReason(runs, causes);
   const reasonText = reason === undefined ? '' : `: ${reason}`;
   const recoveryText = laterSuccess === undefined ? '' : ` (succeeded later, at ${isoMinute(laterSuccess.start ?? 0)})`;
@@ -78,7 +77,7 @@ function toTaskEvent(
     runs: count,
     keepsFailing: count > 1 && level === 'error' && laterSuccess === undefined,
     what: shortenError(`${subject} ${outcome}${recoveryText}${reasonText}`, MAX_STATUS_CHARS),
-    name: `${actionName(lastFailure)} ${RESULTS[lastFailure.state]}`,
+    name: `${actionName(lastTask)} ${RESULTS[lastTask.state]}`,
     reason: reason && `${reason}${recoveryText}`,
     time,
     level,
@@ -115,21 +114,21 @@ function summariseRun(task: Task, start: number, span: Period): RunSummary {
 }
 
 /** Dates a series of runs to the start of the first. */
-function summariseSeries({ lastFailure, count, since, repeats }: FoldedRuns, lastStart: number, span: Period): RunSummary {
+function summariseSeries({ lastTask, count, since, repeats }: FoldedRuns, lastStart: number, span: Period): RunSummary {
   const time = Math.max(since ?? lastStart, span.from);
   const howOften = repeats === undefined ? `${count} times` : `${timesText(repeats)}${longestText(repeats)}`;
   return {
     time,
-    occurrences: [time, Math.min(lastFailure.end ?? lastStart, span.to)],
-    outcome: `${RESULTS[lastFailure.state]} ${howOften}, last at ${isoMinute(lastStart)}`,
+    occurrences: [time, Math.min(lastTask.end ?? lastStart, span.to)],
+    outcome: `${RESULTS[lastTask.state]} ${howOften}, last at ${isoMinute(lastStart)}`,
   };
 }
 
 /** Returns the cause from a run's log or, failing that, the status of a failed task. */
-function findFailureReason({ lastFailure, repeats }: FoldedRuns, causes: ReadonlyMap<string, string>): string | undefined {
-  const [loggedCause] = (repeats ?? [lastFailure]).flatMap((run) => causes.get(run.upid) ?? []);
+function findFailureReason({ lastTask, repeats }: FoldedRuns, causes: ReadonlyMap<string, string>): string | undefined {
+  const [loggedCause] = (repeats ?? [lastTask]).flatMap((run) => causes.get(run.upid) ?? []);
   if (loggedCause !== undefined) return loggedCause;
-  return FAILURES.includes(lastFailure.state) ? (lastFailure.status ?? 'no reason given') : undefined;
+  return FAILURES.includes(lastTask.state) ? (lastTask.status ?? 'no reason given') : undefined;
 }
 
 function ranThroughout(task: Task, { from, to }: Period): boolean {
@@ -141,13 +140,13 @@ function ranThroughout(task: Task, { from, to }: Period): boolean {
 
 /** Replaces the newest run of a task that ran many times with the whole series, and drops its other runs. */
 function foldRepeats(allRuns: readonly Runs[]): readonly FoldedRuns[] {
-  const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ lastFailure }) => lastFailure));
+  const groups = findRepeatedTasks(allRuns.filter(({ isRoutine }) => !isRoutine).map(({ lastTask }) => lastTask));
   const byNewest = new Map(groups.map((repeats) => [repeats[0], repeats]));
   const folded = new Set(groups.flat());
   return allRuns.flatMap((runs) => {
-    const repeats = byNewest.get(runs.lastFailure);
+    const repeats = byNewest.get(runs.lastTask);
     if (repeats !== undefined) return [{ ...runs, ...streakOf(repeats), repeats }];
-    return folded.has(runs.lastFailure) ? [] : [runs];
+    return folded.has(runs.lastTask) ? [] : [runs];
   });
 }
 

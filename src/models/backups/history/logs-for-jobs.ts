@@ -90,12 +90,12 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
 
 /** Searches a failed run, and then the earliest and the latest successes on its node that may have made up for it. */
 export function searchRecovery(streak: Streak): Search {
-  const { lastFailure, laterSuccess } = streak;
+  const { lastTask, laterSuccess } = streak;
   return (history) => {
-    if (!history.records.has(lastFailure.upid)) return [lastFailure];
+    if (!history.records.has(lastTask.upid)) return [lastTask];
     const isRecoveryConfirmed = history.records.has(findRecoveringRun(history, streak)?.upid ?? '');
     if (isRecoveryConfirmed) return [];
-    const laterSuccesses = endedSince(lastFailure.end ?? 0, tasksOf(runsOn(history, lastFailure.node))).filter(hasSucceeded);
+    const laterSuccesses = endedSince(lastTask.end ?? 0, tasksOf(runsOn(history, lastTask.node))).filter(hasSucceeded);
     return [
       ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),
       ...(laterSuccess === undefined ? [] : [laterSuccess]),
