@@ -43,7 +43,6 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What is going on with web-01?',
-
         calls: one('get_guest', { name: 'web-01' }),
       },
       { ask: 'Which guests have "web" in their name, address or tags?', calls: one('search_inventory', { query: 'web' }) },

@@ -8,3 +8,6 @@ test.each([2, 3, 4, 5])('every lasting alarm is announced, and only once, with s
 
 test('a warning that comes and goes costs four messages, or five if its job fails often', () =>
   playFaultsThatComeAndGo(1, storyCount(8)));
+
+// None of the first fifth has such a morning.
+test('an alarm that missing data puts in doubt for days is still announced', () => playMornings(3, 1, '7'));

@@ -34,8 +34,9 @@ const EVENTS = {
 const event = fc.tuple(fc.constantFrom(...Object.keys(EVENTS)), fc.nat(4), fc.nat(59));
 const days = fc.array(fc.array(event, { maxLength: 2 }), { minLength: 12, maxLength: 12 });
 
-export function playMornings(seed, numRuns) {
-  return fc.assert(fc.asyncProperty(days, play), { seed, numRuns, endOnFailure: true, unbiased: true });
+/** @param path where to begin among the stories of this seed, as a failure prints it */
+export function playMornings(seed, numRuns, path = '') {
+  return fc.assert(fc.asyncProperty(days, play), { seed, numRuns, path, endOnFailure: true, unbiased: true });
 }
 
 const identify = ({ check, on, fault }) => `${check} ${on} ${fault ?? ''}`;
