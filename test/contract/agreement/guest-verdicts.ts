@@ -1,11 +1,16 @@
 /** get_guest and check_health vmid= find the same alarms for a guest. */
 import { expect } from 'vitest';
+import { runTool } from '../../../src/toolkit/run-tool.ts';
+import { withReadCache } from '../../support/spy-session.ts';
+import { toolNamed } from '../../support/tool-named.ts';
 
 /** These compare a guest with the others, so get_guest runs them only if something is wrong with it. */
 const COMPARING = ['PVE-G20', 'PVE-G23', 'PVE-G31', 'PVE-G32'];
 
-export async function expectSameAlarms({ call }, vmids) {
-  const ask = async (tool, args) => (await call(tool, args, { form: 'structured', maxChars: 1e6 })).structured;
+export async function expectSameAlarms({ session }, vmids) {
+  const sessions = [withReadCache(session)];
+  const ask = async (tool, args) =>
+    (await runTool(toolNamed(tool), args, sessions, { form: 'structured', maxChars: 1e6 })).structured;
   async function alarmsOf(tool, vmid) {
     const { findings = [] } = await ask(tool, { vmid });
     return [
