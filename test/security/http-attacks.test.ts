@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import { untimedClock } from '../support/clocks.ts';
 import { settingsFor } from '../support/harness.ts';
@@ -186,6 +186,8 @@ describe('a series of invalid Proxmox tokens', () => {
     // Had the others queued behind the guesses, nearly all of those would have been refused by now.
     expect(refused).toBeLessThan(guesses.length / 2);
     for (const answer of others) expect(answer, answer.text).toMatchObject({ status: 200, isError: false });
+    // The remaining guesses are sent one by one, so let the cluster refuse them without its delay.
+    onTestFinished(demo.faults.add({ kind: 'changed', match: '/', change: (answer) => ({ ...answer, afterMs: 0 }) }));
     for (const guess of await Promise.all(guesses)) expect(guess.text).toMatch(/^Error \(unauthenticated\)/);
   });
 });

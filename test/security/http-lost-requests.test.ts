@@ -25,7 +25,7 @@ test.each([
   ['a container', / 220 (?!checks)/, /lxc\/220\/status/, 'get_guest', { vmid: 220 }],
   ['a pool', 'tank', /pve1\/disks\/zfs\/tank/, 'check_health', { check: 'D03' }],
 ])("a caller with a limited token isn't told of %s on which another's request was lost", async (_, name, match, tool, args) => {
-  const demo = await startDemoCluster({ authDelayMs: 0 });
+  const demo = await startDemoCluster({ authDelayMs: 0, coarseHistory: true });
   const server = await openHttp(settingsFor(demoClusterSettings(demo)), { noAuth: true, callerProxmoxToken: true });
   onTestFinished(() => server.close().then(() => demo.close()));
   async function ask(role, tool, args = {}): Promise<string> {

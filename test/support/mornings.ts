@@ -1,7 +1,18 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+
+/** Starts one node with failing disks and little else, for tests that make many reports and don't care what is in them. */
+export async function startBareNode(): Promise<DemoCluster> {
+  const demo = await startDemoCluster({ nodes: 1, guests: 1, authDelayMs: 1, coarseHistory: true });
+  const { storages, backupJobs, tasks, areas } = demo.world;
+  storages.splice(2);
+  backupJobs.splice(0);
+  tasks.get('pve1').splice(0);
+  areas.ceph.state = 'absent';
+  return demo;
+}
 
 /** A new home folder, and the variables with which a scheduled job reaches the cluster. */
 export function homeFor(demo: DemoCluster) {

@@ -12,10 +12,10 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
-import { failRestore } from '../../../test/support/mornings.ts';
+import { failRestore, startBareNode } from '../../../test/support/mornings.ts';
 import { runCliInProcess } from '../../../test/support/run-cli.ts';
 import { skipPauses } from '../../../test/support/skip-pauses.ts';
 import { runReport } from './report.ts';
@@ -47,7 +47,7 @@ function newFolder(): void {
 }
 
 beforeAll(async () => {
-  demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  demo = await startBareNode();
   newFolder();
   await morning();
   firstPage = readFileSync(page, 'utf8');

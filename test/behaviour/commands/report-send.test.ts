@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { messageLabel } from '../../../src/cli/report/message.ts';
 import { parseOutbox, withOutbox } from '../../../src/cli/report/outbox.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
-import { failRestore, homeFor } from '../../support/mornings.ts';
+import { failRestore, homeFor, startBareNode } from '../../support/mornings.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
 import { skipPauses } from '../../support/skip-pauses.ts';
 
@@ -52,7 +52,7 @@ function arrived() {
 const subjects = () => arrived().map(({ text }) => text.split('\n')[0]);
 
 beforeAll(async () => {
-  demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  demo = await startBareNode();
   home = homeFor(demo);
   await report(series());
   firstPage = readFileSync(home.page, 'utf8');

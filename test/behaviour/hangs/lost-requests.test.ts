@@ -4,15 +4,15 @@ import { once } from 'node:events';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
+import { startBareNode } from '../../support/mornings.ts';
 import { DIST, runCliInProcess } from '../../support/run-cli.ts';
 import { serverEnv } from '../../support/server-process.ts';
 
 liftTimeLimits();
 
-const demo = await startDemoCluster({ authDelayMs: 0 });
+const demo = await startBareNode();
 afterAll(() => demo.close());
 
 const POOLS = '/nodes/pve1/disks/zfs';

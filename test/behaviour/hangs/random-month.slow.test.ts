@@ -5,7 +5,7 @@ import { blockingReads, playRandomDays, playSlowListings, wholeReports } from '.
 // Thirty whole reports take minutes on a busy machine.
 vi.setConfig({ testTimeout: 900_000 });
 
-const SEEDS = Array.from({ length: storyCount(20) }, (_, index) => 3 + index);
+const SEEDS = Array.from({ length: storyCount(21) }, (_, index) => 2 + index);
 
 test.each(SEEDS)('in random month %i, a worker stays free, and one passing loss heals', (seed) =>
   playRandomDays(seed, 30, blockingReads()),

@@ -18,8 +18,7 @@ const ADDRESS = new RegExp(`\\b(?:github|ghcr|npmjs|docker|quay)\\.(?:com|io|\\w
 function asCommandLine(text: string): string {
   return text
     .replace(/\beyJ[\w+/]{20,}/g, (base64) => Buffer.from(base64, 'base64').toString('utf8'))
-    .replace(/%[0-9a-f]{2}|[\s"'`,[\]{}]+/gi, ' ')
-    .replace(/ +/g, ' ');
+    .replace(/(?:%[0-9a-f]{2}|[\s"'`,[\]{}])+/gi, ' ');
 }
 
 const found = (text: string): string | undefined => (FETCHED.exec(asCommandLine(text)) ?? ADDRESS.exec(text))?.[0];

@@ -4,9 +4,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
-import { failRestore, homeFor } from '../../support/mornings.ts';
+import { failRestore, homeFor, startBareNode } from '../../support/mornings.ts';
 import { runCli } from '../../support/run-cli.ts';
 
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
@@ -14,7 +13,7 @@ const hasCurl = spawnSync('curl', ['--version']).status === 0;
 test.runIf(hasCurl)(
   'through curl, to a server that fails once, an alarm arrives in the same run and not in the next',
   async () => {
-    const demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+    const demo = await startBareNode();
     onTestFinished(() => demo.close());
     const requests: (readonly [number, string | undefined, string | undefined])[] = [];
     const server = createServer(async (request, response) => {
@@ -46,7 +45,7 @@ test.runIf(hasCurl)(
 );
 
 test('an alarm for a pipe ends with its last sentence, and not with the name of a file', async () => {
-  const demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  const demo = await startBareNode();
   onTestFinished(() => demo.close());
   const { folder, page, env } = homeFor(demo);
   mkdirSync(join(folder, '.config'));
