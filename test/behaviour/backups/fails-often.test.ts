@@ -5,7 +5,7 @@ import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { checkOf } from '../../../src/health/run/select-checks.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
-import { DAY, HOUR } from '../../../src/util/time/durations.ts';
+import { DAY } from '../../../src/util/time/durations.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
@@ -45,23 +45,6 @@ test('a job whose last run failed still fails often after eight days without a r
   world.offline.add('n1');
   world.nights(9);
   expect(await findingsIn(world)).toHaveLength(1);
-});
-
-test.each([
-  ['.F.F.F', -1],
-  ['.F.F.F', 1],
-  ['.S.S.S', 1],
-])('%s still counts after the clocks have changed by %i h', async (diary, hours) => {
-  const world = play(withJob(), `${diary}.`);
-  const [job] = world.jobs;
-  for (let night = 0; night < 2; night += 1) {
-    const start = (Math.floor(world.now / DAY) + 1) * DAY + (2 + hours) * HOUR;
-    world.now = start;
-    world.runJob(job, () => '--quiet 1', { start });
-    world.now += HOUR;
-    job.row = { 'next-run': start + DAY };
-  }
-  expect(await findingsIn(world)).toMatchObject([{ evidence: expect.stringMatching(/^3 of the last 9 /) }]);
 });
 
 test('a job that is run only by hand can fail often', async () => {
@@ -123,13 +106,12 @@ test('of two jobs in the same minute, only the one that fails is named', async (
   ]);
 });
 
-test.each([1, 7])("the failures of a removed job aren't blamed on one that ran %i h before it", async (hours) => {
+test("the failures of a job that has been removed aren't blamed on the one that is left", async () => {
   const world = new BackupWorld();
   world.addJob('good', world.nas, { vmids: [101, 102] });
   world.guest(100).fails = true;
   for (let day = 0; day < 4; day += 1) {
     world.nights();
-    world.now = Math.floor(world.now / DAY) * DAY + (2 + hours) * HOUR;
     world.runJob({ storage: world.pbs, vmids: [100, 101] }, () => '--quiet 1', { start: world.now });
   }
   expect(await findingsIn(play(world, '..'))).toEqual([]);

@@ -70,18 +70,6 @@ export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob
   return routine;
 }
 
-/**
- * Returns the tasks that can be a job's runs from before the clocks changed: each began an hour off today's schedule, and no
- * task began at that scheduled time.
- */
-export function findRunsBeforeClockChange(tasks: readonly Task[], job: BackupJob): ReadonlySet<Task> {
-  const hourOf = (time = 0): number => Math.floor(time / HOUR);
-  const punctualTasks = tasks.filter((task) => wasDue(job, task));
-  const hoursWithRun = new Set(punctualTasks.map(({ start }) => hourOf(start)));
-  const isDueWithoutRun = (start: number): boolean => wasDue(job, { start }) === true && !hoursWithRun.has(hourOf(start));
-  return new Set(tasks.filter(({ start = 0 }) => [start - HOUR, start + HOUR].some(isDueWithoutRun)));
-}
-
 /** Whether other jobs account for a run, and this one wasn't due then, even if the clocks have changed by an hour since. */
 export function isOtherJobsRun({ task, dueJobs }: Pick<BackupRun, 'task' | 'dueJobs'>, job: BackupJob): boolean {
   if (dueJobs === undefined) return false;

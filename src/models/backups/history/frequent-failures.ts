@@ -3,7 +3,7 @@
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../../util/time/durations.ts';
-import { findDueJobs, findRunsBeforeClockChange, groupByStart, wasDue } from './due-jobs.ts';
+import { findDueJobs, groupByStart, wasDue } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
 import { findFailureStreak, jobRunsByNode } from './job-results.ts';
 
@@ -67,9 +67,7 @@ function selectOwnRuns(
   const tasks = runsOn(history, node).map(({ task }) => task);
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
   const dueJobs = findDueJobs(tasks, enabledJobs);
-  const shiftedTasks = findRunsBeforeClockChange(tasks, job);
-  const fitsSchedule = ({ task }: BackupRun): boolean => dueJobs.get(task)?.includes(job) ?? shiftedTasks.has(task);
-  const plausibleRuns = possibleRuns.filter((run) => hasCommand(run) || fitsSchedule(run));
+  const plausibleRuns = possibleRuns.filter((run) => hasCommand(run) || dueJobs.get(run.task)?.includes(job));
   const runByTask = new Map(plausibleRuns.map((run) => [run.task, run]));
   return groupByStart([...runByTask.keys()]).flatMap((together) =>
     pickOwnRun(together.flatMap((task) => runByTask.get(task) ?? [])),
