@@ -1,21 +1,23 @@
-/**
- * Reads a moment in the past as people type it: `last night`, `monday`, `Dec 24 03:00`, `now-2h`, `2026-12-24T03:00Z`. A
- * "local time" is a timestamp plus its zone's offset, so that each local midnight is a multiple of `DAY`.
- */
+/** Reads a moment in the past as people type it: `last night`, `monday`, `Dec 24 03:00`, `now-2h`, `2026-12-24T03:00Z`. */
 
 import { DAY, HOUR, MINUTE } from './durations.ts';
 import { ageIn, daysMeant } from './typed-times.ts';
 import { fixedZone, fromLocal, type TimeZone, toLocal, UTC, zoneNamed } from './zone.ts';
 
+/** Seconds since the epoch. */
+type UnixTime = number;
+/** A `UnixTime` plus its zone's offset, so that each local midnight is a multiple of `DAY`. */
+type LocalTime = number;
+
 export interface Moment {
-  /** In seconds since the epoch. For a day, or a part of one, its start. */
-  readonly at: number;
-  /** The midnight of its day, as a local time. */
-  readonly day?: number;
+  /** For a day, or a part of one, its start. */
+  readonly at: UnixTime;
+  /** The midnight that begins its day. */
+  readonly day?: LocalTime;
   /** In seconds after that midnight, as typed: the clocks may have skipped it. */
   readonly timeOfDay?: number;
   /** Set for a day, or a part of one. */
-  readonly end?: number;
+  readonly end?: UnixTime;
   /** How it was typed: an `age` is `2h ago`, a `time` is `monday 03:00`, and a `clock` is `03:00` without a day. */
   readonly form: 'age' | 'time' | 'clock' | 'day' | 'part of a day';
   readonly zone?: TimeZone;
@@ -32,18 +34,23 @@ const ZONES = new Map([
 ]);
 /** What these abbreviations mean on nodes in China, Ireland, Israel and the Philippines. */
 const OTHER_ZONE_MEANINGS: Readonly<Record<string, readonly number[]>> = { cst: [8], ist: [1, 2], pst: [8] };
-/** Matches `cet`, `europe/berlin`, `+01:00` or `utc-5`. */
-const ZONE = `(?<zone>${[...ZONES.keys()].join('|')}|[a-z]+/[a-z_/]+)?(?:(?<sign>[+-])(?<hours>\\d\\d?):?(?<minutes>\\d\\d)?)?`;
-/** Matches `3pm`, `03:00` or `03:00:15.5`, but not a bare number. */
-const TIME =
-  '(?<hour>[01]?\\d|2[0-4])(?=:| ?[ap]m)(?::(?<minute>[0-5]\\d))?(?::(?<second>[0-5]\\d)(?:\\.\\d+)?)? ?(?<half>[ap]m\\b)?';
-/**
- * Finds a time with its optional zone, as a word or after the `t` of an ISO time.
- * For example `monday at 3pm cet`, `2026-12-24t03:00z`.
- */
-const CLOCK = new RegExp(`(?:^| |(?<=\\d)t)(?:at )?${TIME} ?${ZONE}(?= |$)`);
 
-/** From and to, in hours after midnight. They are generous, because people remember roughly. */
+const BEFORE_CLOCK = /(?:^| |(?<=\d)t)(?:at )?/.source; // the start of a word, or the `t` in `2026-12-24t03:00`
+const HOURS = /(?<hour>[01]?\d|2[0-4])(?=:| ?[ap]m)/.source; // 0 to 24, if `:`, `am` or `pm` follows
+const MINUTES = /(?::(?<minute>[0-5]\d))/.source; // `:30`
+const SECONDS = /(?::(?<second>[0-5]\d)(?:\.\d+)?)/.source; // `:15` or `:15.5`
+const AM_PM = /(?<amPm>[ap]m\b)/.source;
+const ZONE = `(?<zone>${[...ZONES.keys()].join('|')}|[a-z]+/[a-z_/]+)`; // `cet` or `europe/berlin`
+const OFFSET = /(?:(?<sign>[+-])(?<hours>\d\d?):?(?<minutes>\d\d)?)/.source; // `+01:00` or `-5`
+const END_OF_WORD = '(?= |$)';
+/** Finds a clock time, such as `at 3pm cet` or `03:00:15+01:00`. */
+const CLOCK = new RegExp(`${BEFORE_CLOCK}${HOURS}${MINUTES}?${SECONDS}? ?${AM_PM}? ?${ZONE}?${OFFSET}?${END_OF_WORD}`);
+/** The named groups of `CLOCK`. */
+type Clock = Partial<Record<'hour' | 'minute' | 'second' | 'amPm' | 'zone' | 'sign' | 'hours' | 'minutes', string>>;
+
+/** In hours after midnight, so 32 is 08:00 on the next day. The spans are generous, because people remember roughly. */
+type HourSpan = { readonly from: number; readonly to: number };
+const WHOLE_DAY: HourSpan = { from: 0, to: 24 };
 const PARTS_OF_DAY = new Map([
   ['morning', { from: 0, to: 12 }],
   ['afternoon', { from: 12, to: 18 }],
@@ -51,82 +58,79 @@ const PARTS_OF_DAY = new Map([
   ['night', { from: 18, to: 32 }],
 ]);
 const DAYS_BACK = new Map(Object.entries({ tomorrow: -1, today: 0, yesterday: 1, 'day before yesterday': 2 }));
-/**
- * A date without a year can lie this far ahead before it means last year's. `until` is exclusive, so people name future
- * days.
- */
+/** A date without a year can lie this far ahead, as the end of a period may, before it means last year's. */
 const MAX_FUTURE_S = 7 * DAY;
 const WEEKDAYS = 'sunday monday tuesday wednesday thursday friday saturday'.split(' ');
-/** Reduces everyday phrases to the forms that are parsed below. */
-const REWRITES: readonly (readonly [RegExp, string])[] = [
-  [/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, ''], // `since the weekend`
-  [/([ap])\.m\.?/, '$1m'], // `3 p.m.`
-  [/\bat (\d\d?)$/, '$1:00'], // `monday at 3`
-  [/\blast (?=night|evening)/, 'yesterday '], // `last night`
-  [/\bthis (?=morning|afternoon|evening)/, 'today '], // `this morning`
-  [/\b(?:to|over)night\b/, 'night'], // `overnight`
-  [/^(?:this |last )?weekend$/, 'saturday'], // `last weekend`
-  [/\bthis week\b/, 'monday'],
-  [/\bnoon\b/, '12:00'],
-  [/\bmidnight\b/, '0:00'],
-];
 
 /**
  * Words, clock times and dates without a year are local, and mean the latest such moment. A full date without a zone is in UTC.
  *
  * @returns what the text can mean: nothing if it is no time, and two moments for `01/02/2027`
  */
-export function momentsMeant(text: string, now: number, localZone: TimeZone): readonly Moment[] {
-  // Grafana writes months as M, and minutes as m.
-  const typed = text
-    .trim()
-    .replace(/^(now ?- ?\d+)M$/, '$1mo') // `now-2M`
-    .toLowerCase()
-    .replace(/\s+/g, ' ');
-  const plain = REWRITES.reduce((words, [pattern, replacement]) => words.replace(pattern, replacement), typed);
-  const age = ageIn(plain);
+export function momentsMeant(text: string, now: UnixTime, localZone: TimeZone): readonly Moment[] {
+  // Grafana's `now-2M` means months, but in lower case it would mean minutes.
+  const withMonths = text.trim().replace(/^(now ?- ?\d+)M$/, '$1mo');
+  const lowerCase = withMonths.toLowerCase().replace(/\s+/g, ' ');
+  const simplified = simplifyPhrases(lowerCase);
+  const age = ageIn(simplified);
   if (age !== undefined) return [{ at: Math.floor(now - age), form: 'age' }];
   // A Unix timestamp, in seconds or milliseconds: `@1790000000`, `1790000000000`
-  const [, seconds] = /^@?(\d{9,10})(?:\d{3})?$/.exec(typed) ?? [];
+  const seconds = /^@?(\d{9,10})(?:\d{3})?$/.exec(lowerCase)?.[1];
   if (seconds !== undefined) return [{ at: Number(seconds), form: 'time' }];
-  return parseDayAndTime(plain, now, localZone);
+  return parseDayAndTime(simplified, now, localZone);
 }
 
-/** Parses any combination of a day, a part of a day and a clock time, such as `yesterday evening 8:30`. */
-function parseDayAndTime(plain: string, now: number, localZone: TimeZone): readonly Moment[] {
-  const clock = CLOCK.exec(plain)?.groups;
-  const words = plain.replace(CLOCK, ' ').split(/[ ,]+/).filter(Boolean);
+/** Drops filler words, and replaces everyday phrases with synonyms that the parser knows. */
+function simplifyPhrases(text: string): string {
+  const withoutFillers = text.replace(/\b(?:on|the|of|and|since|about|around|earlier|early|late) /g, '');
+  return withoutFillers
+    .replace(/([ap])\.m\.?/, '$1m') // `p.m.` → `pm`
+    .replace(/\bat (\d\d?)$/, '$1:00') // `at 3` → `3:00`
+    .replace(/\blast (night|evening)/, 'yesterday $1')
+    .replace(/\bthis (morning|afternoon|evening)/, 'today $1')
+    .replace(/\b(tonight|overnight)\b/, 'night')
+    .replace(/^(this |last )?weekend$/, 'saturday')
+    .replace(/\bthis week\b/, 'monday')
+    .replace(/\bnoon\b/, '12:00')
+    .replace(/\bmidnight\b/, '0:00');
+}
+
+/** Splits `yesterday evening 8:30` into its day, part of the day and clock time. Each can be absent. */
+function splitDayAndTime(text: string) {
+  const clock: Clock | undefined = CLOCK.exec(text)?.groups;
+  const words = text.replace(CLOCK, ' ').split(/[ ,]+/).filter(Boolean);
   const partOfDay = PARTS_OF_DAY.get(words.at(-1) ?? '');
-  const dayText = (partOfDay === undefined ? words : words.slice(0, -1)).join(' ');
-  if (dayText === '' && clock === undefined && partOfDay === undefined) return [];
-  const isFullDate = /\d{4}/.test(dayText);
-  const hasZone = clock?.['zone'] !== undefined || clock?.['sign'] !== undefined;
-  const assumed = isFullDate ? 'UTC' : 'local';
-  const assumedZone = isFullDate ? UTC : localZone;
-  const zone = hasZone ? parseZone(clock, localZone.offsetAt(now)) : assumedZone;
+  const dayWords = partOfDay === undefined ? words : words.slice(0, -1);
+  return { dayText: dayWords.join(' '), partOfDay, clock };
+}
+
+function parseDayAndTime(text: string, now: UnixTime, localZone: TimeZone): readonly Moment[] {
+  const { dayText, partOfDay, clock } = splitDayAndTime(text);
+  const namesDay = dayText !== '';
+  if (!namesDay && clock === undefined && partOfDay === undefined) return [];
+  const { zone, assumed } = chooseZone(clock, dayText, localZone, now);
   if (zone === undefined) return [];
 
-  const secondsIntoDay = clock === undefined ? (partOfDay?.from ?? 0) * HOUR : timeOfDay(clock, partOfDay);
+  const span = partOfDay ?? WHOLE_DAY;
+  const timeOfDay = clock === undefined ? span.from * HOUR : secondsAfterMidnight(clock, partOfDay);
+  const localNow: LocalTime = toLocal(now, zone);
   // Without a day, take the latest on which that time has passed: today, or else yesterday.
-  const midnights =
-    dayText === '' ? [midnightOf(toLocal(now, zone) - secondsIntoDay)] : midnightsMeant(dayText, midnightOf(toLocal(now, zone)));
-  return midnights.map((midnight) => {
-    const moment = {
-      at: fromLocal(midnight + secondsIntoDay, zone),
-      day: midnight,
-      timeOfDay: secondsIntoDay,
-      zone,
-      assumed: hasZone ? undefined : assumed,
-    } as const;
-    if (clock !== undefined) return { ...moment, form: dayText === '' ? 'clock' : 'time' };
-    const end = fromLocal(midnight + (partOfDay?.to ?? 24) * HOUR, zone);
+  const days = namesDay ? midnightsMeant(dayText, midnightOf(localNow)) : [midnightOf(localNow - timeOfDay)];
+  return days.map((day) => {
+    const moment = { at: fromLocal(day + timeOfDay, zone), day, timeOfDay, zone, assumed };
+    if (clock !== undefined) return { ...moment, form: namesDay ? 'time' : 'clock' };
+    const end = fromLocal(day + span.to * HOUR, zone);
     return { ...moment, end, form: partOfDay === undefined ? 'day' : 'part of a day' };
   });
 }
 
-type ClockGroups = Readonly<Partial<Record<string, string>>>;
+function chooseZone(clock: Clock | undefined, dayText: string, local: TimeZone, now: UnixTime): Pick<Moment, 'zone' | 'assumed'> {
+  const namesZone = clock?.zone !== undefined || clock?.sign !== undefined;
+  if (namesZone) return { zone: parseZone(clock, local.offsetAt(now)) };
+  return hasYear(dayText) ? { zone: UTC, assumed: 'UTC' } : { zone: local, assumed: 'local' };
+}
 
-function parseZone({ zone = 'z', sign, hours = '0', minutes = '0' }: ClockGroups, localOffset: number): TimeZone | undefined {
+function parseZone({ zone = 'utc', sign, hours = '0', minutes = '0' }: Clock, localOffset: number): TimeZone | undefined {
   // An ambiguous abbreviation gets its other meaning if that is the local zone's offset.
   const hoursAhead = OTHER_ZONE_MEANINGS[zone]?.find((ahead) => ahead * HOUR === localOffset) ?? ZONES.get(zone);
   if (hoursAhead === undefined) return zoneNamed(zone);
@@ -135,46 +139,52 @@ function parseZone({ zone = 'z', sign, hours = '0', minutes = '0' }: ClockGroups
   return fixedZone(hoursAhead * HOUR + (sign === '-' ? -offset : offset));
 }
 
-/** In seconds after midnight. The small hours of a night belong to the next day, and 8:30 in the evening is 20:30. */
-function timeOfDay(
-  { hour = '0', minute = '0', second = '0', half }: ClockGroups,
-  partOfDay: { readonly from: number; readonly to: number } | undefined,
-): number {
-  const pmOffset = half === 'pm' ? 12 : 0;
-  const hours = half === undefined ? Number(hour) : (Number(hour) % 12) + pmOffset;
-  const canBePm = half === undefined && !hour.startsWith('0');
-  // Try the hour as typed, as p.m. and on the next day, and take the first that lies within the part of the day.
-  const candidates = canBePm ? [hours, hours + 12, hours + 24] : [hours, hours + 24];
-  const hourOfDay =
-    candidates.find((candidate) => partOfDay !== undefined && candidate >= partOfDay.from && candidate <= partOfDay.to) ?? hours;
-  return hourOfDay * HOUR + Number(minute) * MINUTE + Number(second);
+function secondsAfterMidnight(clock: Clock, partOfDay: HourSpan | undefined): number {
+  return hourMeant(clock, partOfDay) * HOUR + Number(clock.minute ?? 0) * MINUTE + Number(clock.second ?? 0);
 }
 
-function midnightOf(time: number): number {
-  return Math.floor(time / DAY) * DAY;
+/** `8pm` is 20, and so is `8:30` in the evening. `2:00` at night is 26, because it belongs to the next day. */
+function hourMeant({ hour = '0', amPm }: Clock, partOfDay: HourSpan | undefined): number {
+  const pmOffset = amPm === 'pm' ? 12 : 0;
+  const asTyped = amPm === undefined ? Number(hour) : (Number(hour) % 12) + pmOffset;
+  if (partOfDay === undefined) return asTyped;
+  const canBePm = amPm === undefined && !hour.startsWith('0');
+  const candidates = canBePm ? [asTyped, asTyped + 12, asTyped + 24] : [asTyped, asTyped + 24];
+  return candidates.find((candidate) => candidate >= partOfDay.from && candidate <= partOfDay.to) ?? asTyped;
 }
 
-/** Returns the starts of the days that `yesterday`, `3 days ago`, `last monday` or a date can mean, as local times. */
-function midnightsMeant(dayText: string, today: number): readonly number[] {
+/** Returns the starts of the days that `yesterday`, `3 days ago`, `last monday` or a date can mean. */
+function midnightsMeant(dayText: string, today: LocalTime): readonly LocalTime[] {
   const daysAgo = DAYS_BACK.get(dayText) ?? /^(\d{1,3}) days? ago$/.exec(dayText)?.[1];
   if (daysAgo !== undefined) return [today - Number(daysAgo) * DAY];
-  // `last monday`, `thu dec 24`
-  const [, lastPrefix, firstWord = '', date = ''] = /^(last )?(\S+) ?(.*)$/.exec(dayText) ?? [];
-  const weekday = firstWord.length < 3 ? -1 : WEEKDAYS.findIndex((name) => name.startsWith(firstWord));
-  if (weekday < 0) return midnightsOfDate(dayText, today + MAX_FUTURE_S);
-  // Logs put the weekday before the date.
-  if (date !== '') return midnightsOfDate(date, today + MAX_FUTURE_S);
-  const latest = lastPrefix === undefined ? today : today - DAY;
+
+  const [firstWord = '', ...otherWords] = dayText.replace(/^last /, '').split(' ');
+  const weekday = WEEKDAYS.findIndex((name) => firstWord.length >= 3 && name.startsWith(firstWord));
+  if (weekday < 0) return midnightsOfDate(dayText, today); // `dec 24`
+  if (otherWords.length > 0) return midnightsOfDate(otherWords.join(' '), today); // `thu dec 24`
+
+  // On a Monday, `monday` is today, and `last monday` is a week ago.
+  const latest = dayText.startsWith('last ') ? today - DAY : today;
   const daysBack = (new Date(latest * 1000).getUTCDay() - weekday + 7) % 7;
   return [latest - daysBack * DAY];
 }
 
-/** Returns the starts of the days that a date can mean. Without a year, it is the last such day up to `latest`. */
-function midnightsOfDate(date: string, latest: number): readonly number[] {
-  const midnights = (text: string): number[] => daysMeant(text).map((day) => Date.parse(day) / 1000);
-  if (/\d{4}/.test(date)) return midnights(date);
+/** Returns the starts of the days that a date can mean. Without a year, it is the most recent such day. */
+function midnightsOfDate(date: string, today: LocalTime): readonly LocalTime[] {
+  const midnights = (text: string): LocalTime[] => daysMeant(text).map((day) => Date.parse(day) / 1000);
+  if (hasYear(date)) return midnights(date);
+  const latest = today + MAX_FUTURE_S;
   const year = new Date(latest * 1000).getUTCFullYear();
+  const inThisYear = midnights(`${date} ${year}`);
   const inLastYear = midnights(`${date} ${year - 1}`);
   // `01/02` has two meanings, in the same order in both years. Replace each that is too late with last year's.
-  return midnights(`${date} ${year}`).flatMap((midnight, index) => (midnight <= latest ? midnight : (inLastYear[index] ?? [])));
+  return inThisYear.map((day, index) => (day <= latest ? day : inLastYear[index])).filter((day) => day !== undefined);
+}
+
+function midnightOf(time: LocalTime): LocalTime {
+  return Math.floor(time / DAY) * DAY;
+}
+
+function hasYear(date: string): boolean {
+  return /\d{4}/.test(date);
 }
