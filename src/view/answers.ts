@@ -1,5 +1,9 @@
 /** Reads values from structured answers leniently, so that a missing or wrongly typed value doesn't break the page. */
 
+import type { datastoreTables, serverTables } from '../tools/health/server-tables.ts';
+import type { verdictColumns } from '../tools/health/verdict-record.ts';
+import type { viewTables } from '../tools/health/view-tables.ts';
+
 export type Answer = Readonly<Record<string, unknown>>;
 export type Row = Readonly<Record<string, unknown>>;
 
@@ -32,7 +36,7 @@ export function isFailed(reply: Reply): reply is Failure {
 
 /** The cluster's name if the answer has it, otherwise an empty string. */
 export function clusterNameInReply(reply: Reply): string {
-  return text(record(answerOf(reply)?.['verdict']), 'cluster') ?? '';
+  return text(healthVerdictOf(answerOf(reply)), 'cluster') ?? '';
 }
 
 /** Returns the cluster's name, or the node's if it is in no cluster, or else an empty string. */
@@ -73,22 +77,37 @@ export function rows(answer: Answer | undefined, table: string): readonly Row[] 
   });
 }
 
-export function text(row: Row, key: string): string | undefined {
+type HealthTables = typeof viewTables & typeof datastoreTables & typeof serverTables;
+/** A row that has only the declared keys. Its values are still read leniently. */
+type KeysOf<Columns> = { readonly [Key in keyof Columns]?: unknown };
+export type HealthRow<Table extends keyof HealthTables> = KeysOf<HealthTables[Table]['columns']>;
+
+/** Like `rows`, for check_health. The compiler checks the names against the tool's declaration. */
+export function healthRows<T extends keyof HealthTables>(answer: Answer | undefined, table: T): readonly HealthRow<T>[] {
+  // The cast only narrows the keys: each is optional, and its value stays unknown.
+  return rows(answer, table) as readonly HealthRow<T>[];
+}
+
+export function healthVerdictOf(answer: Answer | undefined): KeysOf<typeof verdictColumns> {
+  return record(answer?.['verdict']);
+}
+
+export function text<R extends Row>(row: R, key: keyof R & string): string | undefined {
   const value = row[key];
   return typeof value === 'string' ? value : undefined;
 }
 
-export function number(row: Row, key: string): number | undefined {
+export function number<R extends Row>(row: R, key: keyof R & string): number | undefined {
   const value = row[key];
   return typeof value === 'number' ? value : undefined;
 }
 
-export function texts(row: Row, key: string): readonly string[] {
+export function texts<R extends Row>(row: R, key: keyof R & string): readonly string[] {
   return items(row[key]).map(String);
 }
 
 /** Parses a time column into epoch seconds. */
-export function time(row: Row, key: string): number | undefined {
+export function time<R extends Row>(row: R, key: keyof R & string): number | undefined {
   const value = Date.parse(text(row, key) ?? '');
   return Number.isNaN(value) ? undefined : value / 1000;
 }

@@ -18,12 +18,12 @@ import {
   type Answer,
   answerOf,
   answersIn,
+  healthRows,
   isFailed,
   items,
   type Replies,
   type Row,
   record,
-  rows,
   text,
   texts,
 } from './answers.ts';
@@ -132,7 +132,7 @@ function nameGapAt(place: Where, isNodeDown: boolean): readonly string[] {
  */
 function listFailedReads(answer: Answer): readonly Row[] {
   const problems = items(answer['problems']).map(record);
-  const checkFailures = rows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
+  const checkFailures = healthRows(answer, 'unseen').filter(({ kind }) => kind !== undefined);
   if (checkFailures.length === 0) return problems;
   const placedFailures = checkFailures.map((row) => ({
     ...row,
@@ -155,9 +155,9 @@ function isHost({ vmid, storage, datastore }: Where): boolean {
 }
 
 function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
-  const checkGaps = answers.flatMap((answer) => rows(answer, 'unseen')).filter(({ privilege }) => privilege !== undefined);
+  const checkGaps = answers.flatMap((answer) => healthRows(answer, 'unseen')).filter(({ privilege }) => privilege !== undefined);
   const hidden = answers.flatMap((answer) => items(answer['hidden']).map(record));
-  return [...groupBy([...checkGaps, ...hidden], ({ privilege }) => privilege)].map(([privilege, group]) => {
+  return [...groupBy<Row, unknown>([...checkGaps, ...hidden], ({ privilege }) => privilege)].map(([privilege, group]) => {
     // Prefer the health check's names, because other tools name the same data differently. Only its `what` is a list.
     const fromChecks = group.flatMap((row) => texts(row, 'what'));
     const names = fromChecks.length > 0 ? fromChecks : group.flatMap((row) => text(row, 'what') ?? []);
@@ -174,12 +174,12 @@ function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
 /** Returns the gaps that come from neither a failed read nor a missing privilege. */
 function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   const fromChecks = answers
-    .flatMap((answer) => rows(answer, 'unseen'))
+    .flatMap((answer) => healthRows(answer, 'unseen'))
     .filter(({ privilege, kind }) => privilege === undefined && kind === undefined)
-    .map((row) => ({ names: texts(row, 'what'), why: text(row, 'why') ?? '', isByDesign: row['by_design'] === true }));
+    .map((row) => ({ names: texts(row, 'what'), why: text(row, 'why') ?? '', isByDesign: row.by_design === true }));
   const fromOtherTools = answers.flatMap((answer) => {
     const why = text(answer, 'coverage_why');
-    if (why === undefined || rows(answer, 'unseen').length > 0) return [];
+    if (why === undefined || healthRows(answer, 'unseen').length > 0) return [];
     const isByDesign = answer['by_design'] === true;
     // Only a timeline has a `period`. Give its gap a short name, because its reason has a clause for each node.
     return { names: isByDesign && 'period' in answer ? ['parts of this period'] : [], why, isByDesign };
@@ -190,7 +190,7 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
 export function placesWithGaps({ Rights: _, ...replies }: Replies): readonly Where[] {
   // A removable datastore that is unplugged is not missed.
   const unreadableDatastores = answersIn(replies).flatMap((answer) =>
-    rows(answer, 'datastores').filter(({ state }) => UNREADABLE_DATASTORE_STATES.has(state)),
+    healthRows(answer, 'datastores').filter(({ state }) => UNREADABLE_DATASTORE_STATES.has(state)),
   );
   return [...collectEntries(replies, 'problems').flatMap(placesOf), ...unreadableDatastores];
 }

@@ -5,7 +5,7 @@
 
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Answer, type Question, type Row, rows, text } from './answers.ts';
+import { type Answer, type HealthRow, healthRows, type Question, type Row, text } from './answers.ts';
 
 /** The views that draw findings share this question, so that one answer serves them all. */
 export const HEALTH_QUESTIONS: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
@@ -17,19 +17,19 @@ export interface Problem {
   /** The title. */
   readonly what: string;
   /** The findings of the check `id`, one row for each finding and object. */
-  readonly own: readonly Row[];
+  readonly own: readonly HealthRow<'details'>[];
   /** What follows from `own`, and their cause if that is less severe. */
-  readonly others: readonly Row[];
+  readonly others: readonly HealthRow<'details'>[];
 }
 
 /** Worst first. */
 export function problemsOf(health: Answer | undefined): readonly Problem[] {
-  const findingsByProblem = groupBy(rows(health, 'details'), (row) => row['trouble']);
-  return rows(health, 'troubles').map((row) => {
+  const findingsByProblem = groupBy(healthRows(health, 'details'), (row) => row.trouble);
+  return healthRows(health, 'troubles').map((row) => {
     const id = text(row, 'id') ?? '';
-    const findings = findingsByProblem.get(row['trouble']) ?? [];
-    const own = findings.filter((finding) => finding['check'] === id);
-    const others = findings.filter((finding) => finding['check'] !== id);
+    const findings = findingsByProblem.get(row.trouble) ?? [];
+    const own = findings.filter((finding) => finding.check === id);
+    const others = findings.filter((finding) => finding.check !== id);
     return {
       id,
       severity: severityOf(row),
@@ -44,14 +44,14 @@ export function severityOf(row: Row): Severity {
   return SEVERITIES.find((severity) => severity === row['severity']) ?? 'info';
 }
 
-export function labelOf(finding: Row): string {
+export function labelOf(finding: HealthRow<'details'>): string {
   return text(finding, 'label') ?? text(finding, 'on') ?? '';
 }
 
-export function labelsOf(findings: readonly Row[]): readonly string[] {
+export function labelsOf(findings: readonly HealthRow<'details'>[]): readonly string[] {
   return [...new Set(findings.map(labelOf))];
 }
 
 export function acceptedCount(health: Answer | undefined): number {
-  return rows(health, 'accepted').length;
+  return healthRows(health, 'accepted').length;
 }
