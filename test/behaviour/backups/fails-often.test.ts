@@ -5,7 +5,7 @@ import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { checkOf } from '../../../src/health/run/select-checks.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
-import { DAY } from '../../../src/util/time/durations.ts';
+import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
@@ -104,6 +104,21 @@ test('of two jobs in the same minute, only the one that fails is named', async (
   expect(await findingsIn(play(world, '..S.S.S..'))).toMatchObject([
     { on: ['nightly'], evidence: expect.stringContaining('not online') },
   ]);
+});
+
+test("a job's good runs count although another job runs an hour later", async () => {
+  const world = withJob();
+  const laterJob = { storage: world.pbs, vmids: [100, 101], keep: 3 };
+  for (const sign of '..F..F.F..') {
+    play(world, sign);
+    const morning = world.now;
+    world.guest(100).fails = false;
+    world.now -= 6 * HOUR;
+    world.runJob(laterJob, () => '--quiet 1', { start: world.now });
+    world.now = morning;
+  }
+  world.addJob('later', world.pbs, { ...laterJob, row: { schedule: '03:00', 'next-run': world.now + 18 * HOUR } });
+  expect(await findingsIn(world)).toMatchObject([{ on: ['nightly'], evidence: expect.stringMatching(/^3 of the last 10 /) }]);
 });
 
 test("the failures of a job that has been removed aren't blamed on the one that is left", async () => {

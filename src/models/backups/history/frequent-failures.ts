@@ -76,7 +76,7 @@ function selectOwnRuns(
 
 /** Picks the job's run among those that started together. If they all succeeded, it doesn't matter which it is. */
 function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
-  const haveAllSucceeded = together.length > 1 && together.every(({ task }) => hasSucceeded(task));
+  const haveAllSucceeded = together.every(({ task }) => hasSucceeded(task));
   return (haveAllSucceeded ? together : together.filter(isCertain)).slice(0, 1);
 }
 
