@@ -41,7 +41,7 @@ export interface TakenDevice {
 
 export interface StartObstacle {
   readonly kind: 'lock' | 'ha-error' | 'storage' | 'content' | 'volume' | 'device' | 'memory' | 'cpus';
-  /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `volume` and `device`. */
+  /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `content`, `volume` and `device`. */
   readonly key?: string;
   readonly text: string;
   /** Set for `storage` and `volume`. */
@@ -76,8 +76,9 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
     const why = disk.storage && definitions && findStorageFault(disk.storage, guest.node, definitions, storages);
     if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
     const content = definitions?.find(({ storage }) => storage === disk.storage)?.content ?? [];
-    if (!allowsStart(content, disk, config.type))
-      obstacles.push({ kind: 'content', text: `${disk.key} is on ${disk.storage}, which doesn't allow this content` });
+    if (why || allowsStart(content, disk, config.type)) continue;
+    const text = `${disk.key} is on ${disk.storage}, which doesn't allow this content`;
+    obstacles.push({ kind: 'content', key: disk.key, text });
   }
   const isMissing = ({ key, volume }: GuestDisk) => missingVolumes.some((lost) => lost.key === key && lost.volume === volume);
   for (const disk of config.disks.filter(isMissing))

@@ -255,11 +255,17 @@ const firstFaults: Cases = {
         detail(guest(101), { scsi0: 'off:101/a.raw,size=1G' }),
         detail(guest(102), { scsi0: 'dead:102/a.raw,size=1G' }),
         detail(guest(103), { scsi0: 'other:103/a.raw,size=1G' }),
+        detail(guest(104), { scsi0: 'isos:104/a.raw,size=1G' }),
       ),
-      allStorages: [definition('off', { enabled: false }), definition('dead'), definition('other', { nodes: ['n2'] })],
+      allStorages: [
+        definition('off', { enabled: false }),
+        definition('dead'),
+        definition('other', { nodes: ['n2'] }),
+        definition('isos', { content: ['iso'] }),
+      ],
       storages: [storage('dead', { state: 'inactive' })],
     },
-    on: ['100', '101', '102', '103'],
+    on: ['100', '101', '102', '103', '104:warning'],
     near: [
       {
         details: one({

@@ -11,7 +11,7 @@ export const REMOVAL_REPAIRS: ReadonlySet<string> = new Set([
 const ALWAYS_SET = `node name type id key vmid sid upid storage datastore server service path volume target kind code role use what
   enabled action source origin major clockOffset local rules config.disks config.nics snapshots.snapshots.snapshots changes
   votes.expected votes.present votes.needed running.start wasRunning places.state services.state resources.state versions.version
-  plugin shared rule strict isNegative restricted notifies fault isDown isFiltered isOverdue`;
+  plugin shared allStorages.content rule strict isNegative restricted notifies fault isDown isFiltered isOverdue`;
 
 /** Settings and marks of a fault. Their absence is a value. */
 const UNSET_MEANS_NONE = `lock haState unfinished candidate muted hang attributes.failed services.active snapshots.state
