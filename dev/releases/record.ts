@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { csvColumns } from './csv-columns.ts';
-import { output, program, surfaceOf } from './surface.ts';
+import { addToReleasedSurface, output, program, surfaceOf } from './surface.ts';
 
 const [name, checkout = '.'] = process.argv.slice(2);
 if (name === undefined) throw new Error('usage: npm run record-release -- NAME [BUILT CHECKOUT]');
@@ -24,7 +24,7 @@ const caller = /^\s*(\{.*\})\s*$/ms.exec(
 );
 
 mkdirSync(folder, { recursive: true });
-save('surface.json', json(surface));
+addToReleasedSurface(surface);
 if (checkout === '.') save('columns.json', json(csvColumns()));
 save(
   'settings',
