@@ -157,6 +157,15 @@ test('data that time ran out for adds a doubt, and data beyond the budget adds n
   expect(doubtsOf([{ vmid: 100 }, { vmid: 101 }], gaps)).toEqual([expect.stringMatching(DOUBT), undefined]);
 });
 
+test('neither an info nor an alarm that nothing can excuse gets a doubt', () => {
+  const timedOut = { data: [], factGaps: [{ why: 'got timeout', kind: 'timeout' }] };
+  const facts = Object.fromEntries(FACT_NAMES.map((name) => [name, timedOut]));
+  const findings = ['warning', 'info'].map((severity) => ({ on: { vmid: 100 }, evidence: '', severity }));
+  const areInDoubt = (id: string) => addDoubts(checkOf(id), findings, facts).map(({ doubt }) => doubt !== undefined);
+  expect(areInDoubt('B01')).toEqual([true, false]);
+  expect(areInDoubt('G24')).toEqual([false, false]);
+});
+
 test('the work grows with the number of guests, and not with its square', () => {
   const guests = Array.from({ length: 200 }, (_, index) => ({ vmid: 100 + index }));
   let lookups = 0;

@@ -73,7 +73,8 @@ describe('a guest that stops', () => {
       const first = { guests: fires.guestStates ?? fires.allGuests ?? known, ...fires };
       return /resolved|better/.test(newsOver([check], [first, withGuestsOff(first)]).join());
     });
-    expect(relieved.filter(({ atBoot }) => atBoot !== 'clashes').map(({ id }) => id)).toEqual(['PVE-N01', 'PVE-N04']);
+    const ids = relieved.filter(({ atBoot }) => atBoot !== 'clashes').map(({ id }) => id);
+    expect(ids, 'a check that skips stopped guests must list them in `cannotProveFixOf`').toEqual(['PVE-N01', 'PVE-N04']);
   });
 
   test('after it was stuck is resolved once it runs again', () => {
