@@ -18,7 +18,7 @@ export const VALID_ENV: Environment = {
 /** Fakes a file system containing only these files, keyed by absolute path. */
 export function filesOf(files: Readonly<Record<string, string | FileText>>): ReadFile {
   return (path) => {
-    const file = files[path];
+    const file = files[path] ?? files[path.replace(/^[A-Z]:/i, '').replaceAll('\\', '/')];
     if (file === undefined) throw Object.assign(new Error(`no such file: ${path}`), { code: 'ENOENT' });
     return typeof file === 'string' ? { text: file, mode: 0o100600 } : file;
   };

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 
@@ -10,7 +10,7 @@ const SHARED_WITH_HOME = ['.npmrc', '.npm', '.gitconfig'];
  * they would find the developer's own settings and query a real cluster.
  */
 export default function setup(): () => void {
-  const folder = mkdtempSync(join(tmpdir(), 'mcp-proxmox-tests-'));
+  const folder = mkdtempSync(join(realpathSync.native(tmpdir()), 'mcp-proxmox-tests-'));
   const home = join(folder, 'home');
   mkdirSync(home);
   for (const name of process.platform === 'win32' ? [] : SHARED_WITH_HOME) {
@@ -20,6 +20,7 @@ export default function setup(): () => void {
   const bin = join(folder, 'bin');
   mkdirSync(bin);
   if (process.platform !== 'win32') symlinkSync(resolve('dist/mcp-proxmox.mjs'), join(bin, 'mcp-proxmox'));
-  Object.assign(process.env, { TMPDIR: folder, HOME: home, USERPROFILE: home, PATH: bin + delimiter + process.env['PATH'] });
+  Object.assign(process.env, { TMPDIR: folder, TEMP: folder });
+  Object.assign(process.env, { HOME: home, USERPROFILE: home, PATH: bin + delimiter + process.env['PATH'] });
   return () => rmSync(folder, { recursive: true, force: true });
 }

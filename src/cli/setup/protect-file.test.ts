@@ -21,7 +21,7 @@ it('on Windows, removes inherited permissions and grants access only to the user
   await restrictToOwner('C:\\x y.env', 'win32', async (program, args) => void ran.push([program, args]));
   expect(ran).toHaveLength(1);
   const [program, args] = ran[0] ?? [];
-  expect(program).toBe('icacls');
+  expect(program).toMatch(/System32.icacls\.exe$/);
   expect(args?.slice(0, 3)).toEqual(['C:\\x y.env', '/inheritance:r', '/grant:r']);
   expect(args?.[3]).toMatch(new RegExp(`${userInfo().username}:F$`));
 });

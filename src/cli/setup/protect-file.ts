@@ -23,5 +23,6 @@ export async function restrictToOwner(
   const user = userInfo().username;
   const domain = process.env['USERDOMAIN'];
   const account = domain === undefined ? user : `${domain}\\${user}`;
-  await run('icacls', [path, '/inheritance:r', '/grant:r', `${account}:F`]);
+  const icacls = `${process.env['SystemRoot'] ?? 'C:\\Windows'}\\System32\\icacls.exe`;
+  await run(icacls, [path, '/inheritance:r', '/grant:r', `${account}:F`]);
 }
