@@ -95,3 +95,11 @@ test("the probe of the token's permissions is no part of the verdict", () => {
   for (const Rights of [slow, { error: 'late', kind: 'timeout' }])
     expect([overviewHeadline({ Health, Rights }), stableGapNames({ Health, Rights })]).toEqual(['Fine.', []]);
 });
+
+test.each([
+  [sizes, true],
+  [journal, false],
+])('a missing privilege says whether it also allows changes: %j', (gap, allowsChanges) => {
+  const [{ why }] = collectGapCauses(repliesOf({ hidden: [gap] }));
+  expect(why.includes('allows changes')).toBe(allowsChanges);
+});
