@@ -42,7 +42,8 @@ import { sectionSummaries } from './section-summaries.ts';
 const NAME_CHARS = 40;
 const STALE_LOCK = 'PVE-G01';
 const VM_HALTED = 'PVE-G02';
-const CANNOT_START = 'PVE-G30';
+/** The checks whose findings `startObstacles` decides: unusable storages, missing volumes and devices that are taken. */
+const CANNOT_START: ReadonlySet<string> = new Set(['PVE-G24', 'PVE-G29', 'PVE-G30']);
 const DOWN_DESPITE_START = 'PVE-G37';
 
 interface GuestLines extends FirstLines {
@@ -250,9 +251,9 @@ function describeFinding(result: RankedFinding | undefined, { examination, isBri
 }
 
 /** Whether a finding only repeats what the headline says in its own words: that the guest is halted, or is down and why. */
-function isImpliedByState({ check }: RankedFinding, review: GuestReview): boolean {
+function isImpliedByState({ check, finding }: RankedFinding, review: GuestReview): boolean {
   if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.startFacts?.failure !== undefined;
-  if (check.id === CANNOT_START) return obstaclesOf(review).length > 0;
+  if (CANNOT_START.has(check.id)) return obstaclesOf(review).some(({ kind, key = kind }) => key === finding.fault);
   return check.id === VM_HALTED;
 }
 
