@@ -11,7 +11,7 @@ export const HEALTH_THRESHOLDS = {
   'storage-warning': { default: 85, unit: '%', about: 'storage usage' },
   'storage-critical': { default: 95, unit: '%', about: 'storage usage' },
   'forecast-warning': { default: 21, unit: 'days', about: 'time until a storage is forecast to be full' },
-  'forecast-critical': { default: 7, unit: 'days', about: 'time until a storage is forecast to be full' },
+  'forecast-critical': { default: 7, unit: 'days', about: 'time until a nearly full storage is forecast to be full' },
   'thin-overcommit': { default: 150, unit: '%', about: 'size of all volumes in a thin pool, relative to the pool size' },
   'metadata-warning': { default: 80, unit: '%', about: 'thin pool metadata usage' },
   'metadata-critical': { default: 95, unit: '%', about: 'thin pool metadata usage' },

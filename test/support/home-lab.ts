@@ -48,7 +48,7 @@ export class HomeLab {
   jobs = [{ id: 'nightly', type: 'vzdump', enabled: 1, all: 1, schedule: '02:00', storage: 'pbs', mode: 'snapshot' }];
   guests = [];
   tasks = [];
-  /** Further responses, by the path in the allow-list. */
+  /** Further responses, by the path in the allow-list. A function is given the request. */
   responses = {};
   /** How long a request keeps its worker, in milliseconds. */
   takes = (_job: Job): number => 0;
@@ -145,7 +145,8 @@ function applyQuery(data, query) {
 }
 
 function dataFor(lab: HomeLab, job: Job, now: number) {
-  if (job.template in lab.responses) return lab.responses[job.template];
+  const response = lab.responses[job.template];
+  if (response !== undefined) return typeof response === 'function' ? response(job) : response;
   const guest = lab.guestOf(job);
   if (guest !== undefined) return guestResponses(guest, now)[job.template.split('{vmid}/')[1]] ?? [];
   const [, nodePath] = job.template.split('/nodes/{node}/');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readerOn, serverWithNas } from '../../../test/support/server-with-nas.ts';
 import { readReports } from '../../models/backup-server/read-reports.ts';
-import { groupValues } from './fact-values.ts';
+import { datastoreValues, groupValues } from './fact-values.ts';
 
 test.each([
   ['stale', true, ['pbs nas1/site vm/100']],
@@ -17,4 +17,9 @@ test.each([
       .map((verdict) => ({ ...verdict, state, copies: { origin: { group: isSeen ? verdict.group : undefined } } })),
   }));
   expect(serverSnapshots.flatMap(groupValues).flatMap(({ name, age }) => (age ? [] : name))).toEqual(names);
+});
+
+test.each([true, false])("a datastore's space can't pass while it is still filling: %s", (isStillFilling) => {
+  const report = { survey: { server: 'pbs' }, datastores: [{ datastore: 'main', space: { isStillFilling } }] };
+  expect(datastoreValues(report)).toMatchObject([{ space: !isStillFilling }]);
 });

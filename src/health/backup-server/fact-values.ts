@@ -25,7 +25,7 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
     name: findingName(survey.server, datastore),
     state,
     health: namespaces !== undefined,
-    space,
+    space: space !== undefined && !space.isStillFilling,
     result: garbageCollection?.job,
   }));
 }

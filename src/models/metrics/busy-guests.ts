@@ -5,11 +5,12 @@
 
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
+import { median, quantile } from '../../util/collections/quantile.ts';
 import { HOUR } from '../../util/time/durations.ts';
 import { during, type Period, periodOf, widened } from '../../util/time/period.ts';
 import { type Explained, isAccountedFor, momentsOf } from './explain.ts';
 import type { Change, Observation } from './observe.ts';
-import { median, quantile, spreadOf } from './shape/samples.ts';
+import { spreadOf } from './shape/samples.ts';
 
 export interface BusyGuest {
   readonly guest: Guest;

@@ -12,6 +12,7 @@
 import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { median } from '../../util/collections/quantile.ts';
 import { DAY, MINUTE } from '../../util/time/durations.ts';
 import { during, lengthOf, overlapOf } from '../../util/time/period.ts';
 import { isCpuRise } from './cpu-rise.ts';
@@ -19,7 +20,6 @@ import { type Explained, rhythmOf, type TargetObservation } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { type Change, type Observation, observe } from './observe.ts';
 import { type Ceiling, hasPausedBefore } from './shape/plateaus.ts';
-import { median } from './shape/samples.ts';
 import { samplesOf } from './watched.ts';
 
 /** A shorter peak is ordinary work. */

@@ -5,7 +5,8 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
-import { forecast, type Outlook } from './forecast.ts';
+import { forecast } from '../../util/forecast/forecast.ts';
+import type { Outlook } from './forecast.ts';
 
 export const MAX_CONTAINER_HISTORIES = 5;
 
@@ -21,7 +22,8 @@ export async function readContainerOutlooks(
   const selected = fullestFirst.slice(0, capFor(call, MAX_CONTAINER_HISTORIES));
   const readOutlook = async ({ node, vmid, type, disk = 0, maxDisk = 0 }: Guest): Promise<Outlook> => {
     const history = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'month');
-    const points = history.flatMap(({ time, values }) => (values.has('disk') ? { time, used: values.get('disk') ?? 0 } : []));
+    // A container's usage is recorded as 0 while it is stopped.
+    const points = history.map(({ time, values }) => ({ time, used: values.get('disk') ?? 0 })).filter(({ used }) => used > 0);
     return { forecast: disk < maxDisk ? forecast(points, maxDisk, maxDisk - disk) : undefined };
   };
   const { results, gaps } = await fanOut(call, selected, ({ node, vmid }) => ({ node, vmid }), readOutlook);

@@ -12,7 +12,7 @@ export const NEARLY_FULL = 0.85;
 
 /**
  * Forecasts when storages will be full. Asking a node for free space makes it touch all its storages, which is slow if one hangs,
- * so that is done only for storages that are growing or nearly full. The others have neither `free` nor `forecast`.
+ * so that is done only for storages that are growing or nearly full. The others have no `free`.
  */
 export async function readSpaceOutlooks(
   call: Call,
@@ -22,11 +22,16 @@ export async function readSpaceOutlooks(
   const histories = await readStorageHistories(call, storages, inventory);
   // A first forecast, with the unused space in place of the free space, picks the storages to ask about.
   const unusedBytes = new Map(storages.map((storage) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
-  const atRisk = forecastStorages(histories.data, unusedBytes)
-    .filter(
-      ({ storage, forecast }) => forecast?.trend === 'growing' || (shareOf(storage.used, storage.total) ?? 0) >= NEARLY_FULL,
-    )
-    .map(({ storage }) => storage);
+  const estimates = forecastStorages(histories.data, unusedBytes);
+  const atRisk = estimates.filter(isAtRisk).map(({ storage }) => storage);
   const space = await readFreeSpace(call, atRisk, inventory);
-  return withGaps(forecastStorages(histories.data, space.data.free), space, histories);
+  const outlooks = forecastStorages(histories.data, space.data.free).map((outlook, index) =>
+    atRisk.includes(outlook.storage) ? outlook : { ...outlook, forecast: estimates[index]?.forecast },
+  );
+  return withGaps(outlooks, space, histories);
+}
+
+function isAtRisk({ storage, forecast }: StorageForecast): boolean {
+  const isGrowing = forecast?.trend === 'growing' || forecast?.isStillFilling === true;
+  return isGrowing || (shareOf(storage.used, storage.total) ?? 0) >= NEARLY_FULL;
 }

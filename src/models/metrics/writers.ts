@@ -1,10 +1,11 @@
 /** Which guests wrote enough to account for a rise of a storage's used space. */
 
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
+import { median } from '../../util/collections/quantile.ts';
 import { during, lengthOf, type Period, periodOf, widened } from '../../util/time/period.ts';
 import type { BusyGuest, GuestHistory } from './busy-guests.ts';
 import type { Observation } from './observe.ts';
-import { meanOf, median } from './shape/samples.ts';
+import { meanOf } from './shape/samples.ts';
 
 export interface Growth extends Period {
   readonly bytes: number;

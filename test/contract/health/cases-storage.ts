@@ -109,7 +109,10 @@ const firstFaults: Cases = {
         storage('thick', { plugin: 'lvm', used: 97 * GIB }),
       ],
       nodes,
-      fillings: [...growing(storage('fast'), 4), { storage: storage('reserved'), free: 0, forecast: undefined }],
+      fillings: [
+        ...growing(storage('fast', { used: 86 * GIB }), 4),
+        { storage: storage('reserved'), free: 0, forecast: undefined },
+      ],
     },
     on: ['a:warning', 'b', 'fast', 'reserved', 'thick:info'],
     near: [
@@ -167,8 +170,15 @@ const firstFaults: Cases = {
   },
   'PVE-S08': {
     repaired: { fillings: growing(storage('a'), 0.5), storages: [storage('a')], nodes },
-    fires: { fillings: [...growing(storage('a'), 4), ...growing(storage('b', { total: 200 * GIB }), 2)], nodes },
-    on: ['a', 'b:warning'],
+    fires: {
+      fillings: [
+        ...growing(storage('a'), 4),
+        ...growing(storage('b', { total: 200 * GIB }), 2),
+        { storage: storage('no-room', { total: 400 * GIB }), free: 0, forecast: undefined },
+      ],
+      nodes,
+    },
+    on: ['a:warning', 'b:warning', 'no-room'],
     near: [
       { fillings: growing(storage('slow'), 0.5), nodes },
       { fillings: growing(storage('nearly-full', { used: 90 * GIB }), 4), nodes },

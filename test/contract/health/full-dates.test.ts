@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { readHealthFacts } from '../../../src/health/engine/read-facts.ts';
-import { forecast } from '../../../src/models/metrics/forecast.ts';
 import type { Guest } from '../../../src/pve/inventory/inventory.ts';
 import type { Storage } from '../../../src/pve/storage/read-storage.ts';
+import { forecast } from '../../../src/util/forecast/forecast.ts';
 import { isoDay } from '../../../src/util/time/typed-times.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { DAY, GIB, guest, NOW, node, scopeOf, storage } from '../../support/health-facts.ts';

@@ -1,6 +1,7 @@
+import { median, quantile } from '../../../util/collections/quantile.ts';
 import { HOUR } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
-import { averagesOf, cutAt, median, quantile, type Sample } from './samples.ts';
+import { averagesOf, cutAt, type Sample } from './samples.ts';
 
 /** A steady rise, such as that of a leak. If it fell back and rose again, its period covers all the rises. */
 export interface Climb extends Period {

@@ -1,6 +1,7 @@
+import { median, quantile } from '../../../util/collections/quantile.ts';
 import { HOUR, MINUTE } from '../../../util/time/durations.ts';
 import { during, lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
-import { cutAtOutages, median, quantile, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
+import { cutAtOutages, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
 
 /** A stretch well above the usual level. */
 export interface Peak extends Period {

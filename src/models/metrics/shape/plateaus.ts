@@ -3,9 +3,10 @@
  * too small a change to count as a peak or a step.
  */
 
+import { median } from '../../../util/collections/quantile.ts';
 import { HOUR, MINUTE } from '../../../util/time/durations.ts';
 import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
-import { averagesOf, median, runsOf, type Sample } from './samples.ts';
+import { averagesOf, runsOf, type Sample } from './samples.ts';
 
 /** A level that has been kept to the end of the series: next to nothing, or a ceiling. */
 export interface Plateau extends Period {

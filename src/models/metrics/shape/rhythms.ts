@@ -1,8 +1,9 @@
 import { groupBy } from '../../../util/collections/group-by.ts';
+import { median, quantile } from '../../../util/collections/quantile.ts';
 import { DAY, HOUR } from '../../../util/time/durations.ts';
 import { during, lengthOf, type Period, periodOf, widened } from '../../../util/time/period.ts';
 import { type Peak, peakOf } from './peaks.ts';
-import { averagesOf, median, quantile, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
+import { averagesOf, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
 
 /** A peak that returns like clockwork. Its period runs from the first time to the last. */
 export interface Rhythm extends Period {

@@ -3,11 +3,12 @@
  * noisy series has none.
  */
 
+import { median } from '../../../util/collections/quantile.ts';
 import { during, lengthOf, overlapOf, type Period, widened } from '../../../util/time/period.ts';
 import { type Climb, climbOf } from './climbs.ts';
 import { type Peak, peakOf, peaksOf } from './peaks.ts';
 import { beatOf, dailyRhythmsOf, isPartOf, type Rhythm, shortBeatOf } from './rhythms.ts';
-import { averagesOf, cutAt, median, type Sample, topOf } from './samples.ts';
+import { averagesOf, cutAt, type Sample, topOf } from './samples.ts';
 import { asRise, asStep, lastingRiseOf, type Step, stepsOf, withRamp } from './steps.ts';
 
 export type Shape = Peak | Step | Rhythm | Climb;

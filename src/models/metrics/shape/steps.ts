@@ -3,10 +3,11 @@
  * several intervals.
  */
 
+import { median, quantile } from '../../../util/collections/quantile.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { during, lengthOf, type Period, periodOf, widened } from '../../../util/time/period.ts';
 import type { Peak } from './peaks.ts';
-import { averagesOf, cutAt, median, quantile, type Sample } from './samples.ts';
+import { averagesOf, cutAt, type Sample } from './samples.ts';
 
 /** A change from one steady level to another. Its period is the first interval on the new level, or else the ramp to it. */
 export interface Step extends Period {
