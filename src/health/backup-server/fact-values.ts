@@ -25,6 +25,7 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
     name: findingName(survey.server, datastore),
     state,
     health: namespaces !== undefined,
+    // A pause in its growth doesn't resolve the alarm that it is filling up.
     space: space !== undefined && !space.isStillFilling,
     result: garbageCollection?.job,
   }));

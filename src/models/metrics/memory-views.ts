@@ -20,6 +20,12 @@ export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
   return hostViewPoints.length > guestViewPoints.length ? hostViewPoints : guestViewPoints;
 }
 
+/** Returns every average and maximum of `mem` that may be the guest's own figure, also from points that hold both views. */
+export function possibleGuestFigures(points: readonly Point[]): readonly number[] {
+  const averagesAndMaximums = points.flatMap(({ values, highest = values }) => [values, highest]);
+  return averagesAndMaximums.filter((values) => !isAtLeastPartlyHostFigure(values)).flatMap((values) => values.get('mem') ?? []);
+}
+
 /** Returns the points that are well clear of any sign of the host's figure. */
 function findGuestViewPoints(points: readonly Point[]): readonly Point[] {
   const measured = points.filter(({ values }) => values.has('mem'));

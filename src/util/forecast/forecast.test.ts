@@ -146,3 +146,25 @@ test("a new storage's growth counts only while it goes on", () => {
 test("an established storage's growth counts after a quiet weekend too", () => {
   expect(forecastOf((day) => 80 + 2 * Math.min(-2, day)).confidence).toBe('high');
 });
+
+test('a clean-up since the last sample ends a runaway', () => {
+  const history = fillHistory((day) => 40 + 12 * Math.max(0, day + 3));
+  expect(forecast(history, 100, 70).fullIn).toBeUndefined();
+});
+
+test('a distant date has low confidence if growth has sped up', () => {
+  expect(forecastOf((day) => 80 + 0.3 * day + 2.4 * Math.max(-10, day))).toMatchObject({ trend: 'growing', confidence: 'low' });
+});
+
+test("a new storage's growth since its last sample counts", () => {
+  const history = fillHistory((day) => 60 + 5 * Math.min(-1, day), 10);
+  expect([55, 65].map((used) => forecast(history, 100, 100 - used).confidence)).toEqual(['low', 'medium']);
+});
+
+test.each([
+  ['a runaway pauses on top of slow growth', (day: number) => 76 + 0.2 * day + 12 * Math.max(-3, Math.min(0, day + 1)), 30, true],
+  ['it is four days old, and 17 from full', (day: number) => 32 + 4 * day, 4, true],
+  ['it is 25 days from full', (day: number) => 75 + day, 30, false],
+])('whether a storage is still filling if %s', (_, usedOn, days, isStillFilling) => {
+  expect(forecastOf(usedOn, days)).toMatchObject({ isStillFilling });
+});

@@ -28,7 +28,7 @@ export interface Forecast {
   readonly overDays?: number;
   /** The bytes that regular peaks add to the present usage, if that is much of the free space. */
   readonly peakRise?: number | undefined;
-  /** True if there is no date to act on, but usage has grown too fast lately for an earlier alarm to count as resolved. */
+  /** True if usage has grown too fast this week for an earlier alarm to count as resolved, whatever the trend says. */
   readonly isStillFilling?: boolean;
 }
 
@@ -53,6 +53,8 @@ const FLAT_RANGE_SHARE = 0.02;
 const MIN_FIT = 0.5;
 /** If a storage would take more than this many days to fill up, its trend is `flat`. */
 const HORIZON_DAYS = 3_650;
+/** By default, a date within this many days is an alarm. */
+const SOON_DAYS = 21;
 /** A runaway grows by more than this many times a usual day's change. */
 const RUNAWAY_FACTOR = 5;
 /** Regular peaks come at least weekly, so the next is taken to be half a week away. */
@@ -72,8 +74,7 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   if (days.length < MIN_DAYS || total <= 0) return { trend: 'short-history' };
   const usage = { points, days, total, free, usedNow };
   const result = forecastRunaway(usage) ?? forecastTrend(usage);
-  const hasReliableDate = result.fullIn !== undefined && result.confidence !== 'low';
-  return hasReliableDate ? result : { ...result, isStillFilling: hasGrownFastThisWeek(usage) };
+  return { ...result, isStillFilling: hasGrownFastThisWeek(usage) };
 }
 
 function forecastTrend(usage: Usage): Forecast {
@@ -85,11 +86,13 @@ function forecastTrend(usage: Usage): Forecast {
 }
 
 /** Returns a forecast if the last two days grew far faster than usual. It takes two weeks to know what is usual. */
-function forecastRunaway({ points, days, total, free }: Usage): Forecast | undefined {
+function forecastRunaway({ points, days, total, free, usedNow }: Usage): Forecast | undefined {
   if (spanOf(days) < 2 * WEEK_DAYS) return undefined;
   const perDay = measureRecentGrowth(points);
   const usualChange = median(dailyChanges(days).map(Math.abs));
   if (perDay <= Math.max(usualChange * RUNAWAY_FACTOR, total * NEGLIGIBLE_SHARE)) return undefined;
+  const wasJustCleanedUp = usedNow < lastWeeksPeak(points) - perDay;
+  if (wasJustCleanedUp) return undefined;
   // A long import looks like a runaway until it ends, so it counts only once it would fill the storage within a week.
   if (free > perDay * WEEK_DAYS) return undefined;
   return { trend: 'growing', perDay, fullIn: (free / perDay) * DAY, confidence: 'medium', overDays: 2 };
@@ -111,13 +114,15 @@ function forecastSteadyGrowth(usage: Usage, growth: Growth): Forecast {
   const daysLeft = Math.min(free / perDay, daysUntilPeakFills);
   if (daysLeft > HORIZON_DAYS) return { trend: 'flat', perDay };
 
+  // A distant date is doubtful if the last week points to a near one.
+  const isOutpaced = daysLeft > 2 * SOON_DAYS && hasGrownFastThisWeek(usage);
   const lastRise = lastWeeksPeak(points) - usedNow;
   const arePeaksNotable = Math.min(regularRise, lastRise) > free * NOTABLE_PEAK_SHARE;
   return {
     trend: 'growing',
     perDay,
     fullIn: daysLeft * DAY,
-    confidence: gradeConfidence(usage, growth),
+    confidence: isOutpaced ? 'low' : gradeConfidence(usage, growth),
     overDays: spanOf(days) + 1,
     peakRise: arePeaksNotable ? lastRise : undefined,
   };
@@ -133,12 +138,15 @@ function gradeConfidence(usage: Usage, { perDay, fit }: Growth): Confidence {
 /** Whether a new storage has slowed to under half its rate. It fills quickly only while guests and first backups arrive. */
 function hasFirstFillEnded({ points, days, usedNow }: Usage, perDay: number): boolean {
   if (spanOf(days) >= ESTABLISHED_DAYS) return false;
-  const sinceLastSample = usedNow - lastWeeksPeak(points);
-  return Math.max(measureRecentGrowth(points), sinceLastSample) < perDay / 2;
+  const aboveLastPeak = usedNow - lastWeeksPeak(points);
+  return Math.max(measureRecentGrowth(points), aboveLastPeak) < perDay / 2;
 }
 
-/** Whether three more weeks like the last would fill the storage. */
+/** Whether the storage would be full within `SOON_DAYS` at the rate of the last week, or of as much of it as is recorded. */
 function hasGrownFastThisWeek({ days, free, usedNow }: Usage): boolean {
-  const weekAgo = days.find(({ day }) => day >= -WEEK_DAYS);
-  return weekAgo !== undefined && 3 * (usedNow - weekAgo.used) > free;
+  const start = days.find(({ day }) => day >= -WEEK_DAYS);
+  if (start === undefined) return false;
+  // A day's median stands for its middle.
+  const perDay = (usedNow - start.used) / (0.5 - start.day);
+  return perDay * SOON_DAYS > free;
 }

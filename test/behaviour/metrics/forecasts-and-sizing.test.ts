@@ -98,3 +98,11 @@ test.each([
   expect(rows(viewData, 'candidates')).toMatchObject([{ node: 'pve1', cpus: 64 }]);
   expect(text.split('\n')[0].includes('memory free now')).toBe(goesByMemory);
 });
+
+test.each([
+  ['a doubtful date', (day) => 0.7 + 0.03 * Math.min(-2, day), 14, /last 14 days \(low confidence\)/],
+  ['nightly peaks', (day) => 0.7 + 0.005 * day + (day % 1 === -0.5 ? 0.25 : 0), 30, /last 30 days, as regular peaks take 22\d/],
+])('check_capacity qualifies %s', async (_, shareOn, days, clause) => {
+  const { viewData } = await labWithHistory(shareOn, days).ask('check_capacity', { storage: 'tank' });
+  expect(viewData.summary).toMatch(clause);
+});
