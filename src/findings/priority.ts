@@ -1,8 +1,9 @@
 /**
  * Orders findings of equal severity: first by their stake, which is what would be lost (data, a copy of it, a service, ...), and
- * then by their reach, which is how much they affect.
+ * then by their reach, which is how much they affect. A guest that is down ranks between lost data and a missing copy.
  */
 
+import { causesAmong } from './causes.ts';
 import type { Area, CheckFinding, CheckInfo } from './check.ts';
 import { vmidsOf } from './finding.ts';
 import { rankOf, STAKES, type Stake } from './severity.ts';
@@ -23,6 +24,9 @@ const REACH = {
   /** Guests that are off, so nothing new would be lost. */
   idle: 9,
 } as const;
+
+/** Outages rank from here by their reach: after all data at stake (up to 191), and before any copy (from 200). */
+const OUTAGE_PRIORITY = 192;
 
 /** Compares checks by the worst that they can find. */
 export function bySeverity(a: CheckInfo, b: CheckInfo): number {
@@ -53,15 +57,44 @@ export function prioritiesAmong(
     return multipleLosses.length > 0 ? REACH.weakened : REACH.guest;
   }
 
+  const outages = findOutages(all);
+
   return (result) => {
     const stake = result.finding.stake ?? result.check.stake;
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     const reach = reachOf(result);
+    const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isGuestsSafeguard(result);
+    const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
     // The hundreds rank the stake, and the tens the reach: data at stake on one guest gives 140. `runChecks` uses the units
     // to put a cause before its effects.
-    return 100 * (STAKES.indexOf(effectiveStake(stake, reach)) + 1) + 10 * reach;
+    const priority = 100 * (STAKES.indexOf(rankedStake) + 1) + 10 * reach;
+    return outages.has(result) ? Math.min(priority, OUTAGE_PRIORITY + Math.min(reach, REACH.guest)) : priority;
   };
+}
+
+/** Returns the critical findings that a guest is down or hangs, and all their causes. */
+function findOutages(all: readonly CheckFinding[]): ReadonlySet<CheckFinding> {
+  const outages = new Set(all.filter(stopsGuests));
+  const causesOf = causesAmong(all);
+  // A set's iterator also visits what is added meanwhile.
+  for (const outage of outages) for (const cause of causesOf(outage)) outages.add(cause);
+  return outages;
+}
+
+function stopsGuests({ check, finding, severity }: CheckFinding): boolean {
+  if (severity !== 'critical') return false;
+  if (check.area === 'ceph') return finding.hindersIo === true || finding.stopsWrites === 'all';
+  return check.meansGuestIsDown === true;
+}
+
+function isGuestsSafeguard(result: CheckFinding): boolean {
+  return breaksSafeguard(result) && vmidsOf(result.finding.on).length > 0;
+}
+
+/** A broken safeguard, such as a stale replica, damages no data until something else fails. */
+function atMostCopy(stake: Stake): Stake {
+  return stake === 'data' ? 'copy' : stake;
 }
 
 function breaksSafeguard({ check, severity }: CheckFinding): boolean {

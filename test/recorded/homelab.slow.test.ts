@@ -35,7 +35,11 @@ it('a job fails only if one of its guests would use the missing storage', () => 
   const asked = answers.get('full')?.find(({ tool }) => tool === 'list_backup_jobs');
   // `backup-dir` is unavailable on pve2, but that doesn't matter because only guests on pve1 are backed up to it.
   expect(asked?.text).toContain('\tbackup-dir\tguests 100, 200\t');
-  expect(linesOf(asked?.text ?? '', 'Note')).toMatchInlineSnapshot(`[]`);
+  expect(linesOf(asked?.text ?? '', 'Note')).toMatchInlineSnapshot(`
+    [
+      "Storage's disk seems not to be mounted (warning), pve1/backup-dir: /mnt/backup has the size and usage of the root file system.",
+    ]
+  `);
 });
 
 it("a storage that is unreachable from only one node affects that node's guests", () => {

@@ -29,6 +29,7 @@ export class HomeLab {
   privileges = AUDITED.map((kind) => `${kind}.Audit`);
   health = { ignore: [], thresholds: {} };
   memory = { total: 256 * GIB, used: 40 * GIB, arc: 0 };
+  rootUsed = 9 * GIB;
   storages = [
     { storage: 'local', type: 'dir', path: '/var/lib/vz', content: 'iso', total: 90 * GIB, used: 9 * GIB },
     { storage: 'tank', type: 'zfspool', pool: 'tank', sparse: 1, content: 'images,rootdir', total: 900 * GIB, used: 200 * GIB },
@@ -194,7 +195,14 @@ function guestResponses(guest, now: number) {
 const addressOf = (node: string) => `10.0.0.1${node.at(-1)}`;
 
 function clusterResponses(lab: HomeLab, { query }: Job, now: number) {
-  const figures = { maxcpu: 64, cpu: 0.05, maxmem: lab.memory.total, mem: lab.memory.used, maxdisk: 90 * GIB, disk: 9 * GIB };
+  const figures = {
+    maxcpu: 64,
+    cpu: 0.05,
+    maxmem: lab.memory.total,
+    mem: lab.memory.used,
+    maxdisk: 90 * GIB,
+    disk: lab.rootUsed,
+  };
   return {
     '/version': () => ({ version: '9.2.11', release: '9.2' }),
     '/access/permissions': () => ({ [query.path ?? '/']: Object.fromEntries(lab.privileges.map((name) => [name, 1])) }),

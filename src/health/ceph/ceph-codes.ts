@@ -8,7 +8,7 @@ import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { isAboutQuota, parsePgLines } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
 
-export interface CodeAdvice extends StateAdvice, Pick<Finding, 'hindersIo'> {
+export interface CodeAdvice extends StateAdvice, Pick<Finding, 'hindersIo' | 'stake'> {
   /** The finding's title, which must also work as a sentence. */
   readonly happened: string;
   /** The headline, if Ceph names the pool or daemon. */
@@ -28,6 +28,7 @@ const INACTIVE: CodeAdvice = {
 };
 
 const UNFOUND: CodeAdvice = {
+  stake: 'data',
   happened: "Ceph can't find some objects",
   why: 'no running OSD has their newest version, so guests hang when they use them, and the data may be lost',
   remark:
@@ -64,6 +65,7 @@ const QUOTA_REACHED: CodeAdvice = {
 };
 
 const DAMAGED: CodeAdvice = {
+  stake: 'data',
   happened: 'Ceph has found damaged data',
   ofPart: '<label> has damaged data',
   why: 'usually one copy is bad, often on a failing disk, and nothing is lost while the others are good',
@@ -72,6 +74,7 @@ const DAMAGED: CodeAdvice = {
 };
 
 const UNREPAIRABLE: CodeAdvice = {
+  stake: 'data',
   happened: DAMAGED.happened,
   ofPart: DAMAGED.ofPart,
   why: 'Ceph may have no good copy to repair it from',

@@ -3,11 +3,13 @@ import { ApiError } from '../../api/errors.ts';
 import { fullCheckId } from '../../config/config-schema.ts';
 import { closest } from '../../config/suggest.ts';
 import { type Area, type CheckInfo, shortId } from '../../findings/check.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { healthChecks, knownChecks } from '../all-checks.ts';
 import { requestsPerGuest } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { HealthScope } from '../engine/define-fact.ts';
 import { isPerGuestFact } from '../engine/read-facts.ts';
+import { runsForTopics } from './topics.ts';
 
 /** The check_health arguments that select what to check. */
 export interface CheckSelection {
@@ -32,6 +34,13 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   });
 }
 
+/** Returns Ceph's checks for a call about one node. They are about the cluster, but also find the node's own daemons. */
+export function selectCephChecks(args: CheckSelection, { storages }: Inventory): readonly Check[] {
+  if (args.vmid !== undefined || namesChecks(args)) return [];
+  const usesCeph = storages.some(({ node, plugin }) => node === args.node && (plugin === 'rbd' || plugin === 'cephfs'));
+  return usesCeph ? checksMatchingArguments(args).filter(({ area, about }) => area === 'ceph' && about === 'cluster') : [];
+}
+
 /** Returns the checks that the arguments select, including any that can't be limited to one node or guest. */
 export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
   const named = check.map(checkOf);
@@ -40,8 +49,8 @@ export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSe
       throw new ApiError('bad-argument', "area= and check= can't be combined.", { hint: 'Use only one of them.' });
     return healthChecks.filter((c) => named.includes(c));
   }
-  if (area.length > 0) return healthChecks.filter((c) => area.includes(c.area));
-  return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest');
+  if (area.length > 0) return healthChecks.filter((c) => runsForTopics(c, area));
+  return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest' || c.area === 'tasks');
 }
 
 /** Like `knownCheckOf`, but throws for a check that only a report can run. */

@@ -13,6 +13,9 @@ import type { StorageUsers } from './storage-users.ts';
  */
 const MIN_WASTED_SHARE = 0.25;
 
+const FIND_LEFTOVERS =
+  'look for snapshots, templates, replicas and disks that no guest uses; make sure that you no longer need one before you delete it';
+
 /**
  * Describes the waste and how to free it. Undefined unless every guest on the storage is known, and they can't account for
  * what it holds.
@@ -31,6 +34,15 @@ export function wasteOn(
   if (neededBytes > used * (1 - MIN_WASTED_SHARE)) return undefined;
   const usageText = `its guests use at most ${formatBytes(neededBytes)}`;
   if (hasOnlyDatasets) return { evidence: `${usageText}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
+
+  // Trimming frees space only inside the configured disks, so it isn't the remedy if more lies outside them.
+  const configuredBytes = sum(users.flatMap(({ disks }) => disks.map(({ size }) => size)));
+  const trimmableBytes = configuredBytes - neededBytes;
+  if (used - configuredBytes > trimmableBytes) {
+    const evidence = `its guests' disks add up to ${formatBytes(configuredBytes)}: the rest may be snapshots or leftover disks`;
+    return { evidence, remark: FIND_LEFTOVERS };
+  }
+
   const withoutDiscard = users.flatMap(({ guest, disks }) =>
     disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
   );

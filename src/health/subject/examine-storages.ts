@@ -6,6 +6,8 @@
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type CheckFinding, checkContext, type RankedFinding } from '../../findings/check.ts';
 import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
+import { estimateOutlooks } from '../../models/metrics/read-space-outlooks.ts';
+import { readStorageHistories } from '../../models/metrics/read-storage-histories.ts';
 import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
@@ -22,6 +24,7 @@ import { readHealthFacts } from '../engine/read-facts.ts';
 import { type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
+import { severityByForecast } from '../storage/storage-fullness.ts';
 import type { Operation } from './examine-operations.ts';
 import { distinctFindings, examineOperations } from './examine-operations.ts';
 import { type Examined, poolFacts } from './examine-subject.ts';
@@ -52,11 +55,38 @@ interface StorageList extends Partial<LiveState> {
   readonly storages: readonly Storage[];
   /** If set, the storages are examined only on this node. */
   readonly node?: string | undefined;
+  /** The storages that may soon be full. They are examined in full, whatever the screening finds. */
+  readonly filling?: readonly Storage[];
 }
 
-interface ExaminedStorages extends Examined {
+/** The worst alarm about a storage, or about what it rests on. */
+export interface StorageAlarm {
+  readonly storage: Storage;
+  readonly alarm: RankedFinding;
+}
+
+export interface StorageVerdicts {
   /** The storages whose writes fail, also on the nodes that weren't examined in full. */
   readonly stops: readonly WriteStop[];
+  /** Worst first. */
+  readonly alarms: readonly StorageAlarm[];
+}
+
+type ExaminedStorages = Examined & StorageVerdicts;
+
+/** Returns what is wrong with the storages that an answer recommends, or that backups are written to. */
+export async function readStorageVerdicts(
+  call: Call,
+  inventory: Inventory,
+  list: StorageList,
+): Promise<Reading<StorageVerdicts>> {
+  if (list.storages.length === 0) return withGaps({ stops: [], alarms: [] });
+  // The screening has no forecasts, so the histories must show which storages are filling up.
+  const histories = await readStorageHistories(call, list.storages, inventory);
+  const context = checkContext(call.now(), call.session.health.thresholds);
+  const soonFull = estimateOutlooks(histories.data).filter((outlook) => severityByForecast(outlook, context) !== undefined);
+  const examined = await examineStorages(call, inventory, { ...list, filling: soonFull.map(({ storage }) => storage) }, 'causes');
+  return withGaps(examined.data, examined, histories);
 }
 
 /** Returns the storages on which writes fail, for an answer that shows no findings. */
@@ -107,6 +137,7 @@ export async function examineStorages(
   suspects.push(
     ...withJournalFaults.data,
     ...storagesWithFindings(storageFindings, inventory, { ...list, storages: candidates }),
+    ...fillingStorages(inventory, list),
   );
   const answerNode = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : list.node;
   const examined = await examineOperations(call, inventory, suspects, { home: answerNode, withoutNode: true });
@@ -117,7 +148,25 @@ export async function examineStorages(
   // Any finding can stop writes, even if it is accepted or not shown. Of duplicates, the first (fully examined) one is kept.
   const allFindings = [...distinctFindings([...findings, ...screened]), ...screening.accepted];
   const stops = collectWriteStops(allFindings, pools.data, examined.data);
-  return withGaps({ ...examined.data, findings, stops }, examined, pools, withJournalFaults);
+  const alarms = collectAlarms(findings, pools.data, list.storages);
+  return withGaps({ ...examined.data, findings, stops, alarms }, examined, pools, withJournalFaults);
+}
+
+/** @param findings worst first */
+function collectAlarms(
+  findings: readonly RankedFinding[],
+  pools: ReadonlyMap<string, TracedDependencies>,
+  storages: readonly Storage[],
+): readonly StorageAlarm[] {
+  const worstByStorage = new Map<Storage, RankedFinding>();
+  for (const alarm of findings.filter(({ severity }) => severity !== 'info')) {
+    const places = [...pools.values()].flatMap((traced) => storagesAffectedBy(alarm, traced));
+    const affected = storages.filter(({ storage, nodes }) =>
+      places.some((place) => place.storage === storage && nodes.includes(place.node)),
+    );
+    for (const storage of affected) if (!worstByStorage.has(storage)) worstByStorage.set(storage, alarm);
+  }
+  return [...worstByStorage].map(([storage, alarm]) => ({ storage, alarm }));
 }
 
 function collectWriteStops(
@@ -160,6 +209,13 @@ function storagesWithFindings(findings: readonly RankedFinding[], inventory: Inv
       return node === undefined ? [] : [{ node, storages: [storage.storage] }];
     }),
   );
+}
+
+function fillingStorages(inventory: Inventory, list: StorageList): readonly Operation[] {
+  return (list.filling ?? []).flatMap((storage) => {
+    const node = nodesToExamine(storage, list).find((name) => canAsk(name, inventory, list));
+    return node === undefined ? [] : [{ node, storages: [storage.storage] }];
+  });
 }
 
 function storagesOnFaultyPools(

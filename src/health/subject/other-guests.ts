@@ -38,7 +38,10 @@ function gradesByUsers(check: Check): boolean {
 
 /** Whether a guest could use a finding's object. A node's disks, pools and local space serve only its own guests. */
 function canUse({ node }: Guest, { check, finding: { on } }: RankedFinding, { storages }: Inventory): boolean {
-  const isShared = storages.some(({ storage, shared }) => shared && storage === on.storage);
+  const { shared: isShared = false, content = [] } = storages.find(({ storage }) => storage === on.storage) ?? {};
+  // A storage for backups holds no guest's disk, so the guests say nothing about its space.
+  const isForBackups = content.includes('backup') && !content.includes('images') && !content.includes('rootdir');
+  if (check.gauge === 'space' && isForBackups) return false;
   const isLocal = check.area === 'disks' || (check.gauge === 'space' && !isShared);
   return !isLocal || on.node === undefined || on.node === node;
 }

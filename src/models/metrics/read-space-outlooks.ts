@@ -5,7 +5,7 @@ import type { Inventory } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { readFreeSpace } from '../storage/read-free-space.ts';
 import { forecastStorages, type StorageForecast } from './forecast.ts';
-import { readStorageHistories } from './read-storage-histories.ts';
+import { readStorageHistories, type StorageHistory } from './read-storage-histories.ts';
 
 /** From this usage on, a file system's reserve may be all that is left. */
 export const NEARLY_FULL = 0.85;
@@ -20,15 +20,19 @@ export async function readSpaceOutlooks(
   inventory: Inventory,
 ): Promise<Reading<readonly StorageForecast[]>> {
   const histories = await readStorageHistories(call, storages, inventory);
-  // A first forecast, with the unused space in place of the free space, picks the storages to ask about.
-  const unusedBytes = new Map(storages.map((storage) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
-  const estimates = forecastStorages(histories.data, unusedBytes);
+  const estimates = estimateOutlooks(histories.data);
   const atRisk = estimates.filter(isAtRisk).map(({ storage }) => storage);
   const space = await readFreeSpace(call, atRisk, inventory);
   const outlooks = forecastStorages(histories.data, space.data.free).map((outlook, index) =>
     atRisk.includes(outlook.storage) ? outlook : { ...outlook, forecast: estimates[index]?.forecast },
   );
   return withGaps(outlooks, space, histories);
+}
+
+/** Makes a first forecast, with the unused space in place of the free space, to pick the storages worth asking about. */
+export function estimateOutlooks(histories: readonly StorageHistory[]): readonly StorageForecast[] {
+  const unusedBytes = new Map(histories.map(({ storage }) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
+  return forecastStorages(histories, unusedBytes);
 }
 
 function isAtRisk({ storage, forecast }: StorageForecast): boolean {

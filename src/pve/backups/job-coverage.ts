@@ -8,7 +8,9 @@ import type { Gaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Guest } from '../inventory/inventory.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
+import type { Storage } from '../storage/read-storage.ts';
 import type { BackupJob } from './read-jobs.ts';
+import { targetStoragesOf } from './read-jobs.ts';
 
 type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
 
@@ -95,4 +97,12 @@ export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]
     templates: unselected.filter((guest) => guest.template),
     missing,
   };
+}
+
+/** Returns the enabled jobs that back up any of these guests to a storage. A job runs on the nodes that host its guests. */
+export function jobsWritingTo(storage: Storage, jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupJob[] {
+  const candidates = jobs.filter((job) => job.enabled && targetStoragesOf(job).includes(storage.storage));
+  return candidates.filter((job) =>
+    guests.some((guest) => storage.nodes.includes(guest.node) && jobSelects(job, guest) === true),
+  );
 }

@@ -7,10 +7,13 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { isPartOfReport } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { visiblePrefix } from '../../api/gap-words.ts';
 import { truncationGaps } from '../../api/make-gaps.ts';
-import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { StorageAlarm } from '../../health/subject/examine-storages.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
@@ -18,6 +21,7 @@ import { findOrphanBackups } from '../../models/backups/orphans.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
 import { readRunExcerpt } from '../../pve/backups/read-backup-log.ts';
 import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
@@ -25,14 +29,18 @@ import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.t
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
+import { mergeStorages } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { type ArgsOf, defineTool, type PageRequest } from '../common/define-tool.ts';
 import { type FirstLines, firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
+import { stepToAdvice } from '../common/show-findings.ts';
+import { storageAlarmNote } from '../common/storage-alarms.ts';
 import { coverageSentences, restorabilityLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
+import { describeTargetAlarms, examineTargets } from './examine-targets.ts';
 import { type Filters, guestsWithoutJob } from './guests-without-job.ts';
 import { type LabelledOrphan, labelOrphans, orphanRow, orphansText } from './orphan-rows.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
@@ -95,9 +103,41 @@ export const checkBackupCoverage = defineTool({
     if (args.state === 'no-job') return guestsWithoutJob(call, selection.nonTemplates, selection.gaps, args);
 
     const coverageData = await readCoverageData(call, selection, maxAge, page);
-    return buildAnswer(call, selection, coverageData, page.asked);
+    const answer = await buildAnswer(call, selection, coverageData, page.asked);
+    // A report has the alarms from its own health check.
+    if (page.after !== undefined || isPartOfReport(call)) return answer;
+    // The targets are examined last, so that a pool that hangs can't keep the backups from being listed.
+    return withTargetAlarms(answer, await readTargetAlarms(call, inventory, coverageData));
   },
 });
+
+/** Returns the alarms about the storages that these guests' jobs write to. One that is unreachable is a gap already. */
+async function readTargetAlarms(
+  call: Call,
+  inventory: Inventory,
+  { verdicts, definitions }: CoveragePage,
+): Promise<Reading<readonly StorageAlarm[]>> {
+  const guests = verdicts.map(({ guest }) => guest);
+  const jobs = unique(verdicts.flatMap(({ targets = [] }) => targets.map(({ job }) => job)));
+  const available = mergeStorages(inventory, definitions).filter(({ state }) => state === 'available');
+  const targets = available.filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0);
+  const examined = await attemptReading(() => examineTargets(call, inventory, targets));
+  return withGaps(examined.data?.alarms ?? [], examined);
+}
+
+function withTargetAlarms(
+  answer: Answer<typeof output>,
+  { data: alarms, ...gaps }: Reading<readonly StorageAlarm[]>,
+): Answer<typeof output> {
+  return {
+    ...answer,
+    ...firstLines([answer.headline, describeTargetAlarms(alarms)], answer.subline),
+    gaps: mergeGaps(answer.gaps, gaps),
+    gapsToOmitIfExpected: gaps,
+    notes: [...alarms.slice(0, 1).map(storageAlarmNote), ...(answer.notes ?? [])],
+    next: [...(answer.next ?? []), ...stepToAdvice(alarms[0]?.alarm)],
+  };
+}
 
 interface Selection {
   readonly args: ArgsOf<typeof params>;

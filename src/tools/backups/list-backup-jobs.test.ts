@@ -20,8 +20,8 @@ describe('list_backup_jobs', () => {
       expect(row?.['schedule']).toBe(job.schedule);
       if (job.enabled) expect(row?.['next_run']).toMatch(/in \d/);
     }
-    // Two of them are for the verdict on the targets' writes, and 26 for the results of three failing jobs.
-    expect(stats.requests).toBeLessThanOrEqual(40);
+    // Ten of them are for the targets' alarms, and 26 for the results of three failing jobs.
+    expect(stats.requests).toBeLessThanOrEqual(48);
   });
 
   test('shows who is notified when a job fails, and warns about a full target', async () => {
@@ -65,7 +65,8 @@ describe('list_backup_jobs', () => {
 
 test.each([
   ['SUSPENDED', /^Job nightly will fail: dumps on n1 takes no writes/],
-  ['DEGRADED', /^Every guest is in an enabled backup job/],
+  ['DEGRADED', /^ZFS pool tank is degraded, which affects dumps/],
+  ['ONLINE', /^Every guest is in an enabled backup job/],
 ])('a target on a pool that is %s', async (health, verdict) => {
   const storage = { storage: 'dumps', content: 'backup' };
   const responses = {

@@ -125,9 +125,9 @@ export function diskTotalsByStorage(
 }
 
 /** For example, `3 disks of 2 guests, 500 GiB configured`. */
-export function disksText(rows: readonly DiskRow[]): string {
+export function disksText(rows: readonly DiskRow[], noun = 'disk'): string {
   const disks = rows.filter((row) => row.holdsData);
   const guests = new Set(disks.map(({ vmid }) => vmid)).size;
   if (disks.length === 0) return 'no disks';
-  return `${counted(disks.length, 'disk')} of ${counted(guests, 'guest')}, ${formatBytes(totalSize(disks))} configured`;
+  return `${counted(disks.length, noun)} of ${counted(guests, 'guest')}, ${formatBytes(totalSize(disks))} configured`;
 }

@@ -565,7 +565,16 @@ describe('failures', () => {
       auditor.session.clearCache();
       const answer = await ask(auditor, { area: ['ha', 'cluster'] });
       const planted = plantedOf('PVE-Q02 critical', 'PVE-Q03 critical', 'PVE-Q07 warning');
-      expect(besides(planted, found(answer))).toMatchInlineSnapshot(`{}`);
+      expect(besides(planted, found(answer))).toMatchInlineSnapshot(`
+        {
+          "PVE-N08 critical": [
+            "pve2",
+          ],
+          "PVE-N11 critical": [
+            "pve2",
+          ],
+        }
+      `);
       expect(runOf(answer, checksIn('ha'))).toMatchInlineSnapshot(`"H11, H13, H14, H15, H16, H17"`);
     } finally {
       off();

@@ -12,6 +12,7 @@ import { NONE_SEEN, sentenceOf } from '../../findings/titles.ts';
 import { journalChecks } from '../../health/journal/checks.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
+import { quickCheckClause, quickCheckSentence } from '../common/quick-check.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
 import { NODE_OFFLINE, type Outcome, summariseUnexpectedGaps } from './gap-sentences.ts';
 
@@ -24,6 +25,8 @@ export interface Question extends CheckSelection {
   readonly context: RowContext;
   /** Errors that keep recurring in the journal, quoted from it. */
   readonly ongoingErrors?: string | undefined;
+  /** Names the data that the overview leaves to check_health. */
+  readonly skipped?: readonly string[];
   /** True if other pages cover other guests. */
   readonly isPart?: boolean;
 }
@@ -103,9 +106,11 @@ function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Questio
   const hasWarnings = verdict.findings.some(({ severity }) => severity === 'warning');
   if (hasWarnings) return `Nothing critical found${isComplete ? '' : ' in what could be checked'}, but there are warnings`;
   if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';
-  if (!isComplete) return NONE_SEEN;
-  const exception = verdict.accepted.length === 0 ? '' : ', apart from what you accepted';
-  return `No problems found${describeScope(verdict, question)}${exception}`;
+  const { skipped = [] } = question;
+  if (!isComplete) return sentences([NONE_SEEN, quickCheckSentence(skipped)]);
+  const allClear = `No problems found${describeScope(verdict, question)}`;
+  if (verdict.accepted.length === 0) return `${allClear}${quickCheckClause(skipped)}`;
+  return sentences([`${allClear}, apart from what you accepted`, quickCheckSentence(skipped)]);
 }
 
 function describeScope({ run }: HealthVerdict, question: Question): string {

@@ -4,7 +4,9 @@
  * statement is a `Clauses` list: its full wording first, then any shorter one. An empty list has nothing to say.
  */
 
+import { sentences } from '../../answer/summary.ts';
 import { formatDuration, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
@@ -17,6 +19,7 @@ import { stateText } from '../../pve/inventory/node-state.ts';
 import { downCoreServices, isNeeded, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { asSentences, type Clauses, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
+import { quickCheckClause, quickCheckSentence } from '../common/quick-check.ts';
 import { allClear, findingClauses, otherProblems } from '../common/show-findings.ts';
 import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
@@ -35,6 +38,8 @@ export interface NodeFacts {
   /** Also undefined if the clock is right. */
   readonly clockFault: ClockFault | undefined;
   readonly diagnosis: NodeDiagnosis | undefined;
+  /** Names the data that the checks left to check_health. */
+  readonly skipped: readonly string[];
   readonly gaps: Gaps;
 }
 
@@ -44,20 +49,29 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
   const missingReports = describeMissingReports(node);
   const offlineReason = node.status === 'online' ? undefined : describeStoppedServices(services);
   const halted = wantsStatus ? describeHaltedGuests(node, inventory) : undefined;
+  const allClearClauses = describeAllClear(facts);
   const lead = firstNonEmpty([
     toClauses(offlineReason),
     toClauses(missingReports),
     ...listCandidates(facts, halted, summaries, nowMs),
+    allClearClauses,
   ]);
   const examination = diagnosis?.examination;
   // The subline leaves out what the lead says. If that is a finding, it is recognised by its full wording.
   const findingInHeadline = examination?.findings.find((finding) => findingClauses(finding, examination)[0] === lead[0]);
-  return firstLines(
+  const lines = firstLines(
     [openingSentence(facts), lead],
     asSentences([missingReports, halted], lead),
     examination && otherProblems(examination, [findingInHeadline]),
     asSentences([wantsStatus ? describeAbsentServices(services, inventory) : undefined, ...summaries, usageText(facts)], lead),
   );
+  return { ...lines, isAllClear: lead === allClearClauses };
+}
+
+function describeAllClear({ diagnosis, skipped, gaps }: NodeFacts): Clauses {
+  if (diagnosis === undefined) return [];
+  const verdict = allClear(diagnosis.examination, gaps);
+  return [hasUnexpectedGaps(gaps) ? sentences([verdict, quickCheckSentence(skipped)]) : `${verdict}${quickCheckClause(skipped)}`];
 }
 
 /** Lists the statements from the health checks or, if those didn't run, from the sections that were read. */
@@ -67,11 +81,10 @@ function listCandidates(
   summaries: readonly string[],
   nowMs: number,
 ): readonly Clauses[] {
-  const { services = [], clockFault, diagnosis, gaps } = facts;
+  const { services = [], clockFault, diagnosis } = facts;
   const wrongClock = toClauses(clockFault && clockText(clockFault));
   if (diagnosis === undefined) return [wrongClock, toClauses(describeFailedServices(services)), toClauses(summaries[0])];
-  const problems = inOrderOfImportance(diagnosis, [toClauses(haltedGuests), wrongClock], nowMs);
-  return [...problems, [allClear(diagnosis.examination, gaps)]];
+  return inOrderOfImportance(diagnosis, [toClauses(haltedGuests), wrongClock], nowMs);
 }
 
 function describeMissingReports({ status, reports }: Node): string | undefined {

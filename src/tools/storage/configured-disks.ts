@@ -14,6 +14,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import {
   CONFIGURED_SIZES_NOTE,
+  type DiskRow,
   disksText,
   diskTotalsByStorage,
   ownerColumns,
@@ -21,6 +22,7 @@ import {
   type totalsTable,
 } from '../guest-list/disk-rows.ts';
 import { MAX_GUESTS, readCount, scanGuests, withoutProgress } from '../guest-list/scan-guests.ts';
+import { CONTENT_NOUNS } from './volume-table.ts';
 
 export const configuredDiskTable = namedBy(
   [['vmid', 'name'], 'key'],
@@ -91,13 +93,9 @@ export async function readConfiguredDisks(
     (a, b) => a - b,
   );
   const configCount = readCount(scan);
-  const holder = storage === undefined ? 'the storages hold' : `${storage} holds`;
   const snapshots = vmidsWithSnapshots.length === 0 ? '' : `. Guests with snapshots: ${shortList(vmidsWithSnapshots)}`;
   return {
-    summary:
-      configCount === 0
-        ? undefined
-        : `Going by ${counted(configCount, 'guest configuration')}, ${holder} ${disksText(disks)}${snapshots}.`,
+    summary: configCount === 0 ? undefined : `${describeDisks(disks, configCount, query)}${snapshots}.`,
     sections: disks.length === 0 ? {} : { configured_totals: diskTotalsByStorage(disks, inventory), configured_disks: disks },
     gaps: mergeGaps(
       await guestCoverage(call),
@@ -114,6 +112,14 @@ export async function readConfiguredDisks(
       ...(disks.length > 0 && vmid === undefined ? [stepToAllDisks(storage, node)] : []),
     ],
   };
+}
+
+/** Without a disk, it speaks only of the configurations, because a storage can hold disks that none of them names. */
+function describeDisks(disks: readonly DiskRow[], configCount: number, { storage, content = '' }: ContentQuery): string {
+  const noun = CONTENT_NOUNS[content] ?? 'disk';
+  if (disks.length === 0) return `No guest's configuration names a ${noun} on ${storage ?? 'a storage'} (${configCount} read)`;
+  const holder = storage === undefined ? 'the storages hold' : `${storage} holds`;
+  return `Going by ${counted(configCount, 'guest configuration')}, ${holder} ${disksText(disks, noun)}`;
 }
 
 /** Returns the guests that may have a matching disk, and the node filter that applied. A shared storage ignores that filter. */

@@ -97,7 +97,7 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "Going by 24 guest configurations, local-lvm holds 17 disks of 11 guests, 848 GiB configured. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
+        "Going by 24 guest configurations, local-lvm holds 17 VM disks of 11 guests, 848 GiB configured. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
         "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);
@@ -107,7 +107,7 @@ describe('list_storage_content', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
-    expect(text).toMatch(/^Can't tell whether there are matching volumes on nas-backup/);
+    expect(text).toMatch(/^Can't tell whether there are backups on nas-backup/);
     expect(text).toContain('Problem: pve1/nas-backup');
   });
 

@@ -2,6 +2,7 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, problemGaps } from '../../api/make-gaps.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
 import { markUnfinishedSnapshots } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -46,12 +47,7 @@ export async function readVolumesByStorage(
   const listings = await fanOut(call, readable.slice(0, MAX_LOCATIONS), toWhere, (storage) =>
     readPlacedVolumes(call, storage, query, inventory),
   );
-  const results = listings.results.map(({ item, data }) => ({
-    storage: item,
-    volumes: data.volumes,
-    isRead: data.gaps.problems.length === 0,
-    isComplete: data.gaps.coverage === 'complete',
-  }));
+  const results = listings.results.map(({ item, data }) => toStorageVolumes(item, data.volumes, data.gaps));
   return withGaps(
     { storageCount: onOnlineNodes.length, results },
     listings.gaps,
@@ -70,6 +66,10 @@ export async function readVolumesByStorage(
       `${readable.length - MAX_LOCATIONS} storages were not read: give storage= or node=`,
     ),
   );
+}
+
+export function toStorageVolumes(storage: Storage, volumes: readonly PlacedVolume[], gaps: Gaps): StorageVolumes {
+  return { storage, volumes, isRead: gaps.problems.length === 0, isComplete: gaps.coverage === 'complete' };
 }
 
 /** Reads one of several storages, and labels its volumes with their node if it is local. */

@@ -15,6 +15,15 @@ import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { readVolumeUses } from './read-volume-uses.ts';
 
+export const CONTENT_NOUNS: Readonly<Record<string, string>> = {
+  backup: 'backup',
+  images: 'VM disk',
+  rootdir: 'container volume',
+  iso: 'ISO image',
+  vztmpl: 'container template',
+  snippets: 'snippet',
+};
+
 export const volumeColumns = {
   volid: text(),
   node: text('for a local storage, if several are shown'),

@@ -8,6 +8,7 @@ import { FAILURES, newestTaskFirst, type Task } from '../../pve/tasks/read-tasks
 import { isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { asSentences, type FirstLines, firstLines, firstNonEmpty, toClauses } from '../common/first-lines.ts';
+import { describeEmptyList, describeWhatLeavesNoTask } from './empty-task-list.ts';
 import { omitsJobRuns, type StateFilter, type TaskFilters, type TaskSelection, taskMatcher } from './select-tasks.ts';
 import { taskTitle } from './task-headline.ts';
 import { isKnownType } from './type-filter.ts';
@@ -61,6 +62,7 @@ export function taskListHeadline(selection: TaskSelection, facts: TaskListFacts,
     featuredTask && recoveries.get(featuredTask) && 'a later run succeeded',
     facts.lockHolderClause,
     stuckClause,
+    describeWhatLeavesNoTask(selection),
     args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
     facts.hasMergedRows ? 'repeats share a row' : undefined,
   ];
@@ -72,8 +74,7 @@ export function taskListHeadline(selection: TaskSelection, facts: TaskListFacts,
 function openingSentence(selection: TaskSelection, now: number): string {
   const { args, reading, tasks, period, candidates, isInPeriod } = selection;
   const { state } = args;
-  const total =
-    describeUnknownFilter(args, reading.data.tasks) ?? countText(tasks, visiblePrefix(reading), state, period.to ?? now);
+  const total = describeUnknownFilter(args, reading.data.tasks) ?? countText(selection, period.to ?? now);
   const nodesClause = reading.problems.length === 0 ? '' : ' on the nodes that responded';
   const needsBreakdown = state === undefined || (state === 'problem' && tasks.some((task) => task.state !== 'failed'));
   const breakdown = needsBreakdown ? countsByState(tasks) : '';
@@ -91,9 +92,12 @@ function hasDroppedTasks({ args, reading, period: { from } }: TaskSelection): bo
 }
 
 /** For example, `34 tasks had problems in 11 d`, counted from the oldest to the `end` of the period. */
-function countText(tasks: readonly Task[], nounPrefix: string, state: TaskFilters['state'], end: number): string {
+function countText(selection: TaskSelection, end: number): string {
+  const { tasks, reading } = selection;
+  const { state } = selection.args;
+  const nounPrefix = visiblePrefix(reading);
   const words = state && STATE_WORDS[state];
-  if (tasks.length === 0) return `Found no ${nounPrefix}${words?.none ?? 'tasks'}`;
+  if (tasks.length === 0) return describeEmptyList(selection, `${nounPrefix}${words?.none ?? 'tasks'}`);
   const count = counted(tasks.length, `${nounPrefix}task`);
   const oldest = tasks.length > 1 ? tasks.toSorted(newestTaskFirst).at(-1)?.start : undefined;
   const span = state === 'running' || oldest === undefined ? '' : ` in ${formatDuration(Math.max(1, end - oldest))}`;

@@ -19,7 +19,12 @@ test.each([
   ['shed', { vmid: 9000 }, { refusesPreview: true }, "Can't tell whether template 9000 (debian13-cloud) has a backup."],
   ['shed', { state: 'template' }, { refusesPreview: true }, "Found 1 template. Can't tell whether there is a backup of 9000."],
   ['barn', { state: 'covered' }, {}, 'All 13 guests have a fresh and complete backup.'],
-  ['mill', { state: 'covered' }, {}, '36 of 38 guests have a fresh and complete backup: 100, 101, 103, 104 and 32 more.'],
+  [
+    'mill',
+    { state: 'covered' },
+    {},
+    '36 of 38 guests have a fresh and complete backup: 100, 101, 103, 104 and 32 more. Storage offsite is running out of space.',
+  ],
   ['shed', { state: 'covered' }, { refusesPreview: true }, expect.stringContaining('complete backup, going by the task logs')],
 ] as const)('the backups of the %s, %j %j', async (role, args, options, expected) => {
   const [headline] = await linesOfRecorded(role, 'check_backup_coverage', args, options);

@@ -101,7 +101,7 @@ describe('a node', () => {
   test('without the journal, an answer that finds nothing says so, and offers no timeline', async () => {
     const { structured, next } = await ask({}, {}, 'get_node_status', { node: 'n1' });
     expect(structured['hidden']).toMatchObject([{ privilege: 'Sys.Syslog' }]);
-    expect(next).toEqual([]);
+    expect(next).toEqual(['check_health']);
   });
 
   test('shows a broken pool and a storage that is away, and neither lists a storage nor wakes a disk', async () => {

@@ -72,7 +72,7 @@ describe.each([
 
 describe('a full storage', () => {
   const vm = (options = '') => detail(guest(100), { scsi0: `s:vm-100-disk-0,size=90G${options}` });
-  const container = detail(guest(200, { type: 'lxc' }), { rootfs: 's:subvol-200-disk-0,size=8G' });
+  const container = detail(guest(200, { type: 'lxc', disk: 8 * GIB }), { rootfs: 's:subvol-200-disk-0,size=90G' });
   function found(written: number, user, part = {}, job = undefined) {
     const storages = [storage('s', { plugin: 'zfspool', place: 'tank', shared: false, used: 99 * GIB, ...part })];
     const replicationJobs = job && [replication('100-0', job).job];
@@ -114,6 +114,13 @@ describe('a full storage', () => {
     const { evidence, remark } = found(95, container, part);
     expect(evidence).toContain('snapshots');
     expect(/trim/.test(`${evidence} ${remark}`)).toBe(trims);
+  });
+
+  test("isn't told to trim disks that are too small to explain it", () => {
+    const small = detail(guest(100), { scsi0: 's:vm-100-disk-0,size=8G' });
+    const { evidence, remark } = found(95, small, { plugin: 'lvmthin' });
+    expect(evidence).toMatch(/8 GiB.*leftover/);
+    expect(remark).not.toContain('trim');
   });
 });
 

@@ -1,0 +1,163 @@
+/**
+ * `area=` asks about a topic. Each check is filed under one area, but its alarms can belong to other topics too. Those topics
+ * *borrow* the check.
+ */
+
+import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import type { Finding } from '../../findings/finding.ts';
+import { FAULTS } from '../../logs/faults.ts';
+import { poolUnder } from '../../models/storage-map/storage-map.ts';
+import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+import { entersGuests } from '../engine/read-guests.ts';
+
+/** What the call has read, and the guest that it asks about, if any. */
+interface TopicScope {
+  readonly facts: HealthFacts;
+  readonly inventory: Inventory;
+  readonly vmid: number | undefined;
+}
+
+type Filter = (finding: Finding, scope: TopicScope) => boolean;
+
+interface Loan {
+  /** Single checks, or whole areas. */
+  readonly from: readonly (CheckId | Area)[];
+  /** Picks the alarms that belong to the topic, if not all do. */
+  readonly only?: Filter;
+}
+
+const FULL_ROOT_FILE_SYSTEM: Loan = { from: ['PVE-N02'] };
+const LOGGED_DISK_FAULTS: Loan = { from: ['PVE-N18'], only: isLoggedDiskFault };
+const HANGING_DISKS: Loan = { from: ['PVE-N19'], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
+
+const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
+  storage: [
+    { from: ['disks', 'ceph'] },
+    { from: ['PVE-G24', 'PVE-G29'] }, // A guest's disk is on an unusable storage, or is missing
+    FULL_ROOT_FILE_SYSTEM,
+    LOGGED_DISK_FAULTS,
+    HANGING_DISKS,
+  ],
+  disks: [
+    { from: ['PVE-S05', 'PVE-S06'] }, // A thin pool or its metadata is nearly full
+    { from: ['PVE-S09'] }, // A disk isn't mounted
+    FULL_ROOT_FILE_SYSTEM,
+    LOGGED_DISK_FAULTS,
+    HANGING_DISKS,
+  ],
+  backups: [
+    { from: ['PVE-S03', 'PVE-S08', 'PVE-S09'], only: isOnBackupStorage }, // It is full, is filling up or isn't mounted
+    { from: ['PVE-N02'], only: isRootOfBackupTarget }, // It is full
+    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isPoolOfBackupTarget }, // It is degraded, full or has errors
+    { from: ['PVE-T05'] }, // A guest's last backup logged errors
+    { from: ['PVE-T03'], only: ({ on }) => on.name.startsWith('vzdump') }, // A backup runs unusually long
+    { from: ['PVE-G01'], only: hasFault('backup') }, // A backup has left its lock behind
+    failedTasks('vzdump'),
+    deadServices('pvescheduler'),
+  ],
+  updates: [{ from: ['versions'] }, failedTasks('aptupdate')],
+  network: [
+    { from: ['PVE-Q07', 'PVE-Q11', 'PVE-Q13'] }, // A corosync link is missing, has a wrong address, or is down
+    { from: ['PVE-Q12', 'PVE-N13'] }, // A node's name resolves wrongly, or it has no name server
+    { from: ['PVE-G20', 'PVE-G31', 'PVE-G38'] }, // A MAC or IP address is used twice
+    { from: ['PVE-G21', 'PVE-G39'] }, // A bridge doesn't carry a guest's VLAN
+    { from: ['PVE-G22', 'PVE-G36'] }, // A guest's bridge doesn't exist, or doesn't start at boot
+    { from: ['PVE-N18'], only: (finding) => loggedPartOf(finding) === 'network' }, // A network card hung or was lost
+  ],
+  guests: [
+    { from: ['PVE-H01', 'PVE-H02', 'PVE-H10'] }, // HA has given up on a guest, is recovering it, or finds it stopped
+    { from: ['PVE-N18'], only: ({ on }) => on.vmid !== undefined }, // A guest crashed or was killed
+    failedTasks('qmstart', 'vzstart'),
+  ],
+  cluster: [
+    { from: ['PVE-N11'] }, // The clocks differ
+    deadServices('corosync', 'pve-cluster'),
+  ],
+  ha: [
+    { from: ['PVE-G16', 'PVE-G18'] }, // Local hardware or disks tie an HA guest to its node
+    deadServices('pve-ha-crm', 'pve-ha-lrm'),
+  ],
+  replication: [deadServices('pvescheduler')],
+  firewall: [deadServices('pve-firewall', 'proxmox-firewall')],
+};
+
+/** Whether a check is filed under one of these areas, or one of them borrows it. */
+export function runsForTopics(check: CheckInfo, areas: readonly Area[]): boolean {
+  if (areas.includes(check.area)) return true;
+  return check.severity !== 'info' && loansOf(check, areas).length > 0;
+}
+
+/** Whether a selected check runs only because one of these areas borrows it. */
+export function isBorrowed({ area }: CheckInfo, areas: readonly Area[] = []): boolean {
+  return areas.length > 0 && !areas.includes(area);
+}
+
+/** Whether a finding belongs in an answer about these areas. Of a borrowed check's findings, only alarms can. */
+export function isOnTopic({ check, finding, severity }: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
+  if (!isBorrowed(check, areas)) return true;
+  return severity !== 'info' && loansOf(check, areas).some(({ only }) => only?.(finding, scope) ?? true);
+}
+
+/** Takes the optional data that comes from guest agents out of a borrowed check. It isn't worth disturbing the guests for. */
+export function withoutAgents(check: Check): Check {
+  const uses = check.uses.filter((name) => !entersGuests(factDefinitionOf(name)));
+  return uses.length === check.uses.length ? check : { ...check, uses };
+}
+
+function loansOf({ id, area }: CheckInfo, topics: readonly Area[]): readonly Loan[] {
+  const loans = topics.flatMap((topic) => BORROWED[topic] ?? []);
+  return loans.filter(({ from }) => from.some((source) => source === id || source === area));
+}
+
+function failedTasks(...types: readonly string[]): Loan {
+  return { from: ['PVE-T01', 'PVE-T04'], only: hasFault(...types) };
+}
+
+function deadServices(...names: readonly string[]): Loan {
+  return { from: ['PVE-N08', 'PVE-N09'], only: hasFault(...names) };
+}
+
+/** Picks the findings whose fault, such as `vzdump 100`, begins with one of these names. */
+function hasFault(...names: readonly string[]): Filter {
+  return ({ fault = '' }) => names.some((name) => fault.startsWith(name));
+}
+
+/** Returns the part of the node that a fault from the journal concerns. */
+function loggedPartOf({ reason }: Finding): string | undefined {
+  return Object.entries(FAULTS).find(([kind]) => kind === reason)?.[1].part;
+}
+
+function isLoggedDiskFault(finding: Finding): boolean {
+  return finding.stake === 'data' || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(finding) ?? '');
+}
+
+/** For one guest, only the targets of its jobs count. Otherwise any storage that takes backups does: a script may write there. */
+function isOnBackupStorage({ on }: Finding, scope: TopicScope): boolean {
+  const storages = scope.vmid === undefined ? scope.inventory.storages : backupTargetsOn(on.node, scope);
+  return storages.some(({ storage, content }) => storage === on.storage && content.includes('backup'));
+}
+
+function isRootOfBackupTarget({ on }: Finding, scope: TopicScope): boolean {
+  return backupTargetsOn(on.node, scope).some((target) => isOnRoot(target, scope.inventory.nodes));
+}
+
+function isPoolOfBackupTarget({ on: { node, object } }: Finding, scope: TopicScope): boolean {
+  const map = scope.facts.storageMap.data;
+  if (map === undefined || node === undefined) return false;
+  const targets = backupTargetsOn(node, scope).map(({ storage }) => storage);
+  const definitions = map.definitions.filter(({ storage }) => targets.includes(storage));
+  return definitions.some((definition) => poolUnder(map, node, definition)?.name === object);
+}
+
+/** Returns the storages to which jobs back up the guests in question: those on this node, or else on any. */
+function backupTargetsOn(node: string | undefined, { facts, inventory, vmid }: TopicScope): readonly Storage[] {
+  const guests = inventory.guests.filter((guest) => vmid === undefined || guest.vmid === vmid);
+  const storages = (facts.storages.data ?? []).filter(({ nodes }) => node === undefined || nodes.includes(node));
+  return storages.filter((storage) => jobsWritingTo(storage, facts.jobs.data ?? [], guests).length > 0);
+}

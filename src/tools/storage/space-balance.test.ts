@@ -1,0 +1,64 @@
+import { expect, test } from 'vitest';
+import { HomeLab } from '../../../test/support/home-lab.ts';
+import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
+import { GIB } from '../../../test/support/small-cluster.ts';
+
+/** Returns the GiB that the answer can't explain within the storage, and those outside it. */
+async function balanceOf(lab: HomeLab, args) {
+  const { text } = await lab.ask('list_storage_content', args);
+  const [inside, outside] = [/which leaves (\d+)/, /About (\d+) GiB/].map(
+    (pattern) => Number(pattern.exec(text)?.[1]) || undefined,
+  );
+  expect(linesOf(text, 'Next').some((step) => step.startsWith('get_metrics'))).toBe((inside ?? outside) !== undefined);
+  return { inside, outside };
+}
+
+test.each([
+  ['mostly unexplained', 80, 5, {}, 75],
+  ['mostly explained', 80, 45, {}, undefined],
+  ['under half full', 40, 5, {}, undefined],
+  ['asked about with a filter', 80, 5, { content: 'iso' }, undefined],
+  ['asked about on all nodes', 80, 5, { node: undefined }, 75],
+])('a directory that is %s', async (_, used, listed, filter, inside) => {
+  const lab = new HomeLab();
+  lab.nodes.push('pve2');
+  lab.storages[0].used = used * GIB;
+  lab.responses['/nodes/{node}/storage/{storage}/content'] = [{ volid: 'local:iso/a.iso', content: 'iso', size: listed * GIB }];
+  expect(await balanceOf(lab, { storage: 'local', node: 'pve1', ...filter })).toEqual({ inside });
+});
+
+test.each([
+  ['mirror-0', 100, 90, {}],
+  ['mirror-0', 100, 20, { inside: 80 }],
+  ['mirror-0', 800, 90, { outside: 700 }],
+  ['raidz2-0', 210, 90, {}],
+  ['raidz2-0', 800, 90, { outside: 300 }],
+  ['draid1:1d:4c:0s-0', 210, 90, {}],
+])('100 GiB on a %s of four disks with %i GiB allocated, and %i GiB configured', async (name, allocated, configured, balance) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { config: { scsi0: `tank:vm-100-disk-0,size=${configured}G` } });
+  Object.assign(lab.storages[1], { used: 100 * GIB, total: 120 * GIB });
+  lab.pools[0].alloc = allocated * GIB;
+  const group = { name, children: [...'abcd'].map((letter) => ({ name: `/dev/sd${letter}` })) };
+  lab.responses['/nodes/{node}/disks/zfs/{name}'] = {
+    name: 'tank',
+    state: 'ONLINE',
+    children: [{ name: 'tank', children: [group] }],
+  };
+  expect(await balanceOf(lab, { storage: 'tank' })).toEqual(balance);
+});
+
+test("a full pool's finding says how much lies outside its storages", async () => {
+  const lab = new HomeLab();
+  lab.pools[0].alloc = 900 * GIB;
+  expect(headlineOf((await lab.ask('list_storage')).text)).toContain('700 GiB');
+});
+
+test.each([
+  [{ storage: 'local', content: 'iso' }, 'Found no ISO images on local'],
+  [{ storage: 'tank', content: 'images' }, "No guest's configuration names a VM disk on tank"],
+])('an empty list for %j says what was looked for', async (args, sentence) => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { config: { scsi0: 'other:vm-100-disk-0,size=8G' } });
+  expect((await lab.ask('list_storage_content', args)).text).toContain(sentence);
+});

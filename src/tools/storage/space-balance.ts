@@ -1,0 +1,153 @@
+/** Answers "Why is it full?" where the volumes don't: how much is used, how much they explain, and where the rest may be. */
+
+import { formatBytes, inSentence, shareOf, sum } from '../../answer/units.ts';
+import { attemptReading } from '../../api/attempt.ts';
+import { deniedAsHidden } from '../../api/make-gaps.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { overSsh } from '../../findings/advice.ts';
+import { bytesInStorages, bytesOutsideStorages } from '../../models/storage/pool-balance.ts';
+import { zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { type Call, failingFast } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import { readZfsPools, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
+import type { ConfiguredDisks } from './configured-disks.ts';
+import type { StorageVolumes } from './read-volumes.ts';
+
+/** A storage gets a balance only if at least this share of it is used. */
+const MIN_USED_SHARE = 0.5;
+
+export interface Balance {
+  /** Sentences with the figures. */
+  readonly figures: readonly string[];
+  /** Sentences on where the rest may be. */
+  readonly notes: readonly string[];
+  readonly next: readonly Words[];
+}
+
+interface BalanceFacts {
+  readonly inventory: Inventory;
+  readonly allStorages: readonly Storage[];
+  readonly disks: ConfiguredDisks;
+}
+
+/**
+ * Returns the balance of a storage that is at least half full, if most of that is unexplained.
+ *
+ * @param listings those of one storage. If it is local to several nodes, the fullest is chosen.
+ */
+export async function readBalance(
+  call: Call,
+  listings: readonly StorageVolumes[],
+  facts: BalanceFacts,
+): Promise<Reading<Balance | undefined>> {
+  const [listing] = listings.filter(({ isRead }) => isRead).sort((a, b) => usedShareOf(b) - usedShareOf(a));
+  if (listing === undefined || usedShareOf(listing) < MIN_USED_SHARE) return NOT_ASKED;
+  const { storage } = listing;
+  const node = storage.nodes.find((name) => isOnline(facts.inventory.nodes, name) && !storage.unreachableFrom.includes(name));
+  const leads = node === undefined ? undefined : leadsFor(storage, node, facts.inventory);
+  if (node === undefined || leads === undefined) return NOT_ASKED;
+
+  const ofPool = await readPoolBalance(call, storage, node, facts.allStorages);
+  const figures = [describeUnexplained(listing, facts.disks), ofPool.data].filter((sentence) => sentence !== undefined);
+  if (figures.length === 0) return withGaps(undefined, ofPool);
+  const suspects = inSentence([...unmeasuredContent(listing, facts.disks), ...leads.suspects], 'or');
+  const notes = [
+    `The rest may be ${suspects}.`,
+    ...(leads.command === undefined ? [] : [`To look for it, run: ${leads.command}`]),
+  ];
+  const next = [suggestCall('get_metrics', `storage=${storage.storage} node=${node} timeframe=month shows when it filled`)];
+  return withGaps({ figures, notes, next }, ofPool);
+}
+
+function usedShareOf({ storage }: StorageVolumes): number {
+  return shareOf(storage.used, storage.total) ?? 0;
+}
+
+/** Compares the used space with the volumes' sizes. Undefined if they can explain at least half of it. */
+function describeUnexplained({ storage, volumes }: StorageVolumes, disks: ConfiguredDisks): string | undefined {
+  const { used = 0, total = 0, shared, nodes } = storage;
+  const listed = new Set(volumes.map(({ volid }) => volid));
+  const configured = (disks.sections.configured_disks ?? []).filter(({ node }) => shared || node === nodes[0]);
+  const unlisted = configured.filter(({ volume }) => !listed.has(volume ?? ''));
+  const explained = sum([...volumes, ...unlisted].map(({ size }) => size ?? 0));
+  if (explained >= used / 2) return undefined;
+  const usage = `Storage ${storageLabel(storage)} uses ${formatBytes(used)} of ${formatBytes(total)}`;
+  if (explained === 0) return `${usage}, and no volume of known size explains that`;
+  return `${usage}; known volumes explain up to ${formatBytes(explained)}, which leaves ${formatBytes(used - explained)}`;
+}
+
+/** Says how much of a ZFS storage's pool lies outside all storages. That makes the storage smaller, and so fuller. */
+async function readPoolBalance(
+  call: Call,
+  storage: Storage,
+  node: string,
+  allStorages: readonly Storage[],
+): Promise<Reading<string | undefined>> {
+  const name = zfsPoolOf(storage);
+  if (name === undefined) return NOT_ASKED;
+  // The pool's layout takes a further request, which is needed only to tell a large difference from parity.
+  const needsLayout = (pool: ZfsPool): boolean =>
+    pool.name === name && (bytesInStorages(pool, node, allStorages) ?? 0) < (pool.used ?? 0) / 2;
+  const pools = await attemptReading(() => readZfsPools(failingFast(call), node, (all) => all.filter(needsLayout)), { node });
+  const pool = pools.data?.find(needsLayout);
+  const outside = pool && bytesOutsideStorages(pool, node, allStorages);
+  const sentence =
+    outside === undefined ? undefined : `About ${formatBytes(outside)} of ${name} on ${node} lie outside its storages`;
+  return withGaps(sentence, deniedAsHidden(pools, 'ZFS pools'));
+}
+
+/** Names the volumes whose sizes may be missing from the balance. */
+function unmeasuredContent({ storage, volumes, isComplete }: StorageVolumes, disks: ConfiguredDisks): readonly string[] {
+  const names: string[] = [];
+  const hasUnsizedBackups = volumes.some(({ backup, size }) => backup !== undefined && size === undefined);
+  if (hasUnsizedBackups) names.push('backups (their sizes are hidden from this token)');
+  else if (!isComplete && storage.content.includes('backup')) names.push("backups that this token can't list");
+
+  const takesDisks = storage.content.includes('images') || storage.content.includes('rootdir');
+  const areConfigsRead = disks.summary !== undefined && disks.gaps.coverage === 'complete';
+  if (!isComplete && takesDisks) names.push(areConfigsRead ? 'leftover disks' : "disks that this token can't list");
+  return names;
+}
+
+/** What else can take space on a type of storage, and a command that only looks for it. */
+interface Leads {
+  readonly suspects: readonly string[];
+  readonly command?: string | undefined;
+}
+
+/** Undefined for a type whose volumes don't add up to its usage, such as a backup server. */
+function leadsFor(storage: Storage, node: string, { nodes }: Inventory): Leads | undefined {
+  switch (storage.plugin) {
+    case 'dir':
+    case 'btrfs': {
+      const onRoot = isOnRoot(storage, nodes);
+      const path = onRoot ? '/' : storage.place;
+      const otherFiles = onRoot ? "the system's own files" : 'other files on its file system';
+      return {
+        suspects: [otherFiles, "files hidden under a mount point, which du -x doesn't see"],
+        command: path && overSsh(node, 'du', '-xh', '--max-depth=2', path),
+      };
+    }
+    case 'nfs':
+    case 'cifs':
+    case 'cephfs':
+      return { suspects: ['other files or snapshots on the server'] };
+    case 'zfspool': {
+      const pool = zfsPoolOf(storage);
+      return {
+        suspects: ['other datasets', 'snapshots'],
+        command: pool && overSsh(node, 'zfs', 'list', '-o', 'space', '-r', pool),
+      };
+    }
+    case 'lvm':
+    case 'lvmthin':
+      return { suspects: ['snapshots', 'other logical volumes'], command: overSsh(node, 'lvs', '-a') };
+    case 'rbd':
+      return { suspects: ['snapshots', 'other images in its pool'] };
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,142 @@
+/** What a narrow question leaves out, and what leads. no-false-comfort.test.ts covers what it must include. */
+import { describe, expect, test } from 'vitest';
+import { rows } from '../../../src/view/answers.ts';
+import { failStart, fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
+import { askCeph } from '../../support/ceph-cluster.ts';
+import { HOUR, type HomeLab } from '../../support/home-lab.ts';
+import { headlineOf, linesOf, sublineOf } from '../../support/read-answer.ts';
+
+async function problemsIn(lab: HomeLab, args = {}) {
+  const { viewData } = await lab.ask('check_health', { severity: 'warning', ...args });
+  return rows(viewData, 'troubles').map(({ id }) => id.replace('PVE-', ''));
+}
+
+const toolsSuggestedIn = (text: string) => linesOf(text, 'Next').map((step) => step.split(' ')[0]);
+
+describe('a topic', () => {
+  test.each([
+    ['backups', false],
+    ['storage', true],
+  ])('asks guest agents only for its own checks: %s', async (area, asks) => {
+    const { sent } = await healthyLab().ask('check_health', { area: [area] });
+    expect(sent.some(({ path }) => path.includes('/agent/'))).toBe(asks);
+  });
+
+  test('borrows no info finding', async () => {
+    const lab = healthyLab();
+    logInKernel(lab, 'ata3: hard resetting link');
+    const finds = async (area: string) =>
+      rows((await lab.ask('check_health', { area: [area] })).viewData, 'details').some(({ check }) => check === 'PVE-N18');
+    expect([await finds('nodes'), await finds('storage')]).toEqual([true, false]);
+  });
+
+  test("isn't cleared by borrowed checks alone", async () => {
+    const lab = healthyLab();
+    lab.fails = ({ path }) => (path.includes('/disks/') ? { status: 500, reason: 'broken' } : undefined);
+    expect((await lab.ask('check_health', { area: ['disks'] })).viewData.verdict).toMatchObject({
+      run: 0,
+      all_clear: false,
+    });
+  });
+});
+
+test("a guest's health has its own failed tasks, and not another's", async () => {
+  const lab = healthyLab();
+  lab.addTask('vzdump', 100, HOUR, 'job errors');
+  for (const area of [undefined, ['backups']]) {
+    expect(await problemsIn(lab, { area, vmid: 100 })).toEqual(['T01']);
+    expect(await problemsIn(lab, { area, vmid: 101 })).toEqual([]);
+  }
+});
+
+test.each([
+  [{ node: 'n1' }, ['PVE-E02']],
+  [{ node: 'n2' }, []],
+  [{ node: 'n2', area: ['storage'] }, ['PVE-E02']],
+])('with an OSD down on n1, %j finds %j', async (args, ids) => {
+  const checks = { OSD_DOWN: ['1 osds down', 'osd.0 (root=default,host=n1) is down'] };
+  const { findings } = await askCeph({ checks, osds: { 0: { status: 'down' } } }, 'check_health', args);
+  expect(findings.map(({ id }) => id).filter((id) => id === 'PVE-E02')).toEqual(ids);
+});
+
+test.each([
+  ['get_cluster_overview', 'ssd', [], undefined],
+  ['get_cluster_overview', 'hdd', [], 'hard disks'],
+  ['get_cluster_overview', 'hdd', ['smart'], undefined],
+  ['get_node_status', 'ssd', [], 'disks, storage forecasts, updates and the firewall'],
+  ['get_node_status', 'ssd', ['smart'], 'storage forecasts, updates and the firewall'],
+])('the all-clear of %s, with an %s and %j switched off, skips %s', async (tool, type, skip, skipped) => {
+  const lab = healthyLab();
+  lab.disks[0].type = type;
+  lab.health.skip = skip;
+  const { text } = await lab.ask(tool);
+  expect(/skips (.*)\./.exec(headlineOf(text))?.[1]).toBe(skipped);
+  expect(toolsSuggestedIn(text).includes('check_health')).toBe(skipped !== undefined);
+});
+
+test.each(['check_backup_coverage', 'list_backup_jobs'])(
+  "%s names neither an accepted alarm nor another storage's",
+  async (tool) => {
+    const lab = healthyLab();
+    const before = await lab.ask(tool);
+    fill(lab, 'pbs', 0.9);
+    fill(lab, 'tank', 0.9);
+    lab.health.ignore.push({ id: 'PVE-S03', on: 'pbs', reason: 'known' });
+    expect((await lab.ask(tool)).text).toBe(before.text);
+  },
+);
+
+test('placement begins with a lost quorum', async () => {
+  const lab = healthyLab();
+  lab.nodes.push('pve2');
+  const members = lab.nodes.map((name) => ({ type: 'node', name, online: 1, local: Number(name === 'pve1') }));
+  lab.responses['/cluster/status'] = [{ type: 'cluster', name: 'lab', quorate: 0 }, ...members];
+  expect((await lab.ask('check_capacity', { memory: '1G' })).text).toMatch(/^[^.]*quorum/);
+});
+
+describe('among critical problems', () => {
+  function labWithoutBackup() {
+    const lab = healthyLab();
+    lab.addGuest(110, { config: { scsi1: 'tank:vm-110-disk-1,size=200G,backup=0' } });
+    return lab;
+  }
+
+  test('a guest that is down comes after damaged data, and before a missing backup', async () => {
+    const lab = labWithoutBackup();
+    failStart(lab);
+    lab.disks[0].health = 'FAILED';
+    expect(await problemsIn(lab)).toEqual(['D01', 'G37', 'B13']);
+  });
+
+  test('a full storage leads only once it has frozen a guest', async () => {
+    const lab = labWithoutBackup();
+    fill(lab, 'tank', 0.99);
+    expect(await problemsIn(lab)).toEqual(['B13', 'S03']);
+    lab.addGuest(111, { status: 'io-error' });
+    failStart(lab);
+    expect(await problemsIn(lab)).toEqual(['S03', 'G37', 'B13']);
+  });
+});
+
+test.each([
+  [{ state: 'problem' }, 'Found no tasks with problems.', true, ['check_health']],
+  [{ vmid: 100, type: 'stop' }, 'No task stopped 100.', true, ['get_guest']],
+  [{ vmid: 100, type: 'qmstop' }, 'Found no tasks of type "qmstop" for 100.', false, []],
+  [{ vmid: 100, type: 'stop', state: 'failed' }, 'Found no failed tasks of type "stop" for 100.', true, ['get_guest']],
+  [
+    { type: 'migrate', node: 'pve1', since: '2h' },
+    'Found no tasks of type "migrate" on pve1 since 2026-11-30T10:00Z.',
+    false,
+    [],
+  ],
+])('an empty list of tasks for %j says what was looked for', async (args, headline, hasCaveat, next) => {
+  const lab = healthyLab();
+  lab.addTask('qmstart', 100, HOUR);
+  const { text } = await lab.ask('list_recent_tasks', args);
+  expect([headlineOf(text), sublineOf(text).includes('leaves no task'), toolsSuggestedIn(text)]).toEqual([
+    headline,
+    hasCaveat,
+    next,
+  ]);
+  expect(linesOf(text, 'Note')).toEqual([]);
+});

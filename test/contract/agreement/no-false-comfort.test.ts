@@ -1,0 +1,64 @@
+/**
+ * If the full check alarms about something, an answer that clears or recommends it names that alarm. If the answer chose not
+ * to read the evidence, it says so, and the call that it suggests finds the alarm.
+ */
+import { describe, expect, test } from 'vitest';
+import { rows } from '../../../src/view/answers.ts';
+import type { HomeLab } from '../../support/home-lab.ts';
+import { headlineOf, linesOf } from '../../support/read-answer.ts';
+import { FAULTS, healthyLab } from './planted-faults.ts';
+
+const TOPICS = [...new Set(Object.values(FAULTS).flatMap(({ topics }) => topics))];
+
+async function alarmsOf(lab: HomeLab, args = {}) {
+  const { viewData } = await lab.ask('check_health', args);
+  return rows(viewData, 'details').filter(({ severity }) => severity !== 'info');
+}
+
+test('the lab has no alarm until a fault is planted', async () => {
+  expect(await alarmsOf(healthyLab())).toEqual([]);
+});
+
+describe.each(Object.entries(FAULTS))('%s', (_, { check, topics, isOfCluster, vmid, storage, plant }) => {
+  const lab = healthyLab();
+  plant(lab);
+  const findAlarm = async (args = {}) => (await alarmsOf(lab, args)).find((alarm) => alarm.check === `PVE-${check}`);
+
+  /** The calls about the fault's node, guest and storage, and those that recommend that storage or write to it. */
+  function narrowQuestions() {
+    const questions = [['get_cluster_overview', {}]];
+    if (isOfCluster) return questions;
+    if (vmid === undefined) questions.push(['get_node_status', { node: 'pve1' }], ['check_health', { node: 'pve1' }]);
+    else questions.push(['get_guest', { vmid }], ['check_health', { vmid }]);
+    const content = lab.storages.find((row) => row.storage === storage)?.content ?? '';
+    if (content.includes('images')) questions.push(['check_capacity', { disk: '1G' }]);
+    if (content.includes('backup'))
+      questions.push(
+        ['list_backup_jobs', {}],
+        ['check_backup_coverage', {}],
+        ['check_backup_coverage', { vmid: 100 }],
+        ['check_health', { area: ['backups'], vmid: 100 }],
+      );
+    return questions;
+  }
+
+  test('is an alarm of the full check and of its topics, and of no other', async () => {
+    expect(await findAlarm()).toBeDefined();
+    for (const topic of topics) expect(await findAlarm({ area: [topic] }), topic).toBeDefined();
+    expect(await findAlarm({ area: TOPICS.filter((topic) => !topics.includes(topic)) })).toBeUndefined();
+  });
+
+  test.each(narrowQuestions())('gets no comfort from %s %j', async (tool, args) => {
+    const { text, viewData } = await lab.ask(tool, args);
+    const ids = ['findings', 'details'].flatMap((table) => rows(viewData, table).map((row) => row.id ?? row.check));
+    const isNamed = ids.includes(`PVE-${check}`) || linesOf(text, 'Next').some((step) => step.includes(`check=${check}`));
+    const comforts = /no problems|fits best|fresh backup|every guest is in/i.test(headlineOf(text));
+    if (isNamed || !comforts) return expect(headlineOf(text)).not.toMatch(/no problems found/i);
+
+    // get_guest names what it skipped in its last line.
+    const admission =
+      tool === 'get_guest' ? /^Not checked: .*see check_health vmid=/m : /^.*quick check[\s\S]*\nNext: check_health/;
+    expect(text).toMatch(admission);
+    expect(await findAlarm(args)).toBeDefined();
+  });
+});

@@ -1,0 +1,190 @@
+/** Faults to plant in a healthy home lab. Each states what it concerns, so that no test has to ask the code under test. */
+import { fillHistory } from '../../support/fill-history.ts';
+import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
+import { GIB } from '../../support/small-cluster.ts';
+
+interface Fault {
+  /** The check that alarms about it. */
+  readonly check: string;
+  readonly topics: readonly string[];
+  /** A fault is the node's, unless it is the cluster's or a guest's. */
+  readonly isOfCluster?: true;
+  readonly vmid?: number;
+  readonly storage?: string;
+  plant(lab: HomeLab): unknown;
+}
+
+export function healthyLab(): HomeLab {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.addGuest(101, { type: 'lxc' });
+  return lab;
+}
+
+export function logInKernel(lab: HomeLab, message: string) {
+  const entry = (age: number, msg: string) => ({ t: 1e6 * (NOW - age), id: 'kernel', p: 6, msg });
+  const cursor = (age: number, i: number) => ({ ty: 'cursor', c: `s=1;i=${i};b=1;t=${(1e6 * (NOW - age)).toString(16)}` });
+  lab.privileges.push('Sys.Syslog');
+  lab.responses['/nodes/{node}/journal'] = [
+    cursor(9 * DAY, 1),
+    entry(9 * DAY, 'eno1: link is up'),
+    entry(HOUR, message),
+    cursor(HOUR, 2),
+  ];
+}
+
+export function fill(lab: HomeLab, name: string, share: number) {
+  const storage = lab.storages.find((row) => row.storage === name);
+  storage.used = share * storage.total;
+  if (name === 'local') lab.rootUsed = storage.used;
+}
+
+function backUpToDirectory(lab: HomeLab, path: string, { total, used }) {
+  lab.storages.push({ storage: 'dumps', type: 'dir', path, content: 'backup', total, used });
+  lab.jobs[0].storage = 'dumps';
+}
+
+function failService(lab: HomeLab, name: string) {
+  const failed = { name, service: name, state: 'failed', 'active-state': 'failed', 'unit-state': 'enabled' };
+  lab.responses['/nodes/{node}/services'] = [failed];
+}
+
+export function failStart(lab: HomeLab) {
+  lab.addGuest(102, { status: 'stopped' });
+  lab.addTask('qmstart', 102, HOUR, 'start failed: QEMU exited with code 1');
+}
+
+const setPool = (lab: HomeLab, state) => Object.assign(lab.pools[0], state);
+const ON_DISKS = ['storage', 'disks'];
+
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  'a full root file system': {
+    check: 'N02',
+    topics: ['nodes', ...ON_DISKS],
+    storage: 'local',
+    plant: (lab) => fill(lab, 'local', 0.97),
+  },
+  'a degraded pool': { check: 'D03', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { health: 'DEGRADED' }) },
+  'a suspended pool': { check: 'D03', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { health: 'SUSPENDED' }) },
+  'a full pool': { check: 'D04', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { alloc: 880 * GIB }) },
+  'a nearly full storage': { check: 'S03', topics: ['storage'], storage: 'tank', plant: (lab) => fill(lab, 'tank', 0.9) },
+  'a storage that fills fast': {
+    check: 'S08',
+    topics: ['storage'],
+    storage: 'tank',
+    plant(lab) {
+      fill(lab, 'tank', 0.8);
+      const history = fillHistory((day) => (0.8 + 0.02 * day) * lab.storages[1].total);
+      lab.responses['/nodes/{node}/storage/{storage}/rrddata'] = ({ path }) => (path.includes('/tank/') ? history : []);
+    },
+  },
+  'full thin metadata': {
+    check: 'S05',
+    topics: ON_DISKS,
+    storage: 'thin',
+    plant(lab) {
+      const [total, used] = [2000 * GIB, 100 * GIB];
+      lab.storages.push({ storage: 'thin', type: 'lvmthin', vgname: 'pve', thinpool: 'data', content: 'images', total, used });
+      lab.responses['/nodes/{node}/disks/lvmthin'] = [
+        { vg: 'pve', lv: 'data', lv_size: total, used, metadata_size: 100, metadata_used: 90 },
+      ];
+    },
+  },
+  'a failing SSD': { check: 'D01', topics: ON_DISKS, plant: (lab) => Object.assign(lab.disks[0], { health: 'FAILED' }) },
+  'a hard disk with pending sectors': {
+    check: 'D06',
+    topics: ON_DISKS,
+    plant(lab) {
+      Object.assign(lab.disks[0], { type: 'hdd', wearout: 'N/A' });
+      const pending = { id: '197', name: 'Current_Pending_Sector', value: 100, threshold: 0, fail: '-', raw: '624' };
+      lab.responses['/nodes/{node}/disks/smart'] = { health: 'PASSED', type: 'ata', attributes: [pending] };
+    },
+  },
+  'a degraded RAID': {
+    check: 'N18',
+    topics: ['nodes', ...ON_DISKS],
+    plant: (lab) => logInKernel(lab, 'md/raid1:md0: active with 1 out of 2 mirrors'),
+  },
+  'a hanging network card': {
+    check: 'N18',
+    topics: ['nodes', 'network'],
+    plant: (lab) => logInKernel(lab, 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:'),
+  },
+  'a full backup server': {
+    check: 'S03',
+    topics: ['storage', 'backups'],
+    storage: 'pbs',
+    plant: (lab) => fill(lab, 'pbs', 0.98),
+  },
+  'an unmounted backup disk': {
+    check: 'S09',
+    topics: [...ON_DISKS, 'backups'],
+    storage: 'dumps',
+    plant: (lab) => backUpToDirectory(lab, '/mnt/usb', lab.storages[0]),
+  },
+  'backups on a full root file system': {
+    check: 'N02',
+    topics: ['nodes', ...ON_DISKS, 'backups'],
+    storage: 'dumps',
+    plant(lab) {
+      fill(lab, 'local', 0.92);
+      backUpToDirectory(lab, '/srv/dumps', lab.storages[0]);
+    },
+  },
+  'backups on a degraded pool': {
+    check: 'D03',
+    topics: [...ON_DISKS, 'backups'],
+    storage: 'dumps',
+    plant(lab) {
+      lab.pools.push({ name: 'vault', health: 'DEGRADED', size: 500 * GIB, alloc: 50 * GIB });
+      backUpToDirectory(lab, '/vault/dumps', { total: 480 * GIB, used: 50 * GIB });
+    },
+  },
+  'a failed backup': {
+    check: 'T01',
+    topics: ['tasks', 'backups'],
+    vmid: 100,
+    plant: (lab) => lab.addTask('vzdump', 100, HOUR, 'job errors'),
+  },
+  'a dead scheduler': {
+    check: 'N08',
+    topics: ['nodes', 'backups', 'replication'],
+    plant: (lab) => failService(lab, 'pvescheduler'),
+  },
+  'a dead cluster file system': { check: 'N08', topics: ['nodes', 'cluster'], plant: (lab) => failService(lab, 'pve-cluster') },
+  'failed package updates': {
+    check: 'T01',
+    topics: ['tasks', 'updates'],
+    plant: (lab) =>
+      [0, 1, 2, 3].map((day) => lab.addTask('aptupdate', '', HOUR + day * DAY, "command 'apt-get update' failed: exit code 100")),
+  },
+  'an unsupported release': {
+    check: 'V04',
+    isOfCluster: true,
+    topics: ['versions', 'updates'],
+    plant: (lab) => Object.assign(lab.responses, { '/version': { version: '7.4.20', release: '7.4' } }),
+  },
+  'no name server': {
+    check: 'N13',
+    topics: ['nodes', 'network'],
+    plant: (lab) => Object.assign(lab.responses, { '/nodes/{node}/dns': {} }),
+  },
+  'a duplicate MAC address': {
+    check: 'G20',
+    topics: ['guests', 'network'],
+    vmid: 102,
+    plant: (lab) => lab.addGuest(102, { config: { net0: lab.guests[0].config.net0 } }),
+  },
+  'a failed start': { check: 'G37', topics: ['guests'], vmid: 102, plant: failStart },
+  "HA's error state": {
+    check: 'H01',
+    topics: ['ha', 'guests'],
+    vmid: 102,
+    plant(lab) {
+      lab.addGuest(102, { status: 'stopped', row: { hastate: 'error' } });
+      lab.responses['/cluster/ha/status/current'] = [
+        { type: 'service', id: 'service:vm:102', sid: 'vm:102', node: 'pve1', state: 'error', crm_state: 'error' },
+      ];
+    },
+  },
+};
