@@ -214,7 +214,7 @@ export interface Finding extends Advice {
   readonly isUnexpectedAbsence?: boolean | undefined;
   /** Which writes fail on the affected storages; `maybe` if the fault can't be traced to them. */
   readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
-  /** For a finding about Ceph: true if it stops or slows the I/O of guests now. */
+  /** For a finding about Ceph or a full storage: true if it stops or slows the I/O of guests now. */
   readonly hindersIo?: boolean | undefined;
   /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;

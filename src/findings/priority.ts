@@ -64,7 +64,7 @@ export function prioritiesAmong(
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     const reach = reachOf(result);
-    const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isGuestsSafeguard(result);
+    const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
     const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
     // The hundreds rank the stake, and the tens the reach: data at stake on one guest gives 140. `runChecks` uses the units
     // to put a cause before its effects.
@@ -84,15 +84,22 @@ function findOutages(all: readonly CheckFinding[]): ReadonlySet<CheckFinding> {
 
 function stopsGuests({ check, finding, severity }: CheckFinding): boolean {
   if (severity !== 'critical') return false;
-  if (check.area === 'ceph') return finding.hindersIo === true || finding.stopsWrites === 'all';
-  return check.meansGuestIsDown === true;
+  if (check.meansGuestIsDown || finding.hindersIo) return true;
+  // Ceph's pools and thin pools exist to hold guests' disks, whereas a storage may hold only backups.
+  const isOfPool = check.area === 'ceph' || (check.area === 'storage' && finding.on.storage === undefined);
+  return isOfPool && finding.stopsWrites === 'all';
 }
 
-function isGuestsSafeguard(result: CheckFinding): boolean {
-  return breaksSafeguard(result) && vmidsOf(result.finding.on).length > 0;
+/** A disk that is worn out, and a ZFS pool that is filling up. */
+const LOOMING_DISK_FAULTS: readonly string[] = ['PVE-D02', 'PVE-D04'];
+
+/** Whether a finding puts data at risk without damaging any yet, as a guest's stale replica does. */
+function isOnlyRisk(result: CheckFinding): boolean {
+  const { check, finding } = result;
+  if (LOOMING_DISK_FAULTS.includes(check.id)) return finding.stopsWrites === undefined;
+  return breaksSafeguard(result) && vmidsOf(finding.on).length > 0;
 }
 
-/** A broken safeguard, such as a stale replica, damages no data until something else fails. */
 function atMostCopy(stake: Stake): Stake {
   return stake === 'data' ? 'copy' : stake;
 }

@@ -26,10 +26,10 @@ const ask = async (tool: string, args: object): Promise<string> => (await h.call
 const headline = async (tool: string, args: object) => (await ask(tool, args)).split('\n')[0];
 
 test.each([
-  ['OK', {}, /^Found no failed tasks\.$/],
-  ['unexpected status', {}, /^Found no failed tasks, but 1 /],
-  ['job errors', { vmid: 100 }, /^Found no failed tasks\. .*\b1 failed backup run .*may include 100/],
-  ['job errors', { vmid: 100, type: 'start' }, /^Found no failed tasks\.$/],
+  ['OK', {}, /^Found no failed tasks on pve1\.$/],
+  ['unexpected status', {}, /^Found no failed tasks on pve1, but 1 /],
+  ['job errors', { vmid: 100 }, /^Found no failed tasks for 100 on pve1\. .*\b1 failed backup run .*may include 100/],
+  ['job errors', { vmid: 100, type: 'start' }, /^Found no failed tasks of type "start" for 100 on pve1\.$/],
 ])('a backup job that ended with "%s", and the filters %j', async (status, filters, wanted) => {
   const upid = `UPID:pve1:00000001:00000001:${(now - 99).toString(16).toUpperCase()}:vzdump::root@pam:`;
   serve(/\/tasks(?:\?|$)/, () => [{ upid, node: 'pve1', type: 'vzdump', starttime: now - 99, endtime: now - 9, status }]);

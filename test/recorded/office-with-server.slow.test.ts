@@ -14,7 +14,10 @@ async function ask(token: PbsToken, tool: string, args: Row = {}, options: Recor
   const server = openRecordedServer(token, options);
   const how = { form: 'structured', maxChars: 100_000 } as const;
   const { structured = {} } = await runTool(toolNamed(tool), args, [office.session, server.session], how);
-  const throughCluster = office.server.requests.filter(({ path }) => path.includes('/storage/pbs/')).length;
+  // A storage's history is a file on the node, so reading it doesn't reach the backup server.
+  const throughCluster = office.server.requests.filter(
+    ({ path }) => path.includes('/storage/pbs/') && !path.endsWith('/rrddata'),
+  ).length;
   await office.close();
   const rows = (table: string): readonly Row[] =>
     z.array(z.record(z.string(), z.unknown())).parse([structured[table] ?? []].flat());

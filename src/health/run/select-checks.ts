@@ -34,11 +34,21 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   });
 }
 
-/** Returns Ceph's checks for a call about one node. They are about the cluster, but also find the node's own daemons. */
-export function selectCephChecks(args: CheckSelection, { storages }: Inventory): readonly Check[] {
-  if (args.vmid !== undefined || namesChecks(args)) return [];
-  const usesCeph = storages.some(({ node, plugin }) => node === args.node && (plugin === 'rbd' || plugin === 'cephfs'));
-  return usesCeph ? checksMatchingArguments(args).filter(({ area, about }) => area === 'ceph' && about === 'cluster') : [];
+/** A release that is no longer supported, and the lack of any backup job. */
+const TRUE_OF_EVERY_NODE: readonly string[] = ['PVE-V04', 'PVE-B02'];
+
+/**
+ * Returns the checks about the cluster that a call about one node runs all the same: Ceph's, which find the node's daemons,
+ * and with `area=` those whose alarms are true of every node.
+ */
+export function selectClusterChecksForNode(args: CheckSelection, { storages }: Inventory): readonly Check[] {
+  const { node, vmid, area = [] } = args;
+  if (node === undefined || vmid !== undefined || namesChecks(args)) return [];
+  const usesCeph = storages.some((row) => row.node === node && (row.plugin === 'rbd' || row.plugin === 'cephfs'));
+  const candidates = checksMatchingArguments(args).filter(({ about }) => about === 'cluster');
+  return candidates.filter((check) =>
+    check.area === 'ceph' ? usesCeph : area.length > 0 && TRUE_OF_EVERY_NODE.includes(check.id),
+  );
 }
 
 /** Returns the checks that the arguments select, including any that can't be limited to one node or guest. */
@@ -49,7 +59,7 @@ export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSe
       throw new ApiError('bad-argument', "area= and check= can't be combined.", { hint: 'Use only one of them.' });
     return healthChecks.filter((c) => named.includes(c));
   }
-  if (area.length > 0) return healthChecks.filter((c) => runsForTopics(c, area));
+  if (area.length > 0) return healthChecks.filter((c) => runsForTopics(c, area, vmid));
   return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest' || c.area === 'tasks');
 }
 

@@ -30,16 +30,20 @@ interface Loan {
   readonly from: readonly (CheckId | Area)[];
   /** Picks the alarms that belong to the topic, if not all do. */
   readonly only?: Filter;
+  /** Set if it applies only to a question about one guest. */
+  readonly needsGuest?: true;
 }
 
 const FULL_ROOT_FILE_SYSTEM: Loan = { from: ['PVE-N02'] };
 const LOGGED_DISK_FAULTS: Loan = { from: ['PVE-N18'], only: isLoggedDiskFault };
+const FULL_GUEST_DISKS: Loan = { from: ['PVE-G03', 'PVE-G28'], needsGuest: true };
 const HANGING_DISKS: Loan = { from: ['PVE-N19'], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
 
 const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   storage: [
     { from: ['disks', 'ceph'] },
     { from: ['PVE-G24', 'PVE-G29'] }, // A guest's disk is on an unusable storage, or is missing
+    FULL_GUEST_DISKS,
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
@@ -47,14 +51,16 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   disks: [
     { from: ['PVE-S05', 'PVE-S06'] }, // A thin pool or its metadata is nearly full
     { from: ['PVE-S09'] }, // A disk isn't mounted
+    FULL_GUEST_DISKS,
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
   ],
   backups: [
-    { from: ['PVE-S03', 'PVE-S08', 'PVE-S09'], only: isOnBackupStorage }, // It is full, is filling up or isn't mounted
-    { from: ['PVE-N02'], only: isRootOfBackupTarget }, // It is full
-    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isPoolOfBackupTarget }, // It is degraded, full or has errors
+    { from: ['PVE-S03', 'PVE-S08', 'PVE-S09'], only: isOnBackupStorage }, // The storage is full, filling up or unmounted
+    { ...FULL_ROOT_FILE_SYSTEM, only: isRootOfBackupTarget },
+    { from: ['PVE-N18'], only: affectsBackupTarget }, // The journal shows a read-only file system or a degraded RAID
+    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isPoolOfBackupTarget }, // The pool is faulty or full
     { from: ['PVE-T05'] }, // A guest's last backup logged errors
     { from: ['PVE-T03'], only: ({ on }) => on.name.startsWith('vzdump') }, // A backup runs unusually long
     { from: ['PVE-G01'], only: hasFault('backup') }, // A backup has left its lock behind
@@ -88,9 +94,9 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
 };
 
 /** Whether a check is filed under one of these areas, or one of them borrows it. */
-export function runsForTopics(check: CheckInfo, areas: readonly Area[]): boolean {
+export function runsForTopics(check: CheckInfo, areas: readonly Area[], vmid: number | undefined): boolean {
   if (areas.includes(check.area)) return true;
-  return check.severity !== 'info' && loansOf(check, areas).length > 0;
+  return check.severity !== 'info' && loansOf(check, areas).some(({ needsGuest }) => !needsGuest || vmid !== undefined);
 }
 
 /** Whether a selected check runs only because one of these areas borrows it. */
@@ -141,6 +147,10 @@ function isLoggedDiskFault(finding: Finding): boolean {
 function isOnBackupStorage({ on }: Finding, scope: TopicScope): boolean {
   const storages = scope.vmid === undefined ? scope.inventory.storages : backupTargetsOn(on.node, scope);
   return storages.some(({ storage, content }) => storage === on.storage && content.includes('backup'));
+}
+
+function affectsBackupTarget({ on }: Finding, scope: TopicScope): boolean {
+  return backupTargetsOn(on.node, scope).some(({ storage }) => on.storages?.includes(storage));
 }
 
 function isRootOfBackupTarget({ on }: Finding, scope: TopicScope): boolean {

@@ -3,6 +3,7 @@
  * under them. Only a storage that looks wrong is then examined in full.
  */
 
+import { truncationGaps } from '../../api/make-gaps.ts';
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type CheckFinding, checkContext, type RankedFinding } from '../../findings/check.ts';
 import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
@@ -86,7 +87,13 @@ export async function readStorageVerdicts(
   const context = checkContext(call.now(), call.session.health.thresholds);
   const soonFull = estimateOutlooks(histories.data).filter((outlook) => severityByForecast(outlook, context) !== undefined);
   const examined = await examineStorages(call, inventory, { ...list, filling: soonFull.map(({ storage }) => storage) }, 'causes');
-  return withGaps(examined.data, examined, histories);
+  // A history's own gap would read as if the storage itself couldn't be read.
+  const forecastGaps = truncationGaps(
+    histories.coverage !== 'complete',
+    'storage forecasts',
+    "some storages' history wasn't read",
+  );
+  return withGaps(examined.data, examined, forecastGaps);
 }
 
 /** Returns the storages on which writes fail, for an answer that shows no findings. */

@@ -9,8 +9,7 @@ import { unique } from '../../util/collections/unique.ts';
 import type { Guest } from '../inventory/inventory.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import type { Storage } from '../storage/read-storage.ts';
-import type { BackupJob } from './read-jobs.ts';
-import { targetStoragesOf } from './read-jobs.ts';
+import { type BackupJob, targetStoragesOf } from './read-jobs.ts';
 
 type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
 

@@ -268,7 +268,7 @@ describe("a datastore with the dialog's defaults", () => {
 describe('a datastore that keeps growing', () => {
   const filling = (world: ServerWorld) => {
     const store = firstStore(world);
-    return Object.assign(store, { used: store.total * 0.7, growthPerDay: store.total * 0.2 });
+    return Object.assign(store, { used: store.total * 0.88, growthPerDay: store.total * 0.025 });
   };
 
   test('shares its row with its missing garbage collection', async () => {

@@ -184,7 +184,7 @@ describe('check_backup_coverage', () => {
     const asked = h.demo.requests.slice(before).map((r) => r.path);
     const world = worldOf(h.demo);
     expect(asked.filter((p) => p.includes('/included_volumes'))).toHaveLength(world.backupJobs.filter((j) => j.enabled).length);
-    expect(asked.filter((p) => p.includes('pbs-main'))).toHaveLength(
+    expect(asked.filter((p) => p.includes('pbs-main') && !p.endsWith('/rrddata'))).toHaveLength(
       [...world.guests.values()].filter((g) => !g.template).length,
     );
     // 32 requests go to the backup server. The rest read the jobs and their volumes, the inventory, storage definitions, six backup
@@ -192,7 +192,8 @@ describe('check_backup_coverage', () => {
     // Up to 30 more find out when guests were created and how large their excluded volumes are.
     // Only the node of a container with mount points is asked for its defaults.
     expect(asked.filter((p) => p.includes('/vzdump/defaults'))).toHaveLength(1);
-    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1);
+    // The targets' alarms take five more.
+    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1 + 5);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 
@@ -273,7 +274,8 @@ describe('check_backup_coverage', () => {
       const logs = big.demo.requests.filter(({ path }) => path.endsWith('/log')).length;
       // Each node has nine runs a night, and guests that last night's runs missed.
       expect(logs).toBeLessThanOrEqual(5 * 24);
-      expect(stats.requests - logs).toBeLessThanOrEqual(48 + MAX_LOOKUPS);
+      // Sixteen requests are for the targets' alarms.
+      expect(stats.requests - logs).toBeLessThanOrEqual(48 + 16 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
       expect(headlineOf(text)).toMatch(/\. \d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);

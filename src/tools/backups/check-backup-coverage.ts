@@ -29,7 +29,7 @@ import { guestCoverage, offlineGaps } from '../../pve/inventory/inventory-gaps.t
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import { mergeStorages } from '../../pve/storage/read-storage.ts';
+import { mergeStorages, type Storage } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -105,13 +105,13 @@ export const checkBackupCoverage = defineTool({
     const coverageData = await readCoverageData(call, selection, maxAge, page);
     const answer = await buildAnswer(call, selection, coverageData, page.asked);
     // A report has the alarms from its own health check.
-    if (page.after !== undefined || isPartOfReport(call)) return answer;
+    if (isPartOfReport(call)) return answer;
     // The targets are examined last, so that a pool that hangs can't keep the backups from being listed.
     return withTargetAlarms(answer, await readTargetAlarms(call, inventory, coverageData));
   },
 });
 
-/** Returns the alarms about the storages that these guests' jobs write to. One that is unreachable is a gap already. */
+/** Returns the alarms about the storages that these guests are backed up to. One that is unreachable is a gap already. */
 async function readTargetAlarms(
   call: Call,
   inventory: Inventory,
@@ -120,7 +120,11 @@ async function readTargetAlarms(
   const guests = verdicts.map(({ guest }) => guest);
   const jobs = unique(verdicts.flatMap(({ targets = [] }) => targets.map(({ job }) => job)));
   const available = mergeStorages(inventory, definitions).filter(({ state }) => state === 'available');
-  const targets = available.filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0);
+  // Without a job, a script may be writing to the storage that has a guest's recent backup.
+  const withoutJob = verdicts.filter(({ targets = [], isRecent }) => targets.length === 0 && isRecent);
+  const isUsedWithoutJob = ({ storage, nodes }: Storage): boolean =>
+    withoutJob.some(({ guest, best }) => best?.storage === storage && nodes.includes(guest.node));
+  const targets = available.filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0 || isUsedWithoutJob(storage));
   const examined = await attemptReading(() => examineTargets(call, inventory, targets));
   return withGaps(examined.data?.alarms ?? [], examined);
 }
@@ -133,7 +137,7 @@ function withTargetAlarms(
     ...answer,
     ...firstLines([answer.headline, describeTargetAlarms(alarms)], answer.subline),
     gaps: mergeGaps(answer.gaps, gaps),
-    gapsToOmitIfExpected: gaps,
+    gapsToOmitIfExpected: { ...NO_GAPS, hidden: gaps.hidden },
     notes: [...alarms.slice(0, 1).map(storageAlarmNote), ...(answer.notes ?? [])],
     next: [...(answer.next ?? []), ...stepToAdvice(alarms[0]?.alarm)],
   };

@@ -122,13 +122,13 @@ describe('check_capacity', () => {
     expect(rows[0]).not.toHaveProperty('active_guests');
   });
 
-  test('deep=true finds wrongly sized guests, and reads one history for each active guest', async () => {
+  test('deep=true finds wrongly sized guests, and reads averages and maximums for each active guest', async () => {
     const before = (await as('auditor')).text;
     const cost = tableOf(before, 'nodes').reduce((sum, row) => sum + Number(row['active_guests']), 0);
     const from = h.demo.requests.length;
     const { text } = await as('auditor', { deep: true });
     const asked = h.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
-    expect(asked).toHaveLength(cost);
+    expect(asked).toHaveLength(2 * cost);
     expect(text).toContain(` of ${cost} active guests look oversized or undersized`);
     const rows = tableOf(text);
     expect(rows.find((r) => r['vmid'] === '115')?.['advice']).toContain('needs only 1 of its 8 cores');
@@ -151,13 +151,13 @@ describe('check_capacity', () => {
           { maxChars: 40_000, budgetMs: 120_000 },
         );
         const page = big.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
-        expect(page.length).toBeLessThanOrEqual(150);
+        expect(page.length).toBeLessThanOrEqual(2 * 150);
         asked.push(...page.map((r) => r.path));
         cursor = cursorOf(text);
         expect(text.split('\n')[0]).toContain('On this page');
         pages += 1;
       } while (cursor !== undefined && pages < 10);
-      expect(new Set(asked).size).toBe(asked.length);
+      expect(new Set(asked).size).toBe(asked.length / 2);
       expect(pages).toBeGreaterThan(1);
     } finally {
       await big.close();

@@ -9,7 +9,7 @@ import { storageLabel } from '../../pve/storage/read-storage.ts';
 /** For example, `Storage nas is running out of space`. An alarm about what lies beneath the storage names both. */
 export function describeStorageAlarm({ storage, alarm }: StorageAlarm): string {
   const sentence = sentenceOf([alarm]);
-  return alarm.finding.on.storage === storage.storage ? sentence : `${sentence}, which affects ${storageLabel(storage)}`;
+  return alarm.finding.on.storage === storage.storage ? sentence : `${sentence}, which can affect ${storageLabel(storage)}`;
 }
 
 /** Gives an alarm's severity and evidence. */

@@ -431,9 +431,9 @@ describe('what could not be checked', () => {
 });
 
 describe('filters', () => {
-  test('area= runs all checks in the given areas, and no others', async () => {
+  test('area= runs all checks in the given areas, and those that they borrow', async () => {
     const answer = await ask(auditor, { area: ['access', 'updates'] });
-    expect(new Set(answer.findings.map((f) => f.id.charAt(4)))).toEqual(new Set(['A', 'U']));
+    expect(new Set(answer.findings.map((f) => f.id.charAt(4)))).toEqual(new Set(['A', 'U', 'V']));
     expect(answer.incomplete_checks.every((row) => !row.why.startsWith('left out'))).toBe(true);
   });
 

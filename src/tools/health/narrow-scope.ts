@@ -1,25 +1,35 @@
 /** Chooses the findings that check_health shows when `area=`, `node=` or `vmid=` narrows the question. */
 
-import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
+import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
+import { CLUSTER, onStorage } from '../../findings/finding.ts';
+import type { CheckGap } from '../../health/engine/missing-data.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { isInFocus } from '../../health/run/judge.ts';
 import type { CheckSelection } from '../../health/run/select-checks.ts';
 import { isBorrowed, isOnTopic } from '../../health/run/topics.ts';
-import { hinders } from '../../health/subject/subject.ts';
+import { hinders, isOfInfrastructure } from '../../health/subject/subject.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** Whether a finding concerns the node or the guest that was asked about. Without either, every finding does. */
 export function isInScope(result: CheckFinding, { node, area = [] }: CheckSelection, guest: Guest | undefined): boolean {
+  if (guest !== undefined) return concernsGuest(result, guest, area);
+  return node === undefined || concernsNode(result, node, area);
+}
+
+function concernsGuest(result: CheckFinding, { vmid, node }: Guest, areas: readonly Area[]): boolean {
   const { check, finding } = result;
-  if (guest !== undefined) {
-    if (isNodesTaskCheck(check)) return isFailedTaskOf(result, guest.vmid);
-    // A guest's backups also depend on its node's scheduler and storages, whose findings don't name the guest.
-    const isAboutItsNode = area.join() === 'backups' && check.about === 'node';
-    return isInFocus(finding.on, isAboutItsNode ? { node: guest.node } : { vmid: guest.vmid });
-  }
-  if (node === undefined || check.area !== 'ceph') return isInFocus(finding.on, { node });
+  if (isNodesTaskCheck(check)) return isFailedTaskOf(result, vmid);
+  // A guest's backups also depend on its node's scheduler and storages, whose findings don't name the guest.
+  const mayAffectBackups = areas.includes('backups') && isOfInfrastructure(check) && finding.on.vmid === undefined;
+  return isInFocus(finding.on, mayAffectBackups ? { node } : { vmid });
+}
+
+function concernsNode(result: CheckFinding, node: string, areas: readonly Area[]): boolean {
+  const { check, finding, severity } = result;
   // All of Ceph belongs to a node's storage. Otherwise only its own daemons count, and whatever holds up its guests.
-  return area.includes('storage') || finding.on.runsOn === node || hinders(result);
+  if (check.area === 'ceph') return areas.includes('storage') || finding.on.runsOn === node || hinders(result);
+  const isTopicAlarmOnCluster = areas.length > 0 && severity !== 'info' && finding.on.name === CLUSTER.name;
+  return isTopicAlarmOnCluster || isInFocus(finding.on, { node });
 }
 
 /** Whether a check files failed tasks under their node, even those of a guest. */
@@ -32,13 +42,21 @@ export function isFailedTaskOf({ finding, severity }: CheckFinding, vmid: number
   return severity !== 'info' && finding.fault?.endsWith(` ${vmid}`) === true;
 }
 
-/** Drops those findings of borrowed checks that don't belong to the requested areas. */
+/** Drops those findings and gaps of borrowed checks that don't belong to the requested areas. */
 export function keepOnTopic(examination: Examination, { area = [], vmid }: CheckSelection): Examination {
   const { verdict, facts, inventory } = examination;
   const isKept = (result: CheckFinding): boolean => isOnTopic(result, area, { facts, inventory, vmid });
   const findings = verdict.findings.filter(isKept);
+
+  /** A gap about storages matters only if an alarm about one of them would. */
+  function isGapKept({ check, places = [] }: CheckGap): boolean {
+    const storages = places.flatMap(({ storage, node }) => (storage === undefined ? [] : onStorage(storage, node)));
+    return storages.length === 0 || storages.some((on) => isKept({ check, severity: 'warning', finding: { on, evidence: '' } }));
+  }
+  const checkGaps = verdict.checkGaps.filter(isGapKept);
+
   // Borrowed checks alone can't clear a topic, so the answer then says that nothing could be checked.
   const hasVerdict = findings.length > 0 || verdict.run.some((check) => !isBorrowed(check, area));
   const run = hasVerdict ? verdict.run : [];
-  return { ...examination, verdict: { ...verdict, findings, accepted: verdict.accepted.filter(isKept), run } };
+  return { ...examination, verdict: { ...verdict, findings, accepted: verdict.accepted.filter(isKept), checkGaps, run } };
 }

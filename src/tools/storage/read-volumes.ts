@@ -2,8 +2,7 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, problemGaps } from '../../api/make-gaps.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
+import { type Gaps, type Hidden, type Reading, type Where, withGaps } from '../../api/reading.ts';
 import { markUnfinishedSnapshots } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';

@@ -10,8 +10,9 @@ import { zfsPoolOf } from '../../models/storage/storage-health.ts';
 import { type Call, failingFast } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readZfsPools, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { ConfiguredDisks } from './configured-disks.ts';
 import type { StorageVolumes } from './read-volumes.ts';
@@ -20,9 +21,9 @@ import type { StorageVolumes } from './read-volumes.ts';
 const MIN_USED_SHARE = 0.5;
 
 export interface Balance {
-  /** Sentences with the figures. */
+  /** Sentences with the figures, and on what the rest may be. */
   readonly figures: readonly string[];
-  /** Sentences on where the rest may be. */
+  /** The commands that look for the rest. */
   readonly notes: readonly string[];
   readonly next: readonly Words[];
 }
@@ -51,13 +52,20 @@ export async function readBalance(
   if (node === undefined || leads === undefined) return NOT_ASKED;
 
   const ofPool = await readPoolBalance(call, storage, node, facts.allStorages);
-  const figures = [describeUnexplained(listing, facts.disks), ofPool.data].filter((sentence) => sentence !== undefined);
-  if (figures.length === 0) return withGaps(undefined, ofPool);
-  const suspects = inSentence([...unmeasuredContent(listing, facts.disks), ...leads.suspects], 'or');
-  const notes = [
-    `The rest may be ${suspects}.`,
-    ...(leads.command === undefined ? [] : [`To look for it, run: ${leads.command}`]),
-  ];
+  const unexplained = describeUnexplained(listing, facts.disks);
+  if (unexplained === undefined && ofPool.data === undefined) return withGaps(undefined, ofPool);
+
+  const usage = `Storage ${storageLabel(storage)} uses ${formatBytes(storage.used ?? 0)} of ${formatBytes(storage.total ?? 0)}`;
+  const figures = [unexplained === undefined ? usage : `${usage}; ${unexplained}`];
+  const commands = [unexplained && leads.command];
+  if (unexplained !== undefined)
+    figures.push(`The rest may be ${inSentence([...unmeasuredContent(listing, facts.disks), ...leads.suspects], 'or')}`);
+  if (ofPool.data !== undefined) {
+    const { pool, bytes } = ofPool.data;
+    figures.push(`About ${formatBytes(bytes)} of ${pool} lie outside its storages, perhaps in other datasets or snapshots`);
+    commands.push(listDatasets(node, pool));
+  }
+  const notes = unique(commands.filter(Boolean)).map((command) => `To see what takes the space, run: ${command}`);
   const next = [suggestCall('get_metrics', `storage=${storage.storage} node=${node} timeframe=month shows when it filled`)];
   return withGaps({ figures, notes, next }, ofPool);
 }
@@ -68,35 +76,38 @@ function usedShareOf({ storage }: StorageVolumes): number {
 
 /** Compares the used space with the volumes' sizes. Undefined if they can explain at least half of it. */
 function describeUnexplained({ storage, volumes }: StorageVolumes, disks: ConfiguredDisks): string | undefined {
-  const { used = 0, total = 0, shared, nodes } = storage;
+  const { used = 0, shared, nodes } = storage;
   const listed = new Set(volumes.map(({ volid }) => volid));
   const configured = (disks.sections.configured_disks ?? []).filter(({ node }) => shared || node === nodes[0]);
   const unlisted = configured.filter(({ volume }) => !listed.has(volume ?? ''));
   const explained = sum([...volumes, ...unlisted].map(({ size }) => size ?? 0));
   if (explained >= used / 2) return undefined;
-  const usage = `Storage ${storageLabel(storage)} uses ${formatBytes(used)} of ${formatBytes(total)}`;
-  if (explained === 0) return `${usage}, and no volume of known size explains that`;
-  return `${usage}; known volumes explain up to ${formatBytes(explained)}, which leaves ${formatBytes(used - explained)}`;
+  if (explained === 0) return 'no volume of known size explains that';
+  return `known volumes explain up to ${formatBytes(explained)}, which leaves ${formatBytes(used - explained)}`;
 }
 
-/** Says how much of a ZFS storage's pool lies outside all storages. That makes the storage smaller, and so fuller. */
+/** Finds out how much of a storage's ZFS pool lies outside all storages. That makes the storage smaller, and so fuller. */
 async function readPoolBalance(
   call: Call,
   storage: Storage,
   node: string,
   allStorages: readonly Storage[],
-): Promise<Reading<string | undefined>> {
-  const name = zfsPoolOf(storage);
+): Promise<Reading<{ readonly pool: string; readonly bytes: number } | undefined>> {
+  // A directory is on the pool of a ZFS storage whose free space it shares.
+  const neighbours = byFileSystem(allStorages).find((group) => group.includes(storage)) ?? [];
+  const [name] = [storage, ...neighbours].flatMap((other) => zfsPoolOf(other) ?? []);
   if (name === undefined) return NOT_ASKED;
   // The pool's layout takes a further request, which is needed only to tell a large difference from parity.
   const needsLayout = (pool: ZfsPool): boolean =>
     pool.name === name && (bytesInStorages(pool, node, allStorages) ?? 0) < (pool.used ?? 0) / 2;
   const pools = await attemptReading(() => readZfsPools(failingFast(call), node, (all) => all.filter(needsLayout)), { node });
   const pool = pools.data?.find(needsLayout);
-  const outside = pool && bytesOutsideStorages(pool, node, allStorages);
-  const sentence =
-    outside === undefined ? undefined : `About ${formatBytes(outside)} of ${name} on ${node} lie outside its storages`;
-  return withGaps(sentence, deniedAsHidden(pools, 'ZFS pools'));
+  const bytes = pool && bytesOutsideStorages(pool, node, allStorages);
+  return withGaps(bytes === undefined ? undefined : { pool: name, bytes }, deniedAsHidden(pools, 'ZFS pools'));
+}
+
+function listDatasets(node: string, pool: string): string {
+  return overSsh(node, 'zfs', 'list', '-o', 'space', '-r', pool);
 }
 
 /** Names the volumes whose sizes may be missing from the balance. */
@@ -127,7 +138,7 @@ function leadsFor(storage: Storage, node: string, { nodes }: Inventory): Leads |
       const path = onRoot ? '/' : storage.place;
       const otherFiles = onRoot ? "the system's own files" : 'other files on its file system';
       return {
-        suspects: [otherFiles, "files hidden under a mount point, which du -x doesn't see"],
+        suspects: [otherFiles, 'files hidden under a mount point (du -x misses the hidden ones)'],
         command: path && overSsh(node, 'du', '-xh', '--max-depth=2', path),
       };
     }
@@ -139,7 +150,7 @@ function leadsFor(storage: Storage, node: string, { nodes }: Inventory): Leads |
       const pool = zfsPoolOf(storage);
       return {
         suspects: ['other datasets', 'snapshots'],
-        command: pool && overSsh(node, 'zfs', 'list', '-o', 'space', '-r', pool),
+        command: pool && listDatasets(node, pool),
       };
     }
     case 'lvm':

@@ -41,7 +41,8 @@ export function storageHeadline(facts: StorageFacts) {
   const [firstOutage, ...otherOutages] = outageClauses(facts);
   // Findings about outages would only repeat those clauses.
   const withoutOutages = { ...examined, findings: examined.findings.filter((finding) => !isStorageOutage(finding)) };
-  const worst = worstFinding(withoutOutages);
+  // A critical fault of Ceph leads even if it leaves the storages' I/O alone.
+  const worst = worstFinding(withoutOutages) ?? withoutOutages.findings.find(({ severity }) => severity === 'critical');
   const caveat = isConfirmed ? undefined : "some states couldn't be confirmed";
 
   // The headline is an opening and one highlight. A finding needs no count of storages to open for it.

@@ -9,7 +9,8 @@ import { matchesType, type TaskFilters, type TaskSelection } from './select-task
  *
  * @param noun the tasks with their state, such as `failed tasks`
  */
-export function describeEmptyList({ args, period, reading }: TaskSelection, noun: string): string {
+export function describeEmptyList(selection: TaskSelection, noun: string): string {
+  const { args, period, reading } = selection;
   const { type, vmid, user, node } = args;
   const subject = [`Found no ${noun}`, type && `of type ${JSON.stringify(type)}`, vmid && `for ${vmid}`];
   const limits = [
@@ -18,25 +19,28 @@ export function describeEmptyList({ args, period, reading }: TaskSelection, noun
     period.from && `since ${isoMinute(period.from)}`,
     period.to && `until ${isoMinute(period.to)}`,
   ];
-  const rulesOutStop = asksWhoStopped(args) && reading.coverage === 'complete';
+  const rulesOutStop = asksWhoStopped(args) && isGuestListed(selection) && reading.coverage === 'complete';
   return [...(rulesOutStop ? [`No task stopped ${vmid}`] : subject), ...limits].filter(Boolean).join(' ');
 }
 
 /** Names what happens without a task, if an empty list could be taken to rule it out. */
 export function describeWhatLeavesNoTask({ args, tasks }: TaskSelection): string | undefined {
   if (tasks.length > 0) return undefined;
-  if (asksWhoStopped(args)) return 'a crash or a shutdown from inside leaves no task, and nodes keep only their recent tasks';
+  if (asksWhoStopped(args))
+    return 'a crash or a shutdown from inside leaves no task; suspends and rollbacks have other types, and old tasks are dropped';
+  if (asksForReplication(args)) return 'replication leaves no task';
   return asksForFailures(args) ? 'a failed replication, a crash or a job that never started leaves no task' : undefined;
 }
 
-export function stepsAfterEmptyList({ args, tasks, inventory }: TaskSelection): readonly Words[] {
+export function stepsAfterEmptyList(selection: TaskSelection): readonly Words[] {
+  const { args, tasks } = selection;
   if (tasks.length > 0) return [];
+  if (asksForReplication(args)) return [suggestCall('list_replication', 'shows the jobs and their errors.')];
   if (!asksWhoStopped(args) && !asksForFailures(args)) return [];
   const { vmid, node } = args;
   if (vmid === undefined)
     return [suggestCall('check_health', `${node ? `node=${node} ` : ''}finds failures that leave no task.`)];
-  const exists = inventory.guests.some((guest) => guest.vmid === vmid);
-  return exists ? [suggestCall('get_guest', `vmid=${vmid} shows its state, and what happened to it.`)] : [];
+  return isGuestListed(selection) ? [suggestCall('get_guest', `vmid=${vmid} shows its state, and what happened to it.`)] : [];
 }
 
 /** Whether the filters select every task that could have stopped one guest. */
@@ -45,6 +49,15 @@ function asksWhoStopped({ vmid, type, state, user }: TaskFilters): boolean {
   return matchesType('qmstop', type) && matchesType('vzshutdown', type);
 }
 
-function asksForFailures({ state }: TaskFilters): boolean {
-  return state === 'failed' || state === 'problem';
+/** Whether the filters ask what has failed in general, or among backups. */
+function asksForFailures({ state, type }: TaskFilters): boolean {
+  return (state === 'failed' || state === 'problem') && matchesType('vzdump', type);
+}
+
+export function asksForReplication({ type = '' }: TaskFilters): boolean {
+  return /^(?:replica|pvesr)/i.test(type);
+}
+
+function isGuestListed({ args, inventory }: TaskSelection): boolean {
+  return inventory.guests.some(({ vmid }) => vmid === args.vmid);
 }

@@ -1,10 +1,12 @@
 /** What a narrow question leaves out, and what leads. no-false-comfort.test.ts covers what it must include. */
+
 import { describe, expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
 import { failStart, fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
 import { askCeph } from '../../support/ceph-cluster.ts';
 import { HOUR, type HomeLab } from '../../support/home-lab.ts';
 import { headlineOf, linesOf, sublineOf } from '../../support/read-answer.ts';
+import { GIB } from '../../support/small-cluster.ts';
 
 async function problemsIn(lab: HomeLab, args = {}) {
   const { viewData } = await lab.ask('check_health', { severity: 'warning', ...args });
@@ -20,6 +22,30 @@ describe('a topic', () => {
   ])('asks guest agents only for its own checks: %s', async (area, asks) => {
     const { sent } = await healthyLab().ask('check_health', { area: [area] });
     expect(sent.some(({ path }) => path.includes('/agent/'))).toBe(asks);
+  });
+
+  test("has a guest's full disk only if that guest is asked about", async () => {
+    const lab = healthyLab();
+    lab.addGuest(102, { type: 'lxc', row: { disk: 7.9 * GIB } });
+    expect(await problemsIn(lab, { area: ['storage'], vmid: 102 })).toEqual(['G03']);
+    expect(await problemsIn(lab, { area: ['storage'] })).toEqual([]);
+  });
+
+  test('of backups ignores the pools, gaps and accepted findings of other storages', async () => {
+    const lab = healthyLab();
+    const before = await lab.ask('check_health', { area: ['backups'] });
+    lab.pools[0].health = 'DEGRADED';
+    fill(lab, 'tank', 0.9);
+    lab.health.ignore.push({ id: 'PVE-S03', reason: 'known' });
+    lab.fails = ({ path }) => (path.endsWith('/tank/rrddata') ? { status: 500, reason: 'RRD error' } : undefined);
+    expect((await lab.ask('check_health', { area: ['backups'] })).text).toBe(before.text);
+  });
+
+  test("of one guest's backups ignores a backup storage that its jobs don't use", async () => {
+    const lab = healthyLab();
+    lab.storages.push({ storage: 'nas', type: 'nfs', content: 'backup', shared: 1, total: 100 * GIB, used: 98 * GIB });
+    expect(await problemsIn(lab, { area: ['backups'] })).toEqual(['S03']);
+    expect(await problemsIn(lab, { area: ['backups'], vmid: 100 })).toEqual([]);
   });
 
   test('borrows no info finding', async () => {
@@ -108,6 +134,12 @@ describe('among critical problems', () => {
     expect(await problemsIn(lab)).toEqual(['D01', 'G37', 'B13']);
   });
 
+  test("a storage that takes none of its running guests' writes comes before a missing backup", async () => {
+    const lab = labWithoutBackup();
+    fill(lab, 'tank', 1);
+    expect(await problemsIn(lab)).toEqual(['S03', 'B13']);
+  });
+
   test('a full storage leads only once it has frozen a guest', async () => {
     const lab = labWithoutBackup();
     fill(lab, 'tank', 0.99);
@@ -122,7 +154,8 @@ test.each([
   [{ state: 'problem' }, 'Found no tasks with problems.', true, ['check_health']],
   [{ vmid: 100, type: 'stop' }, 'No task stopped 100.', true, ['get_guest']],
   [{ vmid: 100, type: 'qmstop' }, 'Found no tasks of type "qmstop" for 100.', false, []],
-  [{ vmid: 100, type: 'stop', state: 'failed' }, 'Found no failed tasks of type "stop" for 100.', true, ['get_guest']],
+  [{ vmid: 100, type: 'stop', state: 'failed' }, 'Found no failed tasks of type "stop" for 100.', false, []],
+  [{ type: 'replication' }, expect.stringContaining('"replication"'), true, ['list_replication']],
   [
     { type: 'migrate', node: 'pve1', since: '2h' },
     'Found no tasks of type "migrate" on pve1 since 2026-11-30T10:00Z.',
@@ -139,4 +172,55 @@ test.each([
     next,
   ]);
   expect(linesOf(text, 'Note')).toEqual([]);
+});
+
+test("an empty list doesn't rule out a stop if a node's tasks are missing", async () => {
+  const lab = healthyLab();
+  lab.nodes.push('pve2');
+  lab.fails = ({ path }) => (path === '/nodes/pve2/tasks' ? { status: 500, reason: 'broken' } : undefined);
+  expect((await lab.ask('list_recent_tasks', { vmid: 100, type: 'stop' })).text).toMatch(/^Found no tasks/);
+});
+
+test.each(['pve1', 'pve3'])('placement names a degraded pool on %s in its first line, and in that row only', async (sick) => {
+  const lab = healthyLab();
+  lab.nodes.push('pve2', 'pve3');
+  const healthOn = (node: string) => (node === sick ? 'DEGRADED' : 'ONLINE');
+  lab.responses['/nodes/{node}/disks/zfs'] = ({ node }) => [{ ...lab.pools[0], health: healthOn(node) }];
+  lab.responses['/nodes/{node}/disks/zfs/{name}'] = ({ node }) => ({ name: 'tank', state: healthOn(node), children: [] });
+  const { text, viewData } = await lab.ask('check_capacity', { disk: '1G' });
+  expect(headlineOf(text)).toContain(`tank (${sick})`);
+  expect(rows(viewData, 'candidate_storages').filter(({ problem }) => problem)).toMatchObject([{ node: sick }]);
+});
+
+test('placement names no alarm for space that is only reserved', async () => {
+  const lab = healthyLab();
+  lab.guests.pop();
+  lab.storages[1].sparse = 0;
+  fill(lab, 'tank', 0.9);
+  expect(
+    rows((await lab.ask('check_capacity', { disk: '1G' })).viewData, 'candidate_storages').map(({ problem }) => problem),
+  ).toEqual([undefined]);
+});
+
+test('coverage names the full storage of backups that no job makes', async () => {
+  const lab = healthyLab();
+  lab.jobs = [];
+  fill(lab, 'pbs', 0.99);
+  expect((await lab.ask('check_backup_coverage')).text).toContain('check=S03');
+});
+
+test("a target whose history can't be read isn't called unreadable", async () => {
+  const lab = healthyLab();
+  const before = await lab.ask('list_backup_jobs');
+  lab.fails = ({ path }) => (path.endsWith('/rrddata') ? { status: 500, reason: 'RRD error' } : undefined);
+  const { text } = await lab.ask('list_backup_jobs');
+  expect(headlineOf(text)).toBe(headlineOf(before.text));
+  expect(text).toMatch(/^Not checked: storage forecasts/m);
+});
+
+test('an all-clear with a caveat still says what was skipped', async () => {
+  const lab = healthyLab();
+  lab.disks[0].type = 'hdd';
+  lab.fails = ({ path }) => (path.endsWith('/dns') ? { status: 500, reason: 'broken' } : undefined);
+  expect(headlineOf((await lab.ask('get_cluster_overview')).text)).toMatch(/what could be checked.*skips hard disks/);
 });

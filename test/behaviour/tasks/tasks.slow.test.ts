@@ -34,8 +34,10 @@ describe('list_recent_tasks and get_task', () => {
 
   test('with a node offline, the headline counts only tasks (from the nodes that responded)', async () => {
     const { text } = await h.call('list_recent_tasks', { type: 'qmreset' });
-    expect(text).toMatch(/^Found no tasks on the nodes that responded/);
-    expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'qmreset' })).text).toMatch(/^Found no tasks\.$/m);
+    expect(text).toMatch(/^Found no tasks of type "qmreset" on the nodes that responded/);
+    expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'qmreset' })).text).toMatch(
+      /^Found no tasks of type "qmreset" on pve1\.$/m,
+    );
   });
 
   test('if no node responds, the result is an error, not an empty list', async () => {

@@ -6,6 +6,8 @@ import { toolNamed } from '../../support/tool-named.ts';
 
 /** These compare a guest with the others, so get_guest runs them only if something is wrong with it. */
 const COMPARING = ['PVE-G20', 'PVE-G23', 'PVE-G31', 'PVE-G32'];
+/** get_guest tells of a failed task in its own words, and not as a finding. */
+const isFailedTask = (alarm) => /^PVE-T0[14]/.test(alarm);
 
 export async function expectSameAlarms({ session }, vmids) {
   const sessions = [withReadCache(session)];
@@ -21,7 +23,9 @@ export async function expectSameAlarms({ session }, vmids) {
   for (const vmid of vmids ?? (await ask('list_guests', {})).guests.map((guest) => guest.vmid)) {
     const [ofGuest, ofHealth] = [await alarmsOf('get_guest', vmid), await alarmsOf('check_health', vmid)];
     const isSkipped = (alarm) => COMPARING.some((id) => alarm.startsWith(id) && !ofGuest.some((own) => own.startsWith(id)));
-    expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm)));
+    expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm) && !isFailedTask(alarm)));
+    if (ofHealth.some(isFailedTask))
+      expect.soft((await ask('get_guest', { vmid })).summary, `guest ${vmid}`).not.toMatch(/no problems/i);
     all.push(...ofHealth);
   }
   expect(all).not.toEqual([]);

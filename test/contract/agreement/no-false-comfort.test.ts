@@ -44,7 +44,10 @@ describe.each(Object.entries(FAULTS))('%s', (_, { check, topics, isOfCluster, vm
 
   test('is an alarm of the full check and of its topics, and of no other', async () => {
     expect(await findAlarm()).toBeDefined();
-    for (const topic of topics) expect(await findAlarm({ area: [topic] }), topic).toBeDefined();
+    for (const topic of topics) {
+      expect(await findAlarm({ area: [topic] }), topic).toBeDefined();
+      expect(await findAlarm({ area: [topic], node: 'pve1' }), `${topic} on the node`).toBeDefined();
+    }
     expect(await findAlarm({ area: TOPICS.filter((topic) => !topics.includes(topic)) })).toBeUndefined();
   });
 

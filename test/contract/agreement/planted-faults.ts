@@ -140,6 +140,16 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       backUpToDirectory(lab, '/vault/dumps', { total: 480 * GIB, used: 50 * GIB });
     },
   },
+  'a read-only backup disk': {
+    check: 'N18',
+    topics: ['nodes', ...ON_DISKS, 'backups'],
+    storage: 'dumps',
+    plant(lab) {
+      lab.disks.push({ devpath: '/dev/sdb', type: 'ssd', serial: 'B1', size: 500 * GIB, used: 'ext4', health: 'PASSED' });
+      backUpToDirectory(lab, '/mnt/pve/dumps', { total: 480 * GIB, used: 50 * GIB });
+      logInKernel(lab, 'EXT4-fs (sdb1): Remounting filesystem read-only');
+    },
+  },
   'a failed backup': {
     check: 'T01',
     topics: ['tasks', 'backups'],

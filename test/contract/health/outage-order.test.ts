@@ -28,3 +28,9 @@ test.each([
 ])('of a missing backup and a fault of Ceph with %j, %s leads', (effect, first) => {
   expect(orderOf(critical('B10', 100), critical('E01', undefined, effect))[0]).toBe(first);
 });
+
+test.each(['D02', 'D04', 'H14'])('%s damages no data yet, so it yields to a guest that is down, and to nothing else', (id) => {
+  const [risk, down] = [critical(id, 100), critical('G37', 101)];
+  expect(orderOf(risk, down)).toEqual(['G37', id]);
+  expect(orderOf(critical('B02'), { ...down, severity: 'warning' }, risk)).toEqual([id, 'B02', 'G37']);
+});

@@ -25,7 +25,7 @@ describe('the datastores', () => {
 
   test('second is nearly full and was never verified; a flat datastore has no forecast', () => {
     expect(store('second')).toMatchObject({ used_pct: expect.closeTo(96.8, 0), unverified: 49, snapshots: 49 });
-    expect(store('second').full_in_s / DAY).toBeCloseTo(1.37, 1);
+    expect(store('second').full_in_s / DAY).toBeCloseTo(0.48, 1);
     expect(store('archive').full_in_s).toBeUndefined();
   });
 
