@@ -31,7 +31,8 @@ export async function readSpaceOutlooks(
 
 /** Makes a first forecast, with the unused space in place of the free space, to pick the storages worth asking about. */
 export function estimateOutlooks(histories: readonly StorageHistory[]): readonly StorageForecast[] {
-  const unusedBytes = new Map(histories.map(({ storage }) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
+  const withSize = histories.filter(({ storage }) => storage.total !== undefined);
+  const unusedBytes = new Map(withSize.map(({ storage }) => [storage, (storage.total ?? 0) - (storage.used ?? 0)]));
   return forecastStorages(histories, unusedBytes);
 }
 

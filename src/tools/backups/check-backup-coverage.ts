@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { isPartOfReport } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -126,7 +127,15 @@ async function readTargetAlarms(
     withoutJob.some(({ guest, best }) => best?.storage === storage && nodes.includes(guest.node));
   const targets = available.filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0 || isUsedWithoutJob(storage));
   const examined = await attemptReading(() => examineTargets(call, inventory, targets));
-  return withGaps(examined.data?.alarms ?? [], examined);
+  // A privilege that only this examination lacks says nothing about the backups, so it stays out of the first line.
+  const lacksPrivilege = hasUnexpectedGaps({ ...NO_GAPS, hidden: examined.hidden });
+  const hiddenPart = truncationGaps(
+    lacksPrivilege,
+    "part of the storages' health",
+    "this token can't see all that the storages rest on",
+  );
+  const hasOtherGaps = examined.problems.length > 0 || examined.why !== undefined;
+  return withGaps(examined.data?.alarms ?? [], hasOtherGaps ? { ...examined, hidden: [] } : NO_GAPS, hiddenPart);
 }
 
 function withTargetAlarms(
@@ -137,7 +146,6 @@ function withTargetAlarms(
     ...answer,
     ...firstLines([answer.headline, describeTargetAlarms(alarms)], answer.subline),
     gaps: mergeGaps(answer.gaps, gaps),
-    gapsToOmitIfExpected: { ...NO_GAPS, hidden: gaps.hidden },
     notes: [...alarms.slice(0, 1).map(storageAlarmNote), ...(answer.notes ?? [])],
     next: [...(answer.next ?? []), ...stepToAdvice(alarms[0]?.alarm)],
   };

@@ -224,3 +224,13 @@ test('an all-clear with a caveat still says what was skipped', async () => {
   lab.fails = ({ path }) => (path.endsWith('/dns') ? { status: 500, reason: 'broken' } : undefined);
   expect(headlineOf((await lab.ask('get_cluster_overview')).text)).toMatch(/what could be checked.*skips hard disks/);
 });
+
+test("a privilege that only a target's examination lacks stays out of coverage's first line", async () => {
+  const lab = healthyLab();
+  fill(lab, 'pbs', 0.98);
+  const before = await lab.ask('check_backup_coverage');
+  lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+  const { text } = await lab.ask('check_backup_coverage');
+  expect(headlineOf(text)).toBe(headlineOf(before.text));
+  expect(text).toMatch(/^Not checked: .*storages' health/m);
+});
