@@ -90,6 +90,25 @@ describe('a role without Propagate', () => {
     },
   );
 
+  it.each(['/vms', '/storage', '/access/groups'])(
+    "doesn't hide it either if it is NoAccess, which leaves %s unlisted",
+    async (parent) => {
+      const listed = ['/', '/access', '/access/groups', '/mapping', '/nodes', '/pool', '/sdn', '/storage', '/vms'].filter(
+        (path) => path !== parent,
+      );
+      const read = (inherited: object) =>
+        readTokenAccess(
+          stubCall((endpoint, _params, { path }) => {
+            if (endpoint !== '/access/permissions') return [];
+            if (path === undefined) return Object.fromEntries(listed.map((each) => [each, audit]));
+            return { [String(path)]: /\d$/.test(String(path)) ? inherited : audit };
+          }),
+        );
+      expect((await read({ 'VM.PowerMgmt': 1 })).data.canWrite).toBe(true);
+      expect((await read({})).data.canWrite).toBe(false);
+    },
+  );
+
   it("gives no verdict if that can't be read, and asks nothing below a guest or VLAN", async () => {
     const failure = new ApiError('upstream', 'failed');
     await expect(readBelow('/vms', failure)).rejects.toThrow('failed');

@@ -61,19 +61,23 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
 
 /** The ACL paths with nothing below them. They can be many, because no privilege propagates on a pool's members. */
 const LEAF_PATH = /^\/(?:vms|storage|nodes|access\/(?:groups|realm)|mapping\/[^/]+|sdn\/zones\/[^/]+\/[^/]+)\/[^/]+$/;
+/** The paths that the list of permissions has even without an ACL entry, unless the token holds nothing on them. */
+const STANDARD_PATHS = ['/access', '/access/groups', '/mapping', '/nodes', '/pool', '/sdn', '/storage', '/vms'];
 /** A name that is unlikely to be in use. A real object could have roles of its own, which replace those that it inherits. */
 const UNUSED_NAME = '999999999';
 
 /**
  * Reads what objects inherit below each path where a privilege doesn't propagate. A user's role there hides their groups'
- * roles from the list of permissions, but those still apply below it. Each key is that path, with `*` for its objects.
+ * roles from the list of permissions, but those still apply below it. If that role is NoAccess, the list leaves the path out, so
+ * the standard paths that it lacks are read too. Each key is such a path, with `*` for its objects.
  */
 function readInheritedPermissions(
   call: Call,
   permissions: ReadonlyMap<string, HeldPrivileges>,
 ): Promise<readonly (readonly [string, HeldPrivileges])[]> {
   const parents = [...permissions].filter(([path, held]) => !LEAF_PATH.test(path) && [...held.values()].includes(false));
-  const prefixes = parents.map(([path]) => (path === '/' ? path : `${path}/`));
+  const unlisted = STANDARD_PATHS.filter((path) => !permissions.has(path));
+  const prefixes = [...parents.map(([path]) => path), ...unlisted].map((path) => (path === '/' ? path : `${path}/`));
   return awaitAll(prefixes.map(async (prefix) => [`${prefix}*`, await call.rights.at(prefix + UNUSED_NAME)] as const));
 }
 

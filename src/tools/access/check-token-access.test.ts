@@ -48,7 +48,7 @@ describe('check_token_access', () => {
     expect(text).toContain('Run the --users commands above as well; they give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
-    expect(requests).toBeLessThanOrEqual(10);
+    expect(requests).toBeLessThanOrEqual(11);
   });
 
   it('shows a grant that allows changes only on request, and each of its commands with the risk', async () => {
@@ -66,7 +66,7 @@ describe('check_token_access', () => {
 
   it('needs no extra requests for a cluster 100 times the size', async () => {
     const large = await createLocalCluster({ nodes: 8, guests: 2_000, release: '9.2.11' });
-    expect((await as('auditor', large)).requests).toBeLessThanOrEqual(10);
+    expect((await as('auditor', large)).requests).toBeLessThanOrEqual(11);
   });
 
   it('on 9.3, an auditor sees all updates and some backups, with as many requests in a large cluster', async () => {
@@ -87,7 +87,8 @@ describe('check_token_access', () => {
     );
     expect(text).toContain("everything that PVEAuditor can see\tcore\tpveum acl modify / --users 'mcp@pve' --roles PVEAuditor");
     expect(text).toContain("The token can't read its own expiry date or privilege separation setting");
-    expect(requests).toBeLessThanOrEqual(15);
+    // Eight of them ask below the standard paths, which the token's list of permissions lacks.
+    expect(requests).toBeLessThanOrEqual(23);
   });
 
   it('scoped and blind-one: areas that are partly visible are reported as such', async () => {
