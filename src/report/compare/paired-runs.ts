@@ -35,7 +35,7 @@ export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
 
 export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: ComparisonContext): PairedRuns {
   const checkById = new Map(checks.map((check) => [check.id, check]));
-  const privilegesNeverHeld = (now.missingPrivileges ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
+  const privilegesNeverHeld = listPrivilegesNeverHeld(before, now);
   const visibleBefore = visibilityOf(before, privilegesNeverHeld);
   const { earlier, carriedBefore } = collectEarlierFindings(before, now, visibleBefore);
   // A forecast has the same key as the finding that it predicts.
@@ -43,6 +43,11 @@ export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: 
   const pairing = pairFindings(earlier, now.findings, earlierReleaseOf(before, now), keyOf);
   const isSameRelease = before.release === now.release;
   return { ...pairing, before, now, isSameRelease, checkById, keyOf, nodeOf, visibleBefore, earlier, carriedBefore };
+}
+
+/** Returns the privileges that are denied today, and that the token didn't have in the earlier run either. */
+function listPrivilegesNeverHeld(before: SavedRun, now: CurrentRun): readonly string[] {
+  return (now.missingPrivileges ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
 }
 
 /**
@@ -57,8 +62,15 @@ function collectEarlierFindings(
   const optionalDataBefore = optionalDataVisibility(before);
   // Earlier releases didn't save which optional data was hidden, so assume the same as today.
   const assumedWithheld = before.hiddenOptionalData === undefined ? now.hiddenOptionalData : [];
+  // A privilege that is only needed now, as for a new storage, isn't lost. One that the earlier run was denied too may have been
+  // lost since a carried finding was seen.
+  const deniedBefore = (before.missingPrivileges ?? []).map(requirementText);
+  const newlyNeeded = listPrivilegesNeverHeld(before, now).filter((privilege) => !deniedBefore.includes(privilege));
   const carriedBefore = new Set<CarriedFinding>(
-    before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldDataIds(old, assumedWithheld)] })),
+    before.carried.map((old) => ({
+      ...old,
+      despite: [...old.despite, ...newlyNeeded, ...withheldDataIds(old, assumedWithheld)],
+    })),
   );
   // A backup that is newer than a finding's `newestBackup` ends it. If a storage can no longer be listed, that time is
   // dropped below, because the finding may have come from the lost list. Only a backup made since the earlier run then ends
