@@ -21,5 +21,7 @@ export interface GuestDetail {
    * alone because a backup, snapshot or clone is running.
    */
   readonly agent?: 'answers' | 'silent' | 'spared' | undefined;
+  /** True if the agent is silent because none runs in the VM. */
+  readonly isAgentAbsent?: boolean | undefined;
   readonly fileSystems?: readonly FileSystem[] | undefined;
 }

@@ -12,6 +12,7 @@ import type { ReadProblem, Where } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
+import type { AgentState } from '../../pve/guests/read-agent.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Budget, type FactDefinition, type HealthScope, type ReadContext, withSources } from './define-fact.ts';
@@ -118,12 +119,12 @@ export async function readEarlyDetails({ once }: ReadContext): Promise<readonly 
   return requested.flatMap(({ vmid }) => reader.details.get(vmid) ?? []).filter(({ guest }) => !guest.template);
 }
 
-/** Waits until the scan has asked one guest's agent, and returns the result. Undefined if the scan doesn't get one. */
-export async function waitForAgent({ call, once }: ReadContext, { vmid }: Guest): Promise<GuestDetail['agent']> {
+/** Waits until the scan has asked one guest's agent, and returns the result. Empty if the scan doesn't get one. */
+export async function waitForAgent({ call, once }: ReadContext, { vmid }: Guest): Promise<AgentState> {
   const { pending, reader } = await once(startScan);
   // The scan reports a failure itself.
   await call.wait(Promise.allSettled([pending?.agents.get(vmid)]));
-  return reader.details.get(vmid)?.agent;
+  return reader.details.get(vmid) ?? {};
 }
 
 /** Whether the scan has read all that the nodes know about the guests, and still waits for a VM. */

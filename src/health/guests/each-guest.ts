@@ -46,7 +46,7 @@ export function guestsWithDisk(
   details: FactData['details'],
   matches: (disk: GuestDisk, guest: Guest) => boolean,
 ): FindingTarget[] {
-  return [...details.values()].flatMap(({ guest, config }) =>
-    config?.disks.some((disk) => matches(disk, guest)) ? onGuest(guest) : [],
+  return [...details.values()].flatMap((detail) =>
+    disksOf(detail).some((disk) => matches(disk, detail.guest)) ? onGuest(detail.guest) : [],
   );
 }

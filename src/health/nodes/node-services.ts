@@ -1,6 +1,9 @@
+import { inSentence } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
-import { type Finding, onNode } from '../../findings/finding.ts';
+import type { CheckFinding } from '../../findings/check.ts';
+import { type Finding, onNode, sameFault } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import { findWaitingShutdown, type WaitingShutdown } from '../../models/nodes/waiting-shutdown.ts';
 import {
   CORE_SERVICES,
   HA_SERVICES,
@@ -12,9 +15,13 @@ import {
   TIME_SERVICES,
 } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { isOnTime } from './clock-fault.ts';
+
+const MAX_NAMED_GUESTS = 4;
+const SHUTTING_DOWN = 'shutting down';
 
 export const nodeServiceChecks: readonly Check[] = [
   defineCheck({
@@ -49,16 +56,19 @@ export const nodeServiceChecks: readonly Check[] = [
     remark: "find out why the service was stopped, then start it under the node's System",
     needs: ['services', 'nodes'],
     also: ['ha'],
-    uses: ['membership'],
-    judge: ({ services, ...cluster }) => {
+    uses: ['membership', 'runningTasks'],
+    isSafeToMail: true,
+    judge: ({ services, runningTasks, ...cluster }) => {
       const setUp = setUpOf(cluster);
-      return [...services].flatMap(([node, list]) =>
-        stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((service) => ({
+      return [...services].flatMap(([node, list]) => {
+        const findings = stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((service) => ({
           ...serviceFinding(node, service),
           severity: stopSeverity(service, setUp),
           evidence: `${service.service}: ${service.state}`,
-        })),
-      );
+        }));
+        const shutdown = findWaitingShutdown(node, list, runningTasks, cluster.ha?.status);
+        return shutdown === undefined ? findings : asShutdown(findings, node, shutdown);
+      });
     },
   }),
   defineCheck({
@@ -71,10 +81,15 @@ export const nodeServiceChecks: readonly Check[] = [
     remark: 'start the time service, or install chrony; the clock jumps if it is far off',
     command: 'ssh <node> timedatectl',
     needs: ['services'],
-    uses: ['clocks'],
+    uses: ['clocks', 'runningTasks'],
+    isSafeToMail: true,
     thresholds: ['clock-warning', 'clock-critical'],
-    judge: ({ services, clocks }, context) =>
+    cannotProveFixOf: ({ services, runningTasks }) =>
+      [...services].flatMap(([node, list]) => (findWaitingShutdown(node, list, runningTasks) === undefined ? [] : onNode(node))),
+    judge: ({ services, clocks, runningTasks }, context) =>
       [...services].flatMap(([node, list]): Finding[] => {
+        // A shutdown stops the time service too, and PVE-N09 reports that.
+        if (findWaitingShutdown(node, list, runningTasks) !== undefined) return [];
         if (!list.some((service) => TIME_SERVICES.has(service.service)) || syncsTime(list)) return [];
         const installed = idleTimeService(list);
         if (installed === undefined) return [noTimeServiceFinding(node, isOnTime(clocks?.get(node), context.threshold))];
@@ -112,6 +127,30 @@ function serviceFinding(node: string, { service }: Service): Pick<Finding, 'on' 
     command: overSsh(node, 'systemctl', 'status', service),
     next: serviceStep(node, service),
   };
+}
+
+/** Whether a finding says that its node is shutting down. */
+export function isWaitingShutdown({ check, finding }: CheckFinding): boolean {
+  return check.id === 'PVE-N09' && finding.reason === SHUTTING_DOWN;
+}
+
+/** Rewords the findings of a node's stopped services as one problem. Each stays a finding, so that a report can follow it. */
+function asShutdown(findings: readonly Finding[], node: string, { vmids, waitsForHa }: WaitingShutdown): readonly Finding[] {
+  const lead = findings.find(({ severity }) => severity === 'critical') ?? findings[0];
+  const guests = vmids.length === 0 ? 'its guests' : inSentence(vmids, 'and', MAX_NAMED_GUESTS);
+  return findings.map((finding) => ({
+    ...finding,
+    reason: SHUTTING_DOWN,
+    happened: 'Node is shutting down',
+    headline: 'Node <label> is shutting down',
+    evidence: `it waits for ${waitsForHa ? `HA to move or stop ${guests}` : `${guests} to stop`}`,
+    why: `it has stopped its services for that, and stays up until ${waitsForHa ? "HA's" : 'its'} guests are gone`,
+    remark: "if it keeps waiting, stop those guests; there is no need to start the node's services",
+    command: overSsh(node, 'systemctl', 'list-jobs'),
+    next:
+      vmids[0] === undefined ? undefined : suggestCall('get_guest', `vmid=${vmids[0]}${waitsForHa ? ' sections=migration' : ''}`),
+    causedBy: finding === lead ? undefined : sameFault({ check: 'PVE-N09', node, fault: lead?.fault }),
+  }));
 }
 
 function failureSeverity({ service, unit }: Service, nodeServices: readonly Service[], { isClustered, usesHa }: SetUp): Severity {

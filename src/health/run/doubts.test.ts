@@ -38,11 +38,18 @@ test.each([
   expect(await alarmsIn(failingLab(setUp, request))).toEqual(alarms);
 });
 
-test("a silent agent puts only its own guest's alarm in doubt", async () => {
-  const lab = innocentLab(SERVER);
-  lab.guests[1].agent = 'silent';
+test("an agent that times out puts only its own guest's alarm in doubt", async () => {
+  const lab = failingLab(SERVER, /101\/agent/, { status: 500, reason: "VM 101 qmp command 'guest-info' failed - got timeout" });
   lab.addGuest(102, { config: { scsi1: 'tank:vm-102-disk-1,backup=0,size=500G' } });
   expect(await alarmsIn(lab)).toEqual(['PVE-B13 101 critical in doubt', 'PVE-B13 102 critical']);
+});
+
+test.each([{}, { check: ['B13'] }])("an agent that isn't running adds no doubt to check_health %j", async (args) => {
+  const lab = innocentLab(SERVER);
+  lab.guests[1].agent = 'silent';
+  expect(alarmsOf(await lab.ask('check_health', args))).toMatchObject([
+    { check: 'PVE-B13', evidence: expect.not.stringMatching(DOUBT) },
+  ]);
 });
 
 test("data that is hidden, is another node's or could excuse nothing adds no doubt", async () => {

@@ -116,9 +116,9 @@ function findOutages(
   { isAboutAll, host }: HealthRequest,
 ): readonly Outage[] {
   const observed = outagesBehind([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
-  if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed);
+  if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed, facts.shutdowns.data);
   const relevantNodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
-  const nodeOutages = outageOf({ ...inventory, nodes: relevantNodes }, undefined, []);
+  const nodeOutages = outageOf({ ...inventory, nodes: relevantNodes }, undefined, [], facts.shutdowns.data);
   return [...nodeOutages, ...observed];
 }
 

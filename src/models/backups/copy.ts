@@ -53,6 +53,8 @@ export interface BackupCopy {
   readonly server?: 'not-asked' | 'silent' | undefined;
   /** True if it hasn't failed itself, but may need a chunk that was found bad or missing, and hasn't passed verification since. */
   readonly isDoubtful?: boolean | undefined;
+  /** True if only a log shows it, and the backup server that its storage seems to be on lists no backups there. */
+  readonly mayBeGone?: boolean | undefined;
   /** Whether the verification read this very copy. False if its result came along with a sync; undefined if unknown. */
   readonly isVerifiedHere?: boolean | undefined;
   /** First line of the notes. */
@@ -76,7 +78,7 @@ export function isUnchecked({ source, server }: BackupCopy): boolean {
 
 /** Whether nothing known or unread casts doubt on a usable backup. */
 export function isBeyondDoubt(copy: BackupCopy): boolean {
-  return copy.isDoubtful !== true && !isUnchecked(copy);
+  return copy.isDoubtful !== true && copy.mayBeGone !== true && !isUnchecked(copy);
 }
 
 export function countOfCopies(copies: readonly BackupCopy[]): number {

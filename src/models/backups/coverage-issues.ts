@@ -95,7 +95,7 @@ export function unloggedText({ allowed: maxAge = 0 }: GuestCoverage): string {
 export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
   const successIndex = runs.findIndex(({ ok }) => ok);
   const failed = successIndex < 0 ? runs : runs.slice(0, successIndex);
-  return { last: failed[0], count: failed.length, mayBeMore: successIndex < 0 && mayHaveMoreFailures };
+  return { last: failed[0], count: failed.length, mayBeMore: mayHaveMoreFailures };
 }
 
 function failedRunsText(coverage: GuestCoverage): string | undefined {
@@ -132,8 +132,9 @@ function dumpText({ dump: runOutsideStorages, usableCopies: [newest] }: GuestCov
 /** What casts doubt on a usable backup. */
 export function describeDoubts(copy: BackupCopy | undefined): readonly string[] {
   if (copy === undefined) return [];
-  const { storage, isDoubtful, mayBeUnfinished, verification, strandedOn } = copy;
+  const { storage, isDoubtful, mayBeUnfinished, mayBeGone, verification, strandedOn } = copy;
   const doubts = [
+    mayBeGone && `its backups on ${storage} may be gone: the backup server with that storage's certificate lists none`,
     mayBeUnfinished && `its last backup on ${storage} may be unfinished: no task shows that it was completed`,
     isDoubtful && !mayBeUnfinished && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
     verification === 'failed-elsewhere' && `its backup on ${storage} is a copy of one that failed verification: verify it too`,

@@ -246,7 +246,7 @@ function addDetails(
     flaws: describeBackupFlaws(copies, guest.lock, now),
     running: runningBackup(copies, guest.lock, now),
     runs,
-    mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest),
+    mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest, runs),
     lastRun: runs[0],
     lastLogged: guestFacts.uncheckedBackups[0],
     vanished: findVanishedRun(runs, copies, wouldBeListed),
@@ -300,9 +300,11 @@ function listUncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTa
   });
 }
 
-function mayHaveUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
-  const isTaskListComplete = history.listedSince.get(node) === 0;
-  const unreadRuns = runsOn(history, node).filter(lacksWholeLog);
+/** Whether the guest may have failed in a run that wasn't read, since its last known success. */
+function mayHaveUnreadFailures(history: BackupHistory, { node }: Guest, runs: readonly GuestRun[]): boolean {
+  const lastSuccess = runs.find(({ ok }) => ok)?.time ?? 0;
+  const isTaskListComplete = (history.listedSince.get(node) ?? Number.POSITIVE_INFINITY) <= lastSuccess;
+  const unreadRuns = runsOn(history, node).filter((run) => lacksWholeLog(run) && (run.task.start ?? 0) > lastSuccess);
   return !isTaskListComplete || unreadRuns.some(({ task }) => isMultiGuestBackup(task) && FAILURES.includes(task.state));
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, definition, GIB } from '../../../test/support/health-facts.ts';
-import { leftOutByConfig } from './left-out.ts';
+import { bootDiskOf, leftOutByConfig } from './left-out.ts';
 
 const SYSTEM = { qemu: { scsi0: 'tank:vm-100-disk-0,size=32G' }, lxc: { rootfs: 'tank:subvol-100-disk-0,size=8G' } };
 const storages = [definition('nas', { path: '/mnt/pve/nas' }), definition('hdd', { path: '/mnt/pve/hdd', shared: false })];
@@ -32,4 +32,31 @@ test.each([
   ['a bind mount of a device directory', 'lxc', { mp0: '/dev/dri,mp=/dev/dri' }, 'nothing'],
 ] as const)('without %s, what a restore loses', (_, type, volumes, loss) => {
   expect(leftOutByConfig({ maxMem: 4 * GIB }, config(type, { ...SYSTEM[type], ...volumes }), storages).loss).toBe(loss);
+});
+
+const DEVICES = { usb0: 'host=1-2', hostpci0: '0000:01:00' };
+const PHYSICAL = '/dev/disk/by-id/ata-X,backup=0,size=8T';
+
+test.each([
+  ['only from a stick', { boot: 'order=usb0' }, { loss: 'all', bootDevice: 'usb0' }],
+  [
+    'only from a controller, beside a saved disk',
+    { boot: 'order=hostpci0;net0', ...SYSTEM.qemu },
+    { loss: 'most', bootDevice: 'hostpci0' },
+  ],
+  ['from a stick, before a physical disk', { boot: 'order=usb0;scsi0', scsi0: PHYSICAL }, { loss: 'all', bootDevice: 'usb0' }],
+  ['from a stick, before a saved disk', { boot: 'order=usb0;scsi0', ...SYSTEM.qemu }, { loss: 'nothing' }],
+  ['from a device that it no longer has', { boot: 'order=usb1', ...SYSTEM.qemu }, { loss: 'nothing' }],
+])('a VM that boots %s', (_name, values, expected) => {
+  const { loss, bootDevice } = leftOutByConfig({ maxMem: GIB }, config('qemu', { ...DEVICES, ...values }), storages);
+  expect({ loss, bootDevice }).toEqual(expected);
+});
+
+test.each([
+  ['order=usb0;scsi0', PHYSICAL, undefined],
+  ['order=scsi0;usb0', PHYSICAL, 'scsi0'],
+  ['order=ide2;net0;scsi0', PHYSICAL, 'scsi0'],
+  ['order=usb0;scsi0', 'tank:vm-100-disk-0,backup=0,size=32G', 'scsi0'],
+])('with %s and scsi0 on %s, the boot disk is %s', (boot, scsi0, key) => {
+  expect(bootDiskOf(config('qemu', { ...DEVICES, boot, scsi0 }))?.key).toBe(key);
 });

@@ -26,6 +26,8 @@ export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
   readonly volumes: readonly V[];
   /** The volumes that hold the guest's data, as opposed to swap, scratch space or what it borrows from elsewhere. */
   readonly data: readonly V[];
+  /** The passed-through device that a VM boots from, such as `usb0`. No backup can include it. */
+  readonly bootDevice?: string | undefined;
   /** How much of the guest's data a restore would lose. */
   readonly loss: 'nothing' | 'some' | 'most' | 'all';
   /** The volumes with user data that the next backup will hold. */
@@ -65,12 +67,14 @@ export function leftOutByConfig(
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
   const included = listBackedUpDisks(config).map(({ key, volume }) => ({ key, volume }));
-  if (volumes.length === 0) return { included, ...NOTHING_LEFT_OUT };
+  const bootDevice = bootDeviceOf(config);
+  if (volumes.length === 0 && bootDevice === undefined) return { included, ...NOTHING_LEFT_OUT };
   const isBackupEmpty = included.length === 0;
   const boot = bootDiskOf(config);
   const isVital = (disk: GuestDisk): boolean =>
     isBackupEmpty || disk === boot || dataPathOn(disk, config, fileSystems) !== undefined;
   const data = volumes.filter((disk) => isVital(disk) || holdsData(disk, config, guest.maxMem ?? 0, definitions));
+  if (bootDevice !== undefined) return { volumes, data, included, bootDevice, loss: isBackupEmpty ? 'all' : 'most' };
   return { volumes, data, included, loss: lossOf(config, data) };
 }
 
@@ -102,7 +106,7 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks
     volumes: [...today.volumes, ...addedSinceBackup],
     data,
     dropped,
-    loss: data.length === 0 ? 'nothing' : loss,
+    loss: data.length === 0 && today.bootDevice === undefined ? 'nothing' : loss,
   };
 }
 
@@ -142,11 +146,28 @@ export function parseBootOrder({ values }: GuestConfig): readonly string[] | und
   return propertiesOf(values.get('boot'), 'legacy').get('order')?.split(';');
 }
 
-/** The first writable disk that a VM is told to boot from. */
+/**
+ * The first writable disk that a VM is told to boot from. A passed-through disk doesn't count after a USB or PCI device: a NAS
+ * that boots from a stick often has its data disks next in the order.
+ */
 export function bootDiskOf(config: GuestConfig): GuestDisk | undefined {
-  const order = parseBootOrder(config) ?? [config.values.get('bootdisk')];
+  const order = parseBootOrder(config) ?? [config.values.get('bootdisk') ?? ''];
   const writable = config.disks.filter(({ kind, options }) => kind === 'disk' && !options.includes('ro=1'));
-  return order.flatMap((wanted) => writable.filter(({ key }) => key === wanted))[0];
+  const bootable = order.flatMap((wanted, index) => {
+    const followsDevice = order.slice(0, index).some((earlier) => isHostDevice(earlier, config));
+    return writable.filter(({ key, storage }) => key === wanted && (storage !== undefined || !followsDevice));
+  });
+  return bootable[0];
+}
+
+/** The USB or PCI device that a VM must boot from, because its boot order has no disk to do that. */
+function bootDeviceOf(config: GuestConfig): string | undefined {
+  const device = parseBootOrder(config)?.find((key) => isHostDevice(key, config));
+  return device !== undefined && bootDiskOf(config) === undefined ? device : undefined;
+}
+
+function isHostDevice(key: string, { values }: GuestConfig): boolean {
+  return /^(?:usb|hostpci)\d+$/.test(key) && values.has(key);
 }
 
 /** Whether a volume has an explicit `backup=`. A mount point is left out by default, so only that flag shows a choice. */
@@ -179,10 +200,13 @@ export function volumesText(volumes: readonly LeftOutVolume[]): string {
 }
 
 /** Says what a restore would lose, if anything. */
-export function lossText({ data, loss, isUnread }: LeftOut): string | undefined {
+export function lossText({ data, bootDevice, loss, isUnread }: LeftOut): string | undefined {
   if (isUnread) return 'whether its backups hold all its volumes was not read';
   if (loss === 'nothing') return undefined;
-  return loss === 'all' ? 'its backups contain its configuration but no disks' : `its backups lack ${volumesText(data)}`;
+  const drive = bootDevice && `${bootDevice} (the passed-through drive that it boots from)`;
+  if (loss === 'all')
+    return `its backups contain its configuration but no disks${drive === undefined ? '' : `, not even ${drive}`}`;
+  return `its backups lack ${[drive, volumesText(data)].filter(Boolean).join(', ')}`;
 }
 
 export function comingLossText({ dropped = [] }: LeftOut): string | false {

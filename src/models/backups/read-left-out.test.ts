@@ -71,3 +71,20 @@ test('rejects a response that is not a tree', () => {
   expect(() => parseIncludedVolumes(null)).toThrow('not a list');
   expect(() => parseIncludedVolumes({ children: 'x' })).toThrow('not a list');
 });
+
+test.each([
+  ['no volume', [], 2],
+  ['only an EFI disk', ['efidisk0'], 2],
+  ['a disk, if it is asked about alone', ['scsi0'], 1],
+])('a VM that boots from a stick is found although its job lists %s', async (_, keys, guestCount) => {
+  const children = keys.map((key) => ({ id: `100:${key}`, included: 1 }));
+  const values = { boot: 'order=usb0', usb0: 'host=1-2' };
+  const call = stubCall((path) =>
+    path.endsWith('/pending')
+      ? Object.entries(values).map(([key, value]) => ({ key, value }))
+      : { children: [{ id: 100, type: 'qemu', children }] },
+  );
+  const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
+  const { data: leftOut } = await readLeftOut(call, inventory, [guest(), guest({ vmid: 101 })].slice(0, guestCount), [job()], []);
+  expect(judge({ backups: [backup(H)], leftOut })).toMatchObject({ state: 'incomplete', leftOut: { bootDevice: 'usb0' } });
+});

@@ -54,8 +54,13 @@ export async function readLeftOut(
   // These guests count as unread until their configurations say more.
   for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
     leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
-  const needsConfig = ({ volumes, isUnread }: LeftOut = NOTHING_LEFT_OUT): boolean => isUnread === true || volumes.length > 0;
-  const guestsToRead = guests.filter(({ vmid, node }) => needsConfig(leftOut.get(vmid)) && isOnline(nodes, node));
+  const needsConfig = ({ vmid, type }: Guest): boolean => {
+    const { volumes, included, isUnread }: LeftOut = leftOut.get(vmid) ?? NOTHING_LEFT_OUT;
+    if (isUnread === true || volumes.length > 0) return true;
+    // Only its configuration shows that a VM boots from a passed-through device. In a list, only VMs without a disk are read for that.
+    return type === 'qemu' && included !== undefined && (included.length === 0 || guests.length === 1);
+  };
+  const guestsToRead = guests.filter((guest) => needsConfig(guest) && isOnline(nodes, guest.node));
   const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({
     guest: item,
@@ -150,7 +155,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     const volumes = allVolumes
       .flatMap(({ isOut, ...volume }) => (isOut ? [volume] : []))
       .sort((a, b) => compareKeys(a.key, b.key));
-    if (vmid === undefined || allVolumes.length === 0) continue;
+    if (vmid === undefined || (allVolumes.length === 0 && row['type'] !== 'qemu')) continue;
     // An EFI disk or a TPM state holds no user data.
     const included = allVolumes
       .filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key))

@@ -12,7 +12,8 @@ import { type ServerListing, siteAt } from './servers/listing.ts';
 const PERMANENT_PROBLEMS: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
 
 /**
- * Adds two fields to one guest's backups:
+ * Adds three fields to one guest's backups:
+ * - `mayBeGone`, if only a log shows a backup, and its datastore seems to be empty
  * - `isDoubtful`, if a backup may share data with one that failed verification
  * - `server`, if only its backup server could show its verification. It says why that server didn't.
  *
@@ -26,6 +27,7 @@ export function withServerFacts(
   const doubtful = new Set([...groupBy(copies, ({ storage }) => storage).values()].flatMap(findDoubtfulCopies));
   return copies.map((copy) => {
     if (doubtful.has(copy)) return { ...copy, isDoubtful: true };
+    if (copy.source === 'log' && listing?.seemEmpty?.has(copy.storage)) return { ...copy, mayBeGone: true, server: 'not-asked' };
     // Neither a prune dry run nor a task's log shows a verification.
     const lacksVerification = copy.source === 'dry-run' || copy.source === 'log';
     const server = lacksVerification ? whyServerUnread(copy.storage, listing, definitions) : undefined;

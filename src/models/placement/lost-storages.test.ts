@@ -3,7 +3,8 @@ import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { predictNodeLoss } from './node-loss.ts';
-import { planReboot, type ShutdownPolicy } from './reboot.ts';
+import { planReboot } from './reboot.ts';
+import type { ShutdownPolicy } from './reboot-steps.ts';
 
 const NODE = '192.0.2.11';
 const GUEST = '192.0.2.50';

@@ -73,11 +73,11 @@ describe('the guest itself', () => {
     ['a device path marked as shared', vm({ scsi1: '/dev/mapper/lun7,shared=1' }), 'yes yes yes'],
     ['a linked clone on local storage', vm({ scsi1: 'tank:base-900-disk-0/vm-100-disk-0' }), 'no no no; linked clone'],
     ['a linked clone on shared storage', vm({ scsi1: 'nas:900/base-900-disk-0.qcow2/100/vm-100-disk-0.qcow2' }), 'yes yes yes'],
-    ['a local ISO', vm({ ide2: 'local:iso/x.iso,media=cdrom' }), 'no no no; local ISO'],
+    ['a local ISO', vm({ ide2: 'local:iso/x.iso,media=cdrom' }), 'no no risky; local ISO'],
     [
       'a local ISO named like a cloud-init drive',
       vm({ ide2: 'local:iso/seed-cloudinit.iso,media=cdrom' }),
-      'no no no; local ISO',
+      'no no risky; local ISO',
     ],
     ["the node's CD drive", vm({ ide2: 'cdrom,media=cdrom' }), 'no no no; host drive'],
     ['a device without a mapping', vm({ hostpci0: '0000:01:00.0' }), 'no no no; host devices'],

@@ -8,6 +8,7 @@ import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
 import { copiedVolumes } from './obstacles/parsed-guest.ts';
+import { failbackNodes } from './obstacles/state.ts';
 import {
   decisiveObstaclesFor,
   detailsOf,
@@ -24,6 +25,8 @@ export interface TargetNode extends MoveVerdicts {
   readonly host: Host;
   /** What hinders the guest on this node in particular, worst first. */
   readonly obstacles: readonly Obstacle[];
+  /** The nodes that HA would move it back to from here; none if it would stay. */
+  readonly returnsTo: readonly string[];
 }
 
 /** `live` and `offline` are the best of any node. `recovery` is what would really happen if the guest's node failed. */
@@ -71,6 +74,7 @@ export function judgeMigration(model: Model, guest: Guest): Migration {
       return {
         host,
         obstacles,
+        returnsTo: failbackNodes(options, host),
         live: verdictOf(allObstacles, 'live'),
         offline: verdictOf(allObstacles, 'offline'),
         recovery: verdictOf(allObstacles, 'recovery'),

@@ -19,10 +19,11 @@ import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
 import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
 import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
-import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { mergeStorages, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nodeMemory } from '../nodes/node-memory.ts';
 import type { Stoppages } from '../storage/ceph-storages.ts';
+import { sharedInNameOnly } from '../storage/storage-health.ts';
 import type { WriteStop } from '../storage/write-stop.ts';
 import type { GuestAddresses, StorageMap } from '../storage-map/storage-map.ts';
 import { addressesByNode, type ServedStorage, servedStorages } from '../storage-map/storage-servers.ts';
@@ -105,6 +106,8 @@ export interface Model {
   readonly replicas: ReadonlyMap<number | undefined, readonly Replica[]>;
   /** The storages that a node or a guest serves. */
   readonly served: readonly ServedStorage[];
+  /** The storages that are marked as shared, but aren't the same on all nodes. */
+  readonly falselyShared: readonly Storage[];
 }
 
 export type StorageFacts = Pick<StorageDefinition, 'storage' | 'shared' | 'content'> & Partial<StorageDefinition>;
@@ -138,6 +141,9 @@ export function buildPlacementModel(facts: PlacementFacts): Model {
     storages: new Map([...inventoryStorages, ...(facts.storages ?? [])].map((storage) => [storage.storage, storage])),
     replicas: groupBy(facts.replicas ?? [], ({ job }) => job.vmid),
     served: servedStorages(storageMapOf(facts)),
+    falselyShared: mergeStorages(inventory, facts.storages ?? []).filter(
+      (storage) => sharedInNameOnly(storage, inventory.nodes) !== undefined,
+    ),
   };
 }
 

@@ -96,6 +96,16 @@ const UNREAD_CONFIG: Obstacle = {
 
 const ONLY_NODE: Obstacle = { what: 'node', live: 'no', offline: 'no', recovery: 'no', detail: 'there is no other node' };
 
+/** The topics that hinder a migration even while they are pending: it checks pending volumes, though not pending devices. */
+const VOLUME_TOPICS: ReadonlySet<Topic> = new Set([
+  'foreign volume',
+  'host drive',
+  'host paths',
+  'linked clone',
+  'local ISO',
+  'storages',
+]);
+
 /**
  * Finds what hinders a guest from leaving its node, in general and on each target.
  *
@@ -113,7 +123,8 @@ export function moveOptions(
   const after = assessGuest(cluster, next.guest, purpose, next.config);
   // A stopped guest moves as it is. Any other is stopped for an offline migration, and then starts with its changes.
   const isOff = guest.status === 'stopped';
-  const ifAdded: Partial<MoveVerdicts> = isOff ? { live: 'yes', offline: 'yes' } : { live: 'yes' };
+  const ifOnlyStartMeetsIt: Partial<MoveVerdicts> = isOff ? { live: 'yes', offline: 'yes' } : { live: 'yes' };
+  const ifAdded = ({ what }: Obstacle): Partial<MoveVerdicts> => (VOLUME_TOPICS.has(what) ? {} : ifOnlyStartMeetsIt);
   const ifRemoved: Partial<MoveVerdicts> = isOff ? { recovery: 'yes' } : { offline: 'yes', recovery: 'yes' };
   return {
     ...before,

@@ -16,7 +16,7 @@ import type { MoveOptions } from './move-options.ts';
 import { parseGuest } from './obstacles/parsed-guest.ts';
 import { judgeColdStart } from './obstacles/start.ts';
 import { applyPending } from './pending-changes.ts';
-import { volumesToStart } from './start-obstacles.ts';
+import type { FailedStart } from './start-obstacles.ts';
 import type { Obstacle } from './verdict.ts';
 
 export interface BootChecks {
@@ -24,6 +24,8 @@ export interface BootChecks {
   readonly findings: readonly CheckFinding[];
   /** Its ZFS pools that have damaged data, lack a disk or have stopped. */
   readonly poolFaults?: readonly CheckFinding[];
+  /** By vmid, the starts that failed in a way that the next boot may repeat. */
+  readonly failedStarts?: ReadonlyMap<number, FailedStart>;
   /** Set if a read failed, or time or requests ran out. */
   readonly isCutShort?: boolean;
 }
@@ -57,19 +59,11 @@ export function whyStaysOff({ model, guest, parsed, resource: haResource }: Move
     .map(({ what, detail }) => (what === 'bridge' ? `${detail}${bridgeCaveat}` : detail));
   const blocking = facts.findings
     .filter(({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid)
-    // The checks judge the running configuration, in which a pending change may replace the bridge or volume at fault.
-    .filter(({ finding }) => findBacking(config, finding.fault) === findBacking(parsed.config, finding.fault));
+    .filter(({ finding }) => finding.endsWithRestart !== true);
   for (const { what, evidence } of byCheckAndObject(blocking)) reasons.push(`${what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
   if (haResource === undefined && !summarizeConfig(parsed.config).onBoot) reasons.unshift('not set to start at boot');
   return reasons.join(', ') || undefined;
-}
-
-/** Returns the bridge or volume that a setting names. */
-function findBacking(config: GuestConfig, setting: string | undefined): string | undefined {
-  return (
-    config.nics.find(({ key }) => key === setting)?.bridge ?? volumesToStart(config).find(({ key }) => key === setting)?.volume
-  );
 }
 
 /** Merges the findings of one check on one object into one entry. */

@@ -4,16 +4,24 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { isEssentialDisk } from './guest-dependencies.ts';
 import type { PlacementFacts } from './model.ts';
 import type { MoveVerdicts, Obstacle } from './verdict.ts';
 
 type ConfiguredGuest = ConfigScan['configs'][number];
 
-/** Returns the guest as a cold start would find it; the same object if nothing is pending. */
+/** Returns the guest as a cold start would find it; with the same `config` if nothing is pending. */
 export function applyPending(current: ConfiguredGuest, pending: PlacementFacts['pending']): ConfiguredGuest {
+  return atNextStart({ ...current, changes: pending?.get(current.guest.vmid) });
+}
+
+/** Does the same for a guest that comes with its own changes. */
+export function atNextStart(
+  current: ConfiguredGuest & { readonly changes?: readonly PendingChange[] | undefined },
+): ConfiguredGuest {
   const { guest, config } = current;
-  const changes = new Map(pending?.get(guest.vmid)?.map(({ key, after }) => [key, after]));
+  const changes = new Map(current.changes?.map(({ key, after }) => [key, after]));
   if (changes.size === 0) return current;
   const { values, disks, nics } = parseGuestConfig(Object.fromEntries([...config.values, ...changes]), config.type);
   // A detached disk stays with the guest as an unused one, which a migration must still take along.
@@ -30,18 +38,18 @@ export function applyPending(current: ConfiguredGuest, pending: PlacementFacts['
  * Merges a guest's obstacles from before and after its pending changes.
  *
  * @param ifRemoved the verdicts that replace those of an obstacle which the changes remove
- * @param ifAdded likewise, for one that they add
+ * @param ifAdded returns those of one that they add
  */
 export function mergeObstacles(
   before: readonly Obstacle[],
   after: readonly Obstacle[],
   ifRemoved: Partial<MoveVerdicts>,
-  ifAdded: Partial<MoveVerdicts>,
+  ifAdded: (obstacle: Obstacle) => Partial<MoveVerdicts>,
 ): readonly Obstacle[] {
   const isAmong = (others: readonly Obstacle[], obstacle: Obstacle) => others.some((other) => isDeepStrictEqual(other, obstacle));
   const added = after
     .filter((obstacle) => !isAmong(before, obstacle))
-    .map((obstacle) => ({ ...obstacle, ...ifAdded, detail: `with its pending changes, ${obstacle.detail}` }))
-    .filter(({ offline, recovery }) => offline !== 'yes' || recovery !== 'yes');
+    .map((obstacle) => ({ ...obstacle, ...ifAdded(obstacle), detail: `with its pending changes, ${obstacle.detail}` }))
+    .filter(({ live, offline, recovery }) => live !== 'yes' || offline !== 'yes' || recovery !== 'yes');
   return [...before.map((obstacle) => (isAmong(after, obstacle) ? obstacle : { ...obstacle, ...ifRemoved })), ...added];
 }

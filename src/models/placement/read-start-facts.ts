@@ -17,11 +17,10 @@ import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { mergeStorages, readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { parseVolumes } from '../../pve/storage/read-storage-content.ts';
 import { readCauses } from '../../pve/tasks/read-causes.ts';
-import { withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { isEssentialDisk } from './guest-dependencies.ts';
+import { findFailedLastStart } from './read-failed-starts.ts';
 import { freeMemoryIfShort, type StartFacts, type TakenDevice } from './start-obstacles.ts';
 
 /** Maximum number of running VMs to check for a PCI device conflict with this guest. */
@@ -43,8 +42,7 @@ export async function readStartFacts(
   tasks: readonly Task[],
 ): Promise<Reading<StartFacts>> {
   const node = inventory.nodes.find((entry) => entry.node === guest.node);
-  const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
-  const failedStart = lastStart?.state === 'failed' ? lastStart : undefined;
+  const failedStart = findFailedLastStart(guest, tasks);
   const definitionsRead = attemptReading(() => readStorageDefinitions(call));
   // The node's ZFS cache counts as free memory, so it is read only if memory seems short without it.
   const seemsShortOfMemory = freeMemoryIfShort({ guest, node }) !== undefined;
@@ -155,7 +153,7 @@ async function readMissingVolumes(
 async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   if (!claimedDevices(config).some(isExclusive)) return withGaps([]);
   const otherVms = inventory.guests.filter(
-    (other) => other.node === guest.node && other.type === 'qemu' && other !== guest && isActive(other),
+    (other) => other.node === guest.node && other.type === 'qemu' && other.vmid !== guest.vmid && isActive(other),
   );
   const { data: configs, ...gaps } = await readCurrentConfigs(call, otherVms.slice(0, MAX_OTHER_VMS));
   const taken = await readDevicesInUse(call, { guest, config }, configs);

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, nodeRule, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
-import { planReboot, type ShutdownPolicy } from './reboot.ts';
+import { planReboot } from './reboot.ts';
+import type { ShutdownPolicy } from './reboot-steps.ts';
 
 const reboot = (cluster: SmallCluster, policy: ShutdownPolicy | undefined) =>
   planReboot({ model: modelFrom(cluster), node: 'n1', policy, findings: [] });
@@ -58,6 +59,16 @@ describe('one guest', () => {
     const verdict = staysOff === undefined ? 'yes' : 'no';
     expect(reboot({ guests: { 100: guest } }, 'conditional')).toMatchObject({ verdict, steps: [{ staysOff }] });
   });
+});
+
+test.each([
+  [undefined, 'no'],
+  [true, 'yes'],
+])('a missing disk whose endsWithRestart is %s makes the verdict %s', (endsWithRestart, verdict) => {
+  const finding = { on: { name: '100', vmid: 100 }, fault: 'scsi1', evidence: 'missing', endsWithRestart };
+  const findings = [{ check: { what: 'Disk missing', atBoot: 'blocks a guest' }, finding, severity: 'critical' }];
+  const model = modelFrom({ guests: { 100: ha() } });
+  expect(planReboot({ model, node: 'n1', policy: 'conditional', findings }).verdict).toBe(verdict);
 });
 
 test('moves by hand use up the memory of their targets', () => {

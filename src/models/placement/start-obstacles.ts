@@ -2,13 +2,15 @@
 
 import { formatBytes, formatDuration } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
+import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
 import type { Guest, Node } from '../../pve/inventory/inventory.ts';
+import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nodeMemory } from '../nodes/node-memory.ts';
+import { lacksEntryFor } from './device-mappings.ts';
 import { cpusToStart, isEssentialDisk } from './guest-dependencies.ts';
 import { allowsStart, whyStorageUnusable } from './unusable-storage.ts';
 
@@ -24,13 +26,16 @@ export interface StartFacts {
   readonly definitions?: readonly StorageDefinition[] | undefined;
   readonly storages?: readonly Storage[] | undefined;
   readonly taken?: readonly TakenDevice[] | undefined;
+  readonly mappings?: readonly MappingEntry[] | undefined;
   /** The last start attempt, if it failed. */
   readonly failure?: FailedStart | undefined;
 }
 
-interface FailedStart {
+export interface FailedStart {
   readonly start: number | undefined;
   readonly why: string | undefined;
+  /** True if it was the start at the node's last boot, and the guest has been started since. */
+  readonly wasAtBoot?: boolean;
 }
 
 /** A host device that a guest needs but a running guest is using. */
@@ -40,8 +45,8 @@ export interface TakenDevice {
 }
 
 export interface StartObstacle {
-  readonly kind: 'lock' | 'ha-error' | 'storage' | 'content' | 'volume' | 'device' | 'memory' | 'cpus';
-  /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `content`, `volume` and `device`. */
+  readonly kind: 'lock' | 'ha-error' | 'storage' | 'content' | 'volume' | 'device' | 'mapping' | 'memory' | 'cpus';
+  /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `content`, `volume`, `device` and `mapping`. */
   readonly key?: string;
   readonly text: string;
   /** Set for `storage` and `volume`. */
@@ -58,7 +63,7 @@ function reportsMissingFile(reason: string): boolean {
 }
 
 /** Returns the disks and images that must exist for a guest to start. */
-export function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
+function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
   return disks.filter((disk) => isEssentialDisk(disk) || (disk.kind === 'cdrom' && disk.storage !== undefined));
 }
 
@@ -89,7 +94,14 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
       key: device.key,
       text: `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${holder.vmid}`,
     });
-  return [...obstacles, ...sizeObstacles(facts)];
+  return [...obstacles, ...mappingObstacles(facts), ...sizeObstacles(facts)];
+}
+
+function mappingObstacles({ guest: { node }, config, mappings = [] }: StartFacts): readonly StartObstacle[] {
+  if (mappings.length === 0) return [];
+  return claimedDevices(config)
+    .filter((device) => lacksEntryFor(mappings, device, node))
+    .map(({ key, mapping }) => ({ kind: 'mapping', key, text: `${key}: mapping ${mapping} has no entry for ${node}` }));
 }
 
 function findStorageFault(
@@ -160,8 +172,9 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
     : `it may not start: it needs ${formatBytes(guest.maxMem ?? 0)} of memory but ${guest.node} has only ${formatBytes(free)} free`;
 }
 
-function failedStartText(failure: FailedStart, nowMs: number): string {
-  return `its last start failed${agoText(failure, nowMs)}: ${reasonOf(failure)}`;
+export function failedStartText(failure: FailedStart, nowMs: number): string {
+  const start = failure.wasAtBoot === true ? 'start at the last boot' : 'last start';
+  return `its ${start} failed${agoText(failure, nowMs)}: ${reasonOf(failure)}`;
 }
 
 function agoText({ start }: FailedStart, nowMs: number): string {

@@ -1,9 +1,10 @@
 /** Asks guests for the addresses that their configurations don't show, to find those that serve a storage. */
 
 import { capGaps } from '../../api/make-gaps.ts';
-import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { agentPrivilege, canQueryAgent, sparesAgents } from '../../pve/guests/read-agent.ts';
+import { saysAgentIsNotRunning } from '../../pve/api/http-error.ts';
+import { type AgentState, agentPrivilege, canQueryAgent, sparesAgents } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readContainerAddresses, readVmAddresses } from '../../pve/guests/read-guest-network.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
@@ -20,7 +21,7 @@ export const MAX_ASKED_GUESTS = 20;
 const MAX_FAILURES = 2;
 
 interface AddressSearch extends Reading<GuestAddresses> {
-  /** If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. */
+  /** If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. A VM in which no agent runs doesn't count, as it will never answer. */
   readonly unanswered?: readonly number[];
 }
 
@@ -37,13 +38,13 @@ export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
  *
  * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
  *
- * @param hasSilentAgent says whether a guest's agent has failed to answer already, so that it isn't asked again
+ * @param agentStateOf says what is known of a guest's agent already, so that a silent one isn't asked again
  */
 export async function readGuestAddresses(
   call: Call,
   map: StorageMap,
   candidates: StorageMap['configs'],
-  hasSilentAgent?: (guest: Guest) => Promise<boolean>,
+  agentStateOf?: (guest: Guest) => Promise<AgentState>,
 ): Promise<AddressSearch> {
   const guestAddresses = new Map<number, readonly string[]>();
   const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
@@ -52,10 +53,13 @@ export async function readGuestAddresses(
 
   const askable = await listAskableGuests(call, candidates);
   const failures: Gaps[] = [];
+  const withoutAgent = new Set<number>();
   const listUnanswered = (guests: StorageMap['configs']) =>
-    guests.map(({ guest }) => guest.vmid).filter((vmid) => !guestAddresses.has(vmid));
+    guests.map(({ guest }) => guest.vmid).filter((vmid) => !guestAddresses.has(vmid) && !withoutAgent.has(vmid));
   for (const [index, { guest, config }] of askable.entries()) {
-    if (await hasSilentAgent?.(guest)) continue;
+    const known = await agentStateOf?.(guest);
+    if (known?.isAgentAbsent) withoutAgent.add(guest.vmid);
+    if (known?.agent === 'silent') continue;
     const askedCount = guestAddresses.size + failures.length;
     const hasGivenUp = failures.length === MAX_FAILURES;
     if (askedCount === MAX_ASKED_GUESTS || hasGivenUp) {
@@ -65,7 +69,10 @@ export async function readGuestAddresses(
     }
     const reading = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
     const ips = reading.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-    if (ips === undefined) failures.push(reading);
+    const isAgentAbsent = reading.problems.some(({ reason }) => saysAgentIsNotRunning(reason));
+    if (isAgentAbsent) withoutAgent.add(guest.vmid);
+    // Asking cost as much time as any other failure, but leaves no gap.
+    if (ips === undefined) failures.push(isAgentAbsent ? NO_GAPS : reading);
     else guestAddresses.set(guest.vmid, ips);
     if (areAllServersFound()) return withGaps(guestAddresses, ...failures);
   }

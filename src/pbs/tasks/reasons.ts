@@ -13,7 +13,11 @@ const WORDING: LogWording = {
     /^GET \/previous/,
   ],
   vague: [/^(?:sync|push|pull) failed with some errors/i, /finished with some errors/, /finished (?:flag|state) is not set/],
-  errors: [/^(?:GET|PUT|POST) \/\S*: [45]\d\d /],
+  errors: [
+    /^(?:GET|PUT|POST) \/\S*: [45]\d\d /,
+    // A prune job without rules warns with this line, and then logs `remove` for each backup that it keeps.
+    /^No prune selection\b/,
+  ],
 };
 
 function isReason(line: string): boolean {

@@ -105,7 +105,7 @@ function applicationError(params: Params, detail: Detail): ApiError {
   }
   if (/No QEMU guest agent configured/i.test(apiMessage))
     return new ApiError('not-configured', 'The guest agent is not enabled for this guest.', detail);
-  if (/guest agent is not running|command 'guest-[\w-]+' failed - got timeout/i.test(apiMessage))
+  if (saysAgentIsNotRunning(apiMessage) || /command 'guest-[\w-]+' failed - got timeout/i.test(apiMessage))
     return new ApiError('timeout', 'The guest agent is not responding.', detail);
   if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(apiMessage))
     return new ApiError('not-configured', phrase`The guest is not running (${quoted}).`, detail);
@@ -117,6 +117,11 @@ function applicationError(params: Params, detail: Detail): ApiError {
 /** For a request to Ceph: whether the node reported that it got no answer from the monitors. */
 export function isCephTimeout({ status, reason = '' }: ApiError): boolean {
   return status === 500 && /got timeout|timed out/i.test(reason);
+}
+
+/** Whether the API's words say that no agent runs in a VM, as opposed to one that is slow. */
+export function saysAgentIsNotRunning(reason: string | undefined): boolean {
+  return /guest agent is not running/i.test(reason ?? '');
 }
 
 /** Whether the node reported that the agent is not responding. Any other timeout could be the node's fault. */

@@ -10,7 +10,7 @@ import type { ApiResponse } from '../../api/response.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import type { endpoints } from '../api/endpoints.ts';
-import { isAgentSilent } from '../api/http-error.ts';
+import { isAgentSilent, saysAgentIsNotRunning } from '../api/http-error.ts';
 import type { Privilege } from '../api/privileges.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 import { isFrozen, isRunningVm } from '../inventory/guest-state.ts';
@@ -44,6 +44,12 @@ export type GuestCpus = Readonly<NonNullable<ReturnType<typeof parseAgentCpus>>>
 /** A logged-in user. */
 export type GuestUser = Readonly<ReturnType<typeof parseAgentUsers>[number]>;
 
+export interface AgentState {
+  readonly agent?: 'answers' | 'silent' | 'spared' | undefined;
+  /** True if it is silent because no agent runs in the VM. */
+  readonly isAgentAbsent?: boolean | undefined;
+}
+
 /** Whether the agent is worth querying. It only responds in a running VM, and a timeout takes several seconds. */
 export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
   return isRunningVm(guest) && enabled && !isFrozen(guest);
@@ -70,13 +76,14 @@ export async function agentPrivilege(call: Call): Promise<{ readonly privilege: 
  * timeout could be the node's fault. Returns `spared` if the agent wasn't asked because of a backup, snapshot or clone, and
  * undefined if the guest has stopped or its agent is disabled.
  */
-export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | 'spared' | undefined> {
+export async function readAgentState(call: Call, guest: Guest): Promise<AgentState> {
   try {
     await pingAgent(call, guest);
-    return 'answers';
+    return { agent: 'answers' };
   } catch (thrown) {
     const why = whyNoAnswer(thrown);
-    return why === 'none' ? undefined : why;
+    if (why === 'none') return { agent: undefined };
+    return { agent: why, isAgentAbsent: saysAgentIsNotRunning(toApiError(thrown).reason) };
   }
 }
 

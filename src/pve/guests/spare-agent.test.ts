@@ -36,8 +36,8 @@ test('a backup that begins during a call is noticed', async () => {
   const { lab } = await openWithVm(scene);
   const call = createCall(lab.start().session);
   const ask = () => lab.run(readAgentState(call, lab.demo.world.guests.get(VMID)));
-  expect(await ask()).toBe('answers');
+  expect((await ask()).agent).toBe('answers');
   scene.lock = 'backup';
   await lab.run(lab.pass(3));
-  expect(await ask()).toBe('spared');
+  expect((await ask()).agent).toBe('spared');
 });

@@ -14,11 +14,13 @@ const MAX_NAMED_NODES = 3;
  *
  * @param quorate undefined if unknown or not needed
  * @param observedOutages causes of failed reads
+ * @param shutdowns by offline node, when it was shut down, if it was
  */
 export function outageOf(
   inventory: Inventory,
   quorate: boolean | undefined,
   observedOutages: readonly Outage[],
+  shutdowns: ReadonlyMap<string, number> = new Map(),
 ): readonly Outage[] {
   const offline = inventory.nodes.flatMap(({ node, status, responds }) => (status === 'offline' && !responds ? [node] : []));
   const online = inventory.nodes.flatMap(({ node, status }) => (status === 'online' ? [node] : []));
@@ -29,7 +31,7 @@ export function outageOf(
     ...membershipOutages(inventory),
     ...(lacksQuorum ? [noQuorumOutage(inventory)] : []),
     ...otherOutages.map((outage) => withAffectedGuests(outage, inventory)),
-    ...(offline.length === 0 ? [] : [offlineOutage(offline, countGuestsOn(inventory, offline), isolatedNode)]),
+    ...(offline.length === 0 ? [] : [offlineOutage(offline, countGuestsOn(inventory, offline), isolatedNode, shutdowns)]),
   ];
 }
 
@@ -73,11 +75,22 @@ function withoutCorosync(node: string): Outage {
  *
  * @param isolatedNode the only node that is online, if it lacks quorum
  */
-function offlineOutage(nodes: readonly string[], guestCount: number, isolatedNode: string | undefined): Outage {
+function offlineOutage(
+  nodes: readonly string[],
+  guestCount: number,
+  isolatedNode: string | undefined,
+  shutdowns: ReadonlyMap<string, number>,
+): Outage {
   const names = nodes.length > MAX_NAMED_NODES ? `${nodes.length} nodes` : nodes.join(' and ');
   const [are, their] = nodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
   const guests = guestCount === 1 ? 'guest' : counted(guestCount, 'guest');
   const state = guestCount === 0 ? '' : `, so the state of ${their} ${guests} is unknown`;
+  if (nodes.every((node) => shutdowns.has(node)))
+    return {
+      offline: nodes,
+      what: `${names} ${are} offline after a shutdown or reboot${state}`,
+      next: `If ${names} should be back, check ${their} console, power and network.`,
+    };
   const isolationHint =
     isolatedNode !== undefined && nodes.length > 1
       ? `${isolatedNode} sees no other node, so it may be the one that is cut off. `

@@ -271,3 +271,8 @@ function unwrapRows(value: unknown): readonly Raw[] {
 export function zoneNodes(zone: SdnObject): readonly string[] {
   return commaList(zone.settings.get('nodes'));
 }
+
+export function isInZone(zone: SdnObject, node: string): boolean {
+  const nodes = zoneNodes(zone);
+  return nodes.length === 0 || nodes.includes(node);
+}

@@ -2,6 +2,7 @@
 
 import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { readBackupEvents, reasonsOfEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
+import { atNextStart } from '../../models/placement/pending-changes.ts';
 import { readStartFacts } from '../../models/placement/read-start-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -63,9 +64,10 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
   const { unresolvedTasks, failedTasks, quotedTask } = selectTasks(question, now);
   const mayListStorages = sections === undefined && !question.skip?.includes('storage-content');
   const checksNextStart = mayListStorages && config !== undefined && guest.status === 'stopped';
+  const next = checksNextStart ? atNextStart({ guest, config, changes: details.pending?.changes }) : undefined;
   const searchesLogs = wantsGuestSection(question, 'backups') || wantsGuestSection(question, 'tasks');
   const { data, ...gaps } = await gather({
-    startFacts: checksNextStart ? readStartFacts(call, guest, inventory, config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,
+    startFacts: next ? readStartFacts(call, next.guest, inventory, next.config, tasksOnCurrentNode(guest, details)) : NOT_ASKED,
     evidence: readEvidence(call, inventory.guests, {
       explain: unresolvedTasks.filter(hasProblem),
       max: MAX_LOGS,

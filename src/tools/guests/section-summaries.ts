@@ -2,6 +2,7 @@
 
 import { counted, formatAge, inSentence, wholePercent } from '../../answer/units.ts';
 import { describeMigration, isStopped, type Migration } from '../../models/placement/migration.ts';
+import { describeFailback } from '../../models/placement/obstacles/state.ts';
 import { decisiveObstaclesFor, detailsOf } from '../../models/placement/verdict.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
@@ -15,7 +16,9 @@ import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 const MAX_REFUSING_NODES = 2;
+const MAX_NAMED_NODES = 3;
 const MAX_NAMED_CHANGES = 4;
+const MODE_NAMES = { live: 'a live migration', offline: 'an offline migration' } as const;
 
 /** @param problemClauses what the guest's tasks say went wrong */
 export function sectionSummaries(
@@ -31,7 +34,9 @@ export function sectionSummaries(
   const fullestShare = fullest && fullness(fullest);
   const changes = pending?.changes.map(({ key }) => key) ?? [];
   return [
-    ...(migration === undefined ? [] : [describeMigration(migration), ...describeObstacles(migration)]),
+    ...(migration === undefined
+      ? []
+      : [describeMigration(migration), ...describeReturn(migration), ...describeObstacles(migration)]),
     ...problemClauses,
     replicationText(review),
     network && `it has ${describeAddresses(network)}`,
@@ -49,6 +54,20 @@ export function sectionSummaries(
   ].filter((part) => typeof part === 'string');
 }
 
+/** Names the possible targets that HA wouldn't leave the guest on. */
+function describeReturn({ targets }: Migration): readonly string[] {
+  const possible = targets.filter(({ live, offline }) => live !== 'no' || offline !== 'no');
+  const undone = possible.filter(({ returnsTo }) => returnsTo.length > 0);
+  if (undone[0] === undefined) return [];
+  const nodes = inSentence(
+    undone.map(({ host }) => host.node),
+    'or',
+    MAX_NAMED_NODES,
+  );
+  const remedy = undone.length === possible.length ? '; only maintenance mode or another HA rule keeps it away' : '';
+  return [`from ${nodes}, ${describeFailback(undone[0].returnsTo)}${remedy}`];
+}
+
 /**
  * Says what hinders a migration to any node, and why particular nodes can't take the guest at all. Here and on each
  * obstacle, `live` and `offline` say whether that kind of migration is possible.
@@ -62,14 +81,16 @@ function describeObstacles({ obstacles, targets, live, offline, ifNodeFails }: M
   const isInVerdict =
     offline === 'no' && live === 'no' && knownObstacles.every((obstacle) => obstacle.what === 'HA' && obstacle.offline === 'no');
   const generalObstacles = isInVerdict ? '' : detailsOf(knownObstacles);
-  const nodeRefusals = targets.flatMap(({ host, obstacles: nodeObstacles }) => {
+  const isRunning = !isStopped(ifNodeFails.guest);
+  const nodeRefusals = targets.flatMap(({ host, obstacles: nodeObstacles, live: liveToNode }) => {
     const blockers = nodeObstacles.filter((obstacle) => obstacle.offline === 'no');
-    return blockers.length === 0 ? [] : [`not to ${host.node}: ${detailsOf(blockers)}`];
+    const canGoLive = isRunning && liveToNode !== 'no';
+    const refusal = canGoLive ? `it couldn't restart on ${host.node}` : `not to ${host.node}`;
+    return blockers.length === 0 ? [] : [`${refusal}: ${detailsOf(blockers)}`];
   });
-  return [
-    ...(generalObstacles === '' ? [] : [`in the way${mode === 'offline' ? '' : ' of a live migration'}: ${generalObstacles}`]),
-    ...nodeRefusals.slice(0, MAX_REFUSING_NODES),
-  ];
+  const isEveryModeHindered = mode === 'offline' && (!isRunning || live === 'no');
+  const label = isEveryModeHindered ? 'in the way' : `in the way of ${MODE_NAMES[mode]}`;
+  return [...(generalObstacles === '' ? [] : [`${label}: ${generalObstacles}`]), ...nodeRefusals.slice(0, MAX_REFUSING_NODES)];
 }
 
 /** Describes a failing replication job or, if none fails, the one that synced longest ago. */

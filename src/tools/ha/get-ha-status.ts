@@ -10,9 +10,11 @@ import type { Fencing } from '../../models/incidents/fencings.ts';
 import { migratesTooOften, movesText, readRecentMoves } from '../../models/placement/ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from '../../models/placement/ha-outlook.ts';
 import { findUnmovedGuests, type HaReview, readHaReview, type Unmoved } from '../../models/placement/ha-review.ts';
+import { type DueRecovery, findDueRecoveries } from '../../models/placement/ha-under-way.ts';
 import { type PickedLine, pickedText } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HaOverview, type HaResource, type HaStatus, readHa } from '../../pve/ha/read-ha.ts';
+import { readShutdowns, type Shutdowns } from '../../pve/ha/read-shutdowns.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
@@ -20,12 +22,21 @@ import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
-import { faultClauses, haLines, listResources, maintenanceClause, unmovedClauses } from './ha-headline.ts';
+import {
+  absenceClauses,
+  faultClauses,
+  haLines,
+  listResources,
+  maintenanceClause,
+  movingClause,
+  unmovedClauses,
+} from './ha-headline.ts';
 import {
   type ManagerRow,
   managerRow,
@@ -42,15 +53,22 @@ import {
   fencingClauses,
   readHaCauses,
   readHaLines,
+  readNodesShuttingDown,
   readRecentFencings,
   reasonClause,
 } from './read-ha-causes.ts';
+import { readStuckGuests } from './read-stuck-guests.ts';
 
 /** The number of fencings before the latest that get a note. */
 const MAX_EARLIER_FENCINGS = 3;
 
 /** With this many sentences about present problems, the risks of a future failover move from the first lines into a note. */
 const MAX_LEADING_SENTENCES = 4;
+
+const NODE_OFFLINE = 'PVE-Q02';
+
+const RECOVERY_NOTE =
+  "A restart needs the guest's disks, networks and devices on the other node. That can't be checked while its own node is offline.";
 
 const WATCHDOG_NOTE =
   "HA's services need watchdog-mux, whose state the API doesn't report: systemctl status watchdog-mux shows it on the node.";
@@ -143,9 +161,10 @@ async function readHaData(call: Call): Promise<HaData> {
     inventory.data && usesHa ? await readHaReview(call, inventory.data, inventory.data.guests, judgeReplicas) : undefined;
   const outlook = review && haOutlookOf(review.data);
   const moves = review === undefined ? NOT_ASKED : await readRecentMoves(call, review.data);
+  const stuck = review === undefined ? NOT_ASKED : await readStuckGuests(call, review.data);
   const resources = (status?.resources ?? []).map((resource) => {
     const guestMoves = moves.data?.ofGuests.get(resource.vmid);
-    const row = resourceRow(resource, ha.data, inventory.data, outlook);
+    const row = resourceRow(resource, ha.data, inventory.data, outlook, stuck.data?.get(resource.vmid));
     return { ...row, ...nodePreference(resource, review?.data.model), moves: guestMoves && movesText(guestMoves, call.now()) };
   });
   const managers = status === undefined ? [] : status.managers.map((manager) => managerRow(manager, status, call.now()));
@@ -157,7 +176,7 @@ async function readHaData(call: Call): Promise<HaData> {
     moves: moves.data,
     resources,
     managers,
-    gaps: [ha, inventory, review ?? NO_GAPS, moves],
+    gaps: [ha, inventory, review ?? NO_GAPS, moves, stuck],
   };
 }
 
@@ -174,6 +193,10 @@ interface Diagnosis {
   readonly fencings: readonly Fencing[];
   /** The guests that still run on a node in maintenance mode. */
   readonly unmoved: readonly Unmoved[];
+  /** The nodes whose shutdown waits for those guests. */
+  readonly shuttingDown: readonly string[];
+  readonly shutdowns: Shutdowns;
+  readonly dueRecoveries: readonly DueRecovery[];
   readonly gaps: readonly Gaps[];
 }
 
@@ -192,6 +215,9 @@ async function diagnose(
       : [NOT_ASKED, NOT_ASKED];
   const canFence = inventory !== undefined && review !== undefined && inventory.nodes.length > 1;
   const fencings = canFence ? await readRecentFencings(call, inventory, status?.managers ?? []) : NOT_ASKED;
+  const shutdowns = canFence ? await readShutdowns(call, inventory) : NOT_ASKED;
+  const unmoved = review === undefined ? [] : findUnmovedGuests(review);
+  const shuttingDown = await readNodesShuttingDown(call, unique(unmoved.map(({ guest }) => guest.node)));
   const examined = causes.data?.examined;
   return {
     failingGuests,
@@ -200,8 +226,11 @@ async function diagnose(
     fault: examined && urgentFault(examined),
     journal: journal.data ?? [],
     fencings: fencings.data ?? [],
-    unmoved: review === undefined ? [] : findUnmovedGuests(review),
-    gaps: [causes, journal, fencings],
+    unmoved,
+    shuttingDown: shuttingDown.data,
+    shutdowns: shutdowns.data ?? new Map(),
+    dueRecoveries: review === undefined ? [] : findDueRecoveries(review, call.now()),
+    gaps: [causes, journal, fencings, shutdowns, shuttingDown],
   };
 }
 
@@ -233,6 +262,7 @@ function buildAnswer(data: HaData, diagnosis: Diagnosis, nowMs: number): Answer<
       ...(hiddenResources.length === 0
         ? []
         : [`The token can't see these guests, so their names are missing: ${listResources(hiddenResources)}.`]),
+      ...(diagnosis.dueRecoveries.length > 0 ? [RECOVERY_NOTE] : []),
       ...failbackNotes(data),
       ...(diagnosis.downServices.some(({ service }) => HA_SERVICES.has(service)) ? [WATCHDOG_NOTE] : []),
     ],
@@ -248,21 +278,32 @@ function isGuestHidden({ node, vmid }: HaResource, inventory: Inventory | undefi
 /** Says what is wrong now, then its likely causes, then what else affects where the guests run. */
 function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: readonly string[], nowMs: number): readonly string[] {
   const { overview, review, moves, resources, managers } = data;
-  const { failingGuests, downServices, examined, fault, journal, fencings, unmoved } = diagnosis;
+  const { failingGuests, downServices, examined, fault, journal, fencings, unmoved, shuttingDown, shutdowns, dueRecoveries } =
+    diagnosis;
   // Skip the lines that led up to a fencing, because the fencing's own clause names them.
   const ledToFencing = (time: number) => fencings.some((fencing) => fencing.from - MINUTE <= time && time <= fencing.time);
   const otherLines = journal.filter(({ group }) => !ledToFencing(group.first));
   const oftenMoved = resources.filter(({ vmid }) => migratesTooOften(moves?.ofGuests.get(vmid)));
-  // A service that is down is cause enough. Otherwise name the most urgent fault, in its last and shortest wording.
-  const faultClause = examined === undefined || downServices.length > 0 ? [] : findingClauses(fault, examined).slice(-1);
+  // A service that is down is cause enough, and an offline node is named anyway. Otherwise name the most urgent fault, in its last and shortest wording.
+  const isCauseNamed = downServices.length > 0 || fault?.check.id === NODE_OFFLINE;
+  const faultClause = examined === undefined || isCauseNamed ? [] : findingClauses(fault, examined).slice(-1);
+  const dueVmids = dueRecoveries.flatMap(({ guests }) => guests.map(({ vmid }) => vmid));
+  const otherResources = resources.map((row) => (dueVmids.includes(row.vmid ?? 0) ? { ...row, problem: undefined } : row));
+  const explainedNodes = [...shutdowns.keys(), ...dueRecoveries.map(({ node }) => node)];
+  const otherManagers = managers.map((row) => (explainedNodes.includes(row.node) ? { ...row, problem: undefined } : row));
+  const inMaintenance = [...(review?.model.ha?.inMaintenance ?? [])].filter((node) => !shuttingDown.includes(node));
+  const hasProblem = ({ guest }: Unmoved): boolean => failingGuests.includes(guest);
   return [
-    ...faultClauses(overview.status, resources, managers, overview.rules),
+    ...absenceClauses(shutdowns, dueRecoveries),
+    ...faultClauses(overview.status, otherResources, otherManagers, overview.rules),
     ...downServices.map(({ service, state }) => `service ${service} ${state}`),
     ...faultClause,
     ...latestFencing,
     ...reasonClause(otherLines, failingGuests, nowMs),
-    ...maintenanceClause(review?.model.ha?.inMaintenance, resources),
-    ...unmovedClauses(unmoved),
+    ...shuttingDown.map((node) => `node ${node} is shutting down, and waits for HA's guests`),
+    ...maintenanceClause(new Set(inMaintenance), resources),
+    ...unmovedClauses(unmoved.filter((entry) => entry.byRule !== undefined || !hasProblem(entry))),
+    ...movingClause(resources),
     ...(oftenMoved.length === 0 ? [] : [`the last day saw repeated migrations of ${listResources(oftenMoved)}`]),
   ];
 }

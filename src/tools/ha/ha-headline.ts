@@ -2,8 +2,10 @@
 
 import { counted, inSentence, shortList } from '../../answer/units.ts';
 import type { Unmoved } from '../../models/placement/ha-review.ts';
+import { type DueRecovery, isMoving } from '../../models/placement/ha-under-way.ts';
 import { ruleStatus } from '../../models/placement/rule-status.ts';
 import type { HaResource, HaRule, HaStatus } from '../../pve/ha/read-ha.ts';
+import { type Shutdowns, shutdownText } from '../../pve/ha/read-shutdowns.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { firstLines } from '../common/first-lines.ts';
@@ -34,7 +36,9 @@ export function haLines(
   const managedCount = resources.filter((resource) => isManaged(resource.state)).length;
   const ignoredClause = resources.length === managedCount ? '' : ` and ${resources.length - managedCount} ignored`;
   if (managedCount === 0) return firstLines([`HA is not in use: no guest is managed${ignoredClause}`, ...problems]);
-  const stateClause = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
+  const stateClause = resources.some((resource) => resource.problem !== undefined || isMoving(resource))
+    ? ''
+    : ', all in their requested state';
   const allClear = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
   return firstLines(
     problems.length === 0 ? [allClear] : problems,
@@ -74,6 +78,25 @@ export function faultClauses(
   }
   if (ignoredRuleCount > 0) clauses.push(`HA ignores ${counted(ignoredRuleCount, 'rule')} because of errors`);
   return clauses;
+}
+
+/** Says which nodes were shut down, and what HA is about to do for those that were lost just now. */
+export function absenceClauses(shutdowns: Shutdowns, dueRecoveries: readonly DueRecovery[]): readonly string[] {
+  const recoveryClauses = dueRecoveries.map(({ guests, wasMaster }) => {
+    const vmids = shortList(
+      guests.map(({ vmid }) => vmid),
+      MAX_NAMED_RESOURCES,
+    );
+    const when = wasMaster ? 'within a few minutes, once a new master has taken over' : 'within about two minutes';
+    return `HA should restart ${vmids} on another node ${when}`;
+  });
+  return [...recoveryClauses, ...[...shutdowns].map(([node, time]) => `node ${node} ${shutdownText(time)}, and isn't back`)];
+}
+
+/** Names the guests whose migration is under way. */
+export function movingClause(resources: readonly ResourceRow[]): readonly string[] {
+  const moving = resources.filter((resource) => isMoving(resource) && resource.problem === undefined);
+  return moving.length === 0 ? [] : [`HA is moving ${listResources(moving)}`];
 }
 
 /** Names the nodes in maintenance mode, which outlasts reboots and so is easily forgotten. */

@@ -5,6 +5,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { HaOutlook } from '../../models/placement/ha-outlook.ts';
 import { failsBack, preferredNodes } from '../../models/placement/ha-rules.ts';
+import { isMoving } from '../../models/placement/ha-under-way.ts';
 import type { Model } from '../../models/placement/model.ts';
 import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
 import {
@@ -25,14 +26,16 @@ const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ign
 export type ResourceRow = ReturnType<typeof resourceRow>;
 export type ManagerRow = ReturnType<typeof managerRow>;
 
+/** @param whyStuck set if HA keeps failing to move the guest */
 export function resourceRow(
   resource: HaResource,
   { rules, groups }: HaOverview,
   inventory: Inventory | undefined,
   outlook: HaOutlook | undefined,
+  whyStuck?: string,
 ) {
   const guest = inventory?.guests.find((candidate) => candidate.vmid === resource.vmid);
-  const problem = resourceProblem(resource, inventory);
+  const problem = whyStuck ?? resourceProblem(resource, inventory);
   const hindrance = outlook?.hindrances.get(resource.vmid);
   const activeRules = (rules ?? []).filter((rule) => ruleStatus(rule) === 'enabled' && rule.resources.includes(resource.sid));
   // After HA groups have been migrated to rules, a resource still refers to its old group, but that setting has no effect.
@@ -85,6 +88,7 @@ function resourceProblem(resource: HaResource, inventory: Inventory | undefined)
   const host = inventory?.nodes.find((candidate) => candidate.node === node);
   if (host !== undefined && host.status !== 'online') return `node ${host.status}`;
   if (state === 'ignored' || (requested !== undefined && REQUESTED_DOWN.has(requested))) return undefined;
+  if (isMoving(resource)) return undefined;
   // The HA state can differ from the guest's actual state, e.g. if the guest was shut down manually or is still starting.
   const guest = inventory?.guests.find((candidate) => candidate.vmid === resource.vmid);
   if (state === 'started' && guest !== undefined && !['running', 'unknown'].includes(guest.status))

@@ -15,6 +15,7 @@ import { groupText, isHaReport } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { type Fencing, fencingStory } from '../../models/incidents/fencings.ts';
 import { readFencings } from '../../models/incidents/read-fencings.ts';
+import { findWaitingShutdown } from '../../models/nodes/waiting-shutdown.ts';
 import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
 import type { Model } from '../../models/placement/model.ts';
 import { type PickedLine, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
@@ -132,7 +133,9 @@ export async function readHaCauses(call: Call, inventory: Inventory, guests: rea
     examineOperations(call, inventory, operations),
   ]);
   const clusterFeatures = { isClustered: inventory.nodes.length > 1, usesHa: true };
-  const downServices = serviceLists.results.flatMap(({ item: node, data }) =>
+  // A node that is shutting down stops its services on purpose.
+  const stayingUp = serviceLists.results.filter(({ item: node, data }) => findWaitingShutdown(node, data) === undefined);
+  const downServices = stayingUp.flatMap(({ item: node, data }) =>
     downCoreServices(data, clusterFeatures)
       .filter(({ service }) => REQUIRED_SERVICES.has(service))
       .map((unit) => ({ node, service: unit.service, verdict: serviceVerdict(unit) })),
@@ -151,5 +154,15 @@ export async function readHaCauses(call: Call, inventory: Inventory, guests: rea
     { services: mergedAcrossNodes, examined: { ...examined.data, dependencies } },
     deniedAsHidden(serviceLists.gaps, 'services'),
     examined,
+  );
+}
+
+/** Returns those of the nodes that are shutting down. HA shows such a node only as being in maintenance mode. */
+export async function readNodesShuttingDown(call: Call, nodes: readonly string[]): Promise<Reading<readonly string[]>> {
+  const { results, gaps } = await eachNode(call, nodes, readServices);
+  const shuttingDown = results.filter(({ item: node, data }) => findWaitingShutdown(node, data) !== undefined);
+  return withGaps(
+    shuttingDown.map(({ item: node }) => node),
+    deniedAsHidden(gaps, 'services'),
   );
 }

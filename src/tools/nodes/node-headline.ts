@@ -10,6 +10,7 @@ import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
+import { isWaitingShutdown } from '../../health/nodes/node-services.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
@@ -51,6 +52,7 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
   const halted = wantsStatus ? describeHaltedGuests(node, inventory) : undefined;
   const allClearClauses = describeAllClear(facts);
   const lead = firstNonEmpty([
+    describeWaitingShutdown(diagnosis),
     toClauses(offlineReason),
     toClauses(missingReports),
     ...listCandidates(facts, halted, summaries, nowMs),
@@ -85,6 +87,13 @@ function listCandidates(
   const wrongClock = toClauses(clockFault && clockText(clockFault));
   if (diagnosis === undefined) return [wrongClock, toClauses(describeFailedServices(services)), toClauses(summaries[0])];
   return inOrderOfImportance(diagnosis, [toClauses(haltedGuests), wrongClock], nowMs);
+}
+
+/** A shutdown leads, because it explains the node's stopped services and missing reports. */
+function describeWaitingShutdown(diagnosis: NodeDiagnosis | undefined): Clauses {
+  if (diagnosis === undefined) return [];
+  const { examination } = diagnosis;
+  return findingClauses(examination.findings.find(isWaitingShutdown), examination);
 }
 
 function describeMissingReports({ status, reports }: Node): string | undefined {
@@ -145,7 +154,7 @@ function usageText({ node, status }: NodeFacts): string | undefined {
 function describeHaltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
   const halted = guests.filter((guest) => guest.node === node && HALTED.has(guest.status));
   const descriptions = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
-  return descriptions.length === 0 ? undefined : `halted guests: ${shortList(descriptions, MAX_NAMED_GUESTS)}`;
+  return descriptions.length === 0 ? undefined : `paused guests: ${shortList(descriptions, MAX_NAMED_GUESTS)}`;
 }
 
 function describeStoppedServices(services: readonly Service[]): string | undefined {

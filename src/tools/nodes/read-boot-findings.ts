@@ -49,7 +49,10 @@ async function runBootChecks(call: Call, node: string) {
 /** Names the missing data that no outage, failed read or missing privilege accounts for. */
 function nameUnexplainedGaps(checkGaps: readonly CheckGap[]) {
   const unexplained = checkGaps.filter((gap) => !isReportedElsewhere(gap));
-  return unreadGaps(unexplained.length > 0, `not checked: ${inSentence(missingDataNames(unexplained))}`);
+  const names = missingDataNames(unexplained);
+  // Only the inventory has no name of its own. It goes stale when pvestatd stops.
+  const what = names.length === 0 ? 'the current state of its guests and storages' : inSentence(names);
+  return unreadGaps(unexplained.length > 0, `${what} couldn't be checked`);
 }
 
 /**

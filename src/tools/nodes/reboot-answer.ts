@@ -13,8 +13,11 @@ import { describeStall } from '../../models/placement/loss-text.ts';
 import { unseenServersNote } from '../../models/placement/lost-storages.ts';
 import { memoryNote } from '../../models/placement/model.ts';
 import { type BootChecks, byCheckAndObject } from '../../models/placement/next-boot.ts';
+import { readFailedStarts } from '../../models/placement/read-failed-starts.ts';
 import { readNodePlacement } from '../../models/placement/read-placement.ts';
-import { ACTIONS, guestsWithDisksOn, planReboot, type Reboot, type ShutdownPolicy } from '../../models/placement/reboot.ts';
+import { guestsWithDisksOn, planReboot, type Reboot } from '../../models/placement/reboot.ts';
+import { ACTIONS, type ShutdownPolicy } from '../../models/placement/reboot-steps.ts';
+import { failedStartText } from '../../models/placement/start-obstacles.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import { worstWriteStop } from '../../models/storage/write-stop.ts';
 import { describeServer } from '../../models/storage-map/map-text.ts';
@@ -28,6 +31,7 @@ import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
 import { asSentence } from '../common/first-lines.ts';
 import { deadManagerOf, SET_NOOUT, UNSET_NOOUT, vmidsOf } from './reboot-headline.ts';
 
@@ -58,6 +62,7 @@ export const rebootOutput = {
     why: whole(text()),
     stays_off: whole(text("why it won't start again if it stays on this node")),
     pending: list('changes that its next start applies'),
+    failed_start: whole(text('the cause may have been fixed since')),
   }),
   reboot_findings: table({ id: text(), what: text(), on: text(), evidence: text() }, 'what goes wrong when the node starts'),
 };
@@ -83,6 +88,7 @@ export async function readReboot(
 ): Promise<Reading<RebootReport>> {
   const guests = inventory.guests.filter((guest) => guest.node === node && !guest.template);
   const running = guests.filter(isActive);
+  const startsRead = readFailedStarts(call, inventory, node, guests);
   const { data, ...gaps } = await gather({
     model: readNodePlacement(call, inventory, node, {
       moving: inventory.nodes.length > 1 ? running : [],
@@ -93,15 +99,17 @@ export async function readReboot(
     tasks: attempt({}, () => readClusterTasks(call)),
     network: attempt({ node }, () => readNodeNetwork(call, node)),
     checked: checks,
+    failedStarts: startsRead,
   });
-  const { model, options, tasks, network, checked: bootChecks } = data;
+  const { model, options, tasks, network, checked: bootChecks, failedStarts } = data;
+  const isCutShort = bootChecks.isCutShort === true || (await startsRead).problems.length > 0;
   const policyName = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
   // The options leave the policy out for a token that can't see HA.
   const isPolicyVisible = options !== undefined && model.ha !== undefined;
   const policy = isPolicyVisible ? parsePolicy(policyName) : undefined;
   const { checkedModel, writeStops, storageGaps } = await checkStorages(call, inventory, model, node, running);
   const report = {
-    ...planReboot({ model: checkedModel, node, policy, writeStops, ...bootChecks }),
+    ...planReboot({ model: checkedModel, node, policy, writeStops, ...bootChecks, failedStarts, isCutShort }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
     configuredPolicy: policy,
@@ -147,7 +155,7 @@ function usesHa({ model, node }: Reboot): boolean {
   return [...(model.ha?.resources.values() ?? [])].some((resource) => resource.node === node);
 }
 
-export function rebootSections(reboot: RebootReport) {
+export function rebootSections(reboot: RebootReport, nowMs: number) {
   const { verdict, quorum, fenced, ceph, configuredPolicy, steps, tasks, hasNetworkChanges, lostStorages, stalled, findings } =
     reboot;
   return {
@@ -170,6 +178,7 @@ export function rebootSections(reboot: RebootReport) {
             ...step,
             why: detailsOf(step.obstacles) || undefined,
             stays_off: step.staysOff,
+            failed_start: step.failedStart && failedStartText(step.failedStart, nowMs),
             pending: step.changes.length === 0 ? undefined : step.changes.map(({ key }) => key),
           })),
     reboot_findings: nonEmpty(
@@ -202,12 +211,21 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
       `To stop an HA guest first: \`${command} stopped\`. That shuts it down, and it stays off until you run \`${command} started\`.`,
     );
   }
+  notes.push(...maintenanceNotes(reboot));
   if (reboot.hasOsds && reboot.verdict !== 'yes') notes.push(`If you do reboot, first ${SET_NOOUT}. ${asSentence(UNSET_NOOUT)}`);
   notes.push(...bootOrderNotes(reboot));
   const serverNote = unseenServersNote(model, node);
   if (serverNote !== undefined) notes.push(serverNote);
   if (steps.some(({ obstacles }) => obstacles.some(({ what }) => what === 'memory'))) notes.push(memoryNote(model));
   return notes;
+}
+
+function maintenanceNotes({ node, steps }: Reboot): readonly string[] {
+  if (!steps.some(({ action }) => action === 'maintenance mode')) return [];
+  const command = (verb: string): string => `\`ha-manager crm-command node-maintenance ${verb} ${shellWord(node)}\``;
+  return [
+    `To start maintenance mode: ${command('enable')}. HA then moves all its guests off the node, which restarts containers. The mode outlasts the reboot, so end it afterwards: ${command('disable')}.`,
+  ];
 }
 
 /** Warns of guests whose disks are on a storage that another guest of the node serves. */

@@ -7,7 +7,8 @@ import { counted, inSentence } from '../../answer/units.ts';
 import type { CheckFinding } from '../../findings/check.ts';
 import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
-import type { Action, Reboot, Step } from '../../models/placement/reboot.ts';
+import { mayNotComeBack, type Reboot } from '../../models/placement/reboot.ts';
+import type { Action, Step } from '../../models/placement/reboot-steps.ts';
 import { STOP_WORDS } from '../../models/storage/write-stop.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -26,12 +27,12 @@ interface Plan extends Reboot {
 }
 
 export function describeReboot(plan: Plan): { readonly headline: string; readonly subline: string | undefined } {
-  const { node, verdict, hasOsds } = plan;
+  const { node, verdict } = plan;
   const sentences = (clauses: readonly string[]) => clauses.map(asSentence).join(' ') || undefined;
   if (verdict === 'yes')
     return {
       headline: describeSafeReboot(plan),
-      subline: sentences([...listSideEffects(plan), ...(hasOsds ? [UNSET_NOOUT] : [])]),
+      subline: sentences([...listSideEffects(plan), ...listFollowUps(plan)]),
     };
   const [mainReason, ...otherReasons] = [...listDangers(plan), ...listDoubts(plan)];
   const stoppingCount = guestsThat(plan, stopsWithNode).length;
@@ -43,22 +44,36 @@ export function describeReboot(plan: Plan): { readonly headline: string; readonl
 }
 
 function describeSafeReboot(plan: Plan): string {
-  const movable = guestsThat(plan, ({ action }) => MANUAL_MIGRATIONS.includes(action));
+  const migrated = guestsThat(plan, ({ action }) => MANUAL_MIGRATIONS.includes(action));
+  const failingBack = guestsThat(plan, needsMaintenanceMode);
+  const movable = [...migrated, ...failingBack];
   // `stopsWithNode` includes the movable guests, which stop unless someone migrates them.
   const stayingCount = guestsThat(plan, stopsWithNode).length - movable.length;
   const downtime = stayingCount === 0 ? '' : `, but ${counted(stayingCount, 'guest')} will be down until it is back`;
   const preparations: string[] = [];
-  if (movable.length > 0) preparations.push(`migrate ${vmidsOf(movable)}, or ${movable.length === 1 ? 'it stops' : 'they stop'}`);
+  const moves: string[] = [];
+  if (migrated.length > 0) moves.push(`migrate ${vmidsOf(migrated)}`);
+  if (failingBack.length > 0) moves.push(`use maintenance mode to move ${vmidsOf(failingBack)}`);
+  if (moves.length > 0) preparations.push(`${moves.join(' and ')}, or ${movable.length === 1 ? 'it stops' : 'they stop'}`);
   if (plan.hasOsds) preparations.push(SET_NOOUT);
   const answer = `You can reboot ${plan.node}${downtime}.`;
   return preparations.length === 0 ? answer : `${answer} First ${preparations.join(', and ')}.`;
+}
+
+/** Says how to undo the preparations after the reboot. */
+function listFollowUps({ steps, hasOsds }: Plan): readonly string[] {
+  return [...(steps.some(needsMaintenanceMode) ? ['end maintenance mode afterwards'] : []), ...(hasOsds ? [UNSET_NOOUT] : [])];
+}
+
+function needsMaintenanceMode({ action }: Step): boolean {
+  return action === 'maintenance mode';
 }
 
 /** Lists the reasons why the reboot isn't safe. */
 function listDangers(plan: Plan): readonly string[] {
   const { quorum, fenced, ceph, cephDamage, lostStorages, stalled, findings, policy } = plan;
   const stuckGuests = guestsThat(plan, ({ action }) => action === 'stop it first');
-  const stayingOff = guestsThat(plan, ({ staysOff }) => staysOff !== undefined);
+  const stayingOff = plan.steps.filter(({ staysOff }) => staysOff !== undefined);
   const [deadLrmNode] = plan.steps.flatMap((step) => deadManagerOf(step) ?? []);
   const lrmRemark = deadLrmNode === undefined ? '' : ` while pve-ha-lrm is dead on ${deadLrmNode}`;
   const harmfulFindings = findings.filter(({ isHarmful }) => isHarmful);
@@ -69,9 +84,20 @@ function listDangers(plan: Plan): readonly string[] {
   if (stalled.length > 0) clauses.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
   if (stuckGuests.length > 0)
     clauses.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuckGuests)} safely${lrmRemark}`);
-  if (stayingOff.length > 0) clauses.push(`${vmidsOf(stayingOff)} won't come back`);
+  clauses.push(...describeAbsence(stayingOff, "won't come back"));
   if (harmfulFindings.length > 0) clauses.push(`its next boot would go wrong (${titlesOf(harmfulFindings)})`);
   return clauses;
+}
+
+/** Says that guests won't or may not start again, apart for those that a migration would keep running. */
+function describeAbsence(steps: readonly Step[], outcome: string): readonly string[] {
+  const canMigrate = ({ action }: Step): boolean => MANUAL_MIGRATIONS.includes(action);
+  const staying = steps.filter((step) => !canMigrate(step)).map(({ guest }) => guest);
+  const movable = steps.filter(canMigrate).map(({ guest }) => guest);
+  return [
+    ...(staying.length === 0 ? [] : [`${vmidsOf(staying)} ${outcome}`]),
+    ...(movable.length === 0 ? [] : [`${vmidsOf(movable)} ${outcome} unless migrated`]),
+  ];
 }
 
 /** Lists the reasons why the reboot may not be safe. */
@@ -83,6 +109,7 @@ function listDoubts(plan: Plan): readonly string[] {
   if (ceph?.isCertain === false) clauses.push(describeStall(ceph));
   for (const { storage, extent } of plan.writeStops)
     clauses.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
+  clauses.push(...describeAbsence(plan.steps.filter(mayNotComeBack), 'failed to start at the last boot, and may not come back'));
   if (undecided.length > 0) clauses.push(`what HA would do with ${vmidsOf(undecided)} is unknown`);
   if (unread.length > 0) clauses.push(`${vmidsOf(unread)} couldn't be checked`);
   if (plan.isCutShort) clauses.push('some checks for the next start are incomplete');
@@ -98,7 +125,8 @@ function describePoolFault({ check, finding }: CheckFinding): string {
 function listSideEffects(plan: Plan): readonly string[] {
   const { policy, tasks, lostStorages, stalled, findings } = plan;
   const movedCount = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
-  const starting = guestsThat(plan, ({ action }) => action === 'starts at boot');
+  const starting = guestsThat(plan, ({ action, failedStart }) => action === 'starts at boot' && failedStart === undefined);
+  const failedLastTime = guestsThat(plan, ({ action, failedStart }) => action === 'starts at boot' && failedStart !== undefined);
   const lesserFindings = findings.filter(({ isHarmful }) => !isHarmful);
   const clauses: string[] = [];
   if (lesserFindings.length > 0) clauses.push(`check first: ${titlesOf(lesserFindings)}`);
@@ -106,6 +134,8 @@ function listSideEffects(plan: Plan): readonly string[] {
   if (movedCount > 0) clauses.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(movedCount, 'guest')} elsewhere`);
   if (lostStorages.length > 0 && stalled.length === 0) clauses.push(describeLostStorages(lostStorages));
   if (starting.length > 0) clauses.push(`${vmidsOf(starting)} (off now) would start`);
+  if (failedLastTime.length > 0)
+    clauses.push(`the node would try to start ${vmidsOf(failedLastTime)} (off now), whose last start failed`);
   return clauses;
 }
 

@@ -1,6 +1,19 @@
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
+import type { Shutdowns } from '../../pve/ha/read-shutdowns.ts';
 import type { Node } from '../../pve/inventory/inventory.ts';
+
+/** Creates an event for each offline node that was shut down. */
+export function shutdownEvents(shutdowns: Shutdowns): readonly TimelineEvent[] {
+  return [...shutdowns].map(([node, time]) => ({
+    time,
+    source: 'boot',
+    level: 'error',
+    node,
+    vmid: undefined,
+    what: `node ${node} was shut down or rebooted, and is offline now`,
+  }));
+}
 
 /**
  * Creates an event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known.

@@ -10,6 +10,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import { readShutdowns, type Shutdowns } from '../../pve/ha/read-shutdowns.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../../pve/logs/read-node-log.ts';
@@ -63,6 +64,8 @@ export interface TimelineSources {
   readonly origins: TaskOrigins;
   /** By node, the times of the boots that no shutdown task preceded. */
   readonly crashes: ReadonlyMap<string, readonly number[]>;
+  /** By offline node, when it was shut down. */
+  readonly shutdowns: Shutdowns;
   readonly ha: HaStatus | undefined;
   readonly replication: readonly Replication[] | undefined;
   readonly metrics: readonly History[];
@@ -96,7 +99,7 @@ export async function readTimelineSources(
     readsClusterLog ? readLog(call, from) : NOT_ASKED,
     readNodeSources(call, inventory, query, nodes),
   ]);
-  const { crashes, ha, replication, metrics, updates } = nodeSources.data;
+  const { crashes, shutdowns, ha, replication, metrics, updates } = nodeSources.data;
   const tasks = taskList.data?.tasks ?? [];
 
   // Then those that need the tasks. `whereabouts` has the journals. `taskList` and `log` are passed along to merge their gaps.
@@ -150,6 +153,7 @@ export async function readTimelineSources(
       wasOn,
       fencings,
       crashes,
+      shutdowns,
       ha,
       replication: replication?.jobs.filter(({ job }) => guest === undefined || job.vmid === guest.vmid),
       metrics,
@@ -176,6 +180,7 @@ function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery,
   const mayUseHa = guest === undefined || guest.haState !== undefined;
   return gather({
     crashes: readCrashes(call, inventory, bootedNodes),
+    shutdowns: readShutdowns(call, inventory),
     ha: hiddenAs('HA status', mayUseHa ? attempt({}, () => readHaStatus(call)) : NOT_ASKED),
     replication: attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
     metrics: hiddenAs('metrics', readAllMetrics(call, inventory, query)),

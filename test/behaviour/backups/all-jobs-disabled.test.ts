@@ -52,3 +52,9 @@ test.each([
   lab.health.ignore.push({ id: 'PVE-B02', on: 'cluster', exact: true, fault, severity, reason: 'meant' });
   for (const tool of ['get_guest', 'check_health']) expect((await ask(lab, tool, { vmid: 100 })).alarms).toEqual(alarms);
 });
+
+test("a guest's own fault comes before the cluster's lack of a job", async () => {
+  const lab = createLab();
+  lab.addGuest(103, { type: 'lxc', backupAges: [], row: { disk: 7.9e9 } });
+  expect((await ask(lab, 'check_health', { vmid: 103 })).alarms).toEqual(['PVE-G03', 'PVE-B02']);
+});

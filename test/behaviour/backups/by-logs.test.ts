@@ -377,3 +377,9 @@ test.each<[Partial<Cluster>, string]>([
   expect(rowsOf(answer['areas']).find(({ area }) => area === 'backups')).toMatchObject({ sees });
   expect(JSON.stringify(answer).includes(BACKUPS_BY_LOGS)).toBe(sees === 'some');
 });
+
+test('a count of failures says "at least" if logs before the last success were left unread', async () => {
+  const issuesOf = async (runs: readonly Run[]) => String((await ask({ runs })).guests[0]?.['issues']);
+  expect(await issuesOf([bad(), bad(1), good(2)])).toMatch(/^last 2 runs failed/);
+  expect(await issuesOf([bad(), bad(1), { ...bad(2), lines: undefined }, good(3)])).toMatch(/^at least the last 2 runs failed/);
+});

@@ -15,3 +15,18 @@ test.each([
   expect(findings.find(({ on }) => on === 'nas1')).toMatchObject({ severity, evidence: expect.stringMatching(/last \d+ days/) });
   expect(report.datastores.find(({ datastore }) => datastore === 'nas1').space.isStillFilling).toBe(true);
 });
+
+test.each([
+  [1, 'critical'],
+  [0.88, 'warning'],
+  [0.82, undefined],
+])("an S3 datastore's cache at %f is %s, however fast it grows", async (share, severity) => {
+  const { nas, newSession } = serverWithNas();
+  Object.assign(nas[0], { used: share * nas[0].total, growthPerDay: 0.027 * nas[0].total });
+  const [report] = (await readReports([readerOn(newSession())])).reports;
+  const datastores = report.datastores.map((store) => ({ ...store, isS3: true }));
+  const findings = datastoreChecks
+    .find(({ id }) => id === 'PBS-D03')
+    .judge({ ...report, datastores }, checkContext(1000 * SECONDS, {}));
+  expect(findings.find(({ on }) => on === 'nas1')?.severity).toBe(severity);
+});

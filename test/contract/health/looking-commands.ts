@@ -91,6 +91,7 @@ qm pending *
 qm status * --verbose
 rados list-inconsistent-obj *
 smartctl -a *
+systemctl list-jobs
 systemctl status ...
 timedatectl
 vmstat -d

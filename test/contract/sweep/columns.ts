@@ -53,6 +53,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_guest_status status.swapped_out_bytes',
     'get_ha_status resources.moves',
     'get_node_status reboot.ceph',
+    'get_node_status reboot_guests.failed_start',
     'get_sdn controllers.changes',
     'get_sdn fabrics.changes',
     'get_sdn subnets.changes',

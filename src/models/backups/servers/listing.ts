@@ -45,6 +45,8 @@ export interface ServerListing {
    * it.
    */
   readonly unjoined: ReadonlyMap<string, string>;
+  /** Those of them whose certificate and datastore match a place that has no backups, so that none can prove the match. */
+  readonly seemEmpty?: ReadonlySet<string>;
   /** Whether all sync and tape jobs of all configured servers are known. */
   readonly seesCopyJobs: boolean;
   /** Whether a server shows the tasks of all users, and so the cluster's backups. */

@@ -80,6 +80,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     joined,
     backupTargets: listBackupTargets(certainMatches, namespaces, routes),
     unjoined: new Map(unjoinedStorages.map(({ storage, reference }) => [storage, siteOf(reference, certainMatches)])),
+    seemEmpty: new Set(matches.filter((match) => seemsEmpty(match, namespaces)).map(({ storage }) => storage)),
     seesCopyJobs: showsAllCopyJobs,
     seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
     gaps: mergeGaps(gaps.servers, gaps.jobs, ...matchReadings, ...namespaceReadings, ...joinReadings),
@@ -190,6 +191,11 @@ function joinStorage(
   if (needsProof && ![...listed.groups.values()].some((group) => canWrite(username, group) && !syncOwners.includes(group.owner)))
     return leaveUnjoined(`storage ${storage} may be on backup server ${place.server}, but its user has made no backups there`);
   return withGaps({ storage, username, listed });
+}
+
+/** Whether a storage that only its certificate ties to a server has a place there that is listed in full, and is empty. */
+function seemsEmpty({ needsProof, reference, place }: Match, namespaces: ReadonlyMap<string, ListedNamespace>): boolean {
+  return needsProof && reference.fingerprint !== undefined && namespaces.get(placeKey(place))?.groups.size === 0;
 }
 
 function uniquePlaces(places: readonly ServerPlace[]): readonly ServerPlace[] {

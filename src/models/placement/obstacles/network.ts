@@ -6,7 +6,7 @@
 import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
 import type { NodeInterface } from '../../../pve/nodes/read-node-network.ts';
-import { type SdnObject, zoneNodes } from '../../../pve/sdn/read-sdn.ts';
+import { isInZone } from '../../../pve/sdn/read-sdn.ts';
 import { isBridge } from '../../nodes/network-faults.ts';
 import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
@@ -63,11 +63,6 @@ function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined 
 function unseenBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
   if (!isUnlisted(link, onTarget) || seesBridges(onTarget)) return undefined;
   return `can't see whether bridge ${link.bridge} exists on ${onTarget.host.node}`;
-}
-
-function isInZone(zone: SdnObject, node: string): boolean {
-  const nodes = zoneNodes(zone);
-  return nodes.length === 0 || nodes.includes(node);
 }
 
 function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {

@@ -7,6 +7,7 @@ import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
+import { entriesOfDevice } from '../device-mappings.ts';
 import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
 import { unknownSettings } from './known-settings.ts';
@@ -87,14 +88,8 @@ function rawMounts({ config, model }: ParsedGuest): string | undefined {
 }
 
 /** The entries of a device's mapping, one or more for each node; none if the mapping is hidden or wasn't read. */
-export function mappingEntriesOf({ model }: ParsedGuest, { key, mapping }: ClaimedDevice): readonly MappingEntry[] {
-  const kind = mappingKind(key);
-  return model.facts.mappings?.filter((entry) => entry.id === mapping && entry.kind === kind) ?? [];
-}
-
-function mappingKind(key: string): MappingEntry['kind'] {
-  if (key.startsWith('hostpci')) return 'pci';
-  return key.startsWith('usb') ? 'usb' : 'dir';
+export function mappingEntriesOf({ model }: ParsedGuest, device: ClaimedDevice): readonly MappingEntry[] {
+  return entriesOfDevice(model.facts.mappings ?? [], device);
 }
 
 /** Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one. */

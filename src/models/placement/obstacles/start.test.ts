@@ -43,23 +43,79 @@ function predict(guest: SmallGuest, facts: Partial<PlacementFacts> = {}) {
   return { reboot, live, offline, recovery: recovery.verdict };
 }
 
-test.each<[string, Record<string, unknown>, string]>([
-  ['a deleted image', DELETED_IMAGE, 'yes'],
-  ['a missing bridge', { net0: 'virtio=A,bridge=vmbr7' }, 'yes'],
-  ['a zone of other nodes', { net0: 'virtio=A,bridge=remote' }, 'yes'],
-  ['too many CPUs', { cores: 64 }, 'yes'],
-  ['a disabled share', { scsi1: 'off:b' }, 'no'],
-  ['a disabled local storage', { scsi1: 'old:b' }, 'no'],
-  ['an unreachable storage', { scsi1: 'dead:b' }, 'no'],
-  ['a storage of other nodes', { scsi1: 'far:b' }, 'no'],
-  ['a removed storage', { scsi1: 'removed:b' }, 'no'],
-  ["a storage that doesn't allow disks", { scsi1: 'isos:b' }, 'no'],
-  ['a mapping of other nodes', { hostpci0: 'mapping=gpu' }, 'no'],
-])('%s hinders every start that meets it', (_name, config, movesIfStopped) => {
+/** Returns check_health's alarms on a guest that starts at boot, among the checks of a start. */
+async function alarmsOn(guest: SmallGuest, responses = {}) {
+  const guests = { 100: { ...guest, config: { onboot: 1, ...guest.config } } };
+  const { structured } = await askSmall({ ...CLUSTER, guests }, 'check_health', { check: ['G22', 'G24', 'G30'] }, responses);
+  return structured.findings.filter(({ severity }) => severity !== 'info').map(({ id, severity }) => `${id} ${severity}`);
+}
+
+/** Each obstacle, with whether it is a volume that any migration checks, and the check that reports it. */
+const OBSTACLES: [string, Record<string, unknown>, { isVolume?: true; movesIfStopped: string; check: string }][] = [
+  ['a deleted image', DELETED_IMAGE, { movesIfStopped: 'yes', check: 'PVE-G30' }],
+  ['a missing bridge', { net0: 'virtio=A,bridge=vmbr7' }, { movesIfStopped: 'yes', check: 'PVE-G22' }],
+  ['a zone of other nodes', { net0: 'virtio=A,bridge=remote' }, { movesIfStopped: 'yes', check: 'PVE-G22' }],
+  ['too many CPUs', { cores: 64 }, { movesIfStopped: 'yes', check: 'PVE-G30' }],
+  ['a disabled share', { scsi1: 'off:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ['a disabled local storage', { scsi1: 'old:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ['an unreachable storage', { scsi1: 'dead:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ['a storage of other nodes', { scsi1: 'far:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ['a removed storage', { scsi1: 'removed:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ["a storage that doesn't allow disks", { scsi1: 'isos:b' }, { isVolume: true, movesIfStopped: 'no', check: 'PVE-G24' }],
+  ['a mapping of other nodes', { hostpci0: 'mapping=gpu' }, { movesIfStopped: 'no', check: 'PVE-G30' }],
+];
+
+test.each(OBSTACLES)('%s hinders every start that meets it', (_name, config, { isVolume, movesIfStopped }) => {
+  const movesIfPending = isVolume ? 'no' : 'yes';
   expect(predict({ ha: 'started', config })).toEqual(ALL_NO);
-  expect(predict({ ha: 'started', pending: config })).toEqual({ ...ALL_NO, live: 'yes' });
+  expect(predict({ ha: 'started', pending: config })).toEqual({ ...ALL_NO, live: movesIfPending });
   expect(predict({ status: 'stopped', config })).toMatchObject({ offline: movesIfStopped, recovery: 'no' });
-  expect(predict({ status: 'stopped', pending: config })).toMatchObject({ offline: 'yes' });
+  expect(predict({ status: 'stopped', pending: config })).toMatchObject({ offline: movesIfPending });
+});
+
+test.each(OBSTACLES)('check_health reports %s, also while it is pending', async (_name, config, { check }) => {
+  const whileOff = check === 'PVE-G22' ? 'warning' : 'critical';
+  expect(await alarmsOn({ status: 'stopped', config })).toEqual([`${check} ${whileOff}`]);
+  expect(await alarmsOn({ status: 'stopped', pending: config })).toEqual([`${check} ${whileOff}`]);
+  expect(await alarmsOn({ pending: config })).toEqual([`${check} warning`]);
+});
+
+test.each(OBSTACLES)(
+  'once the removal of %s is pending, only what a running guest uses keeps its alarm',
+  async (name, config, { check }) => {
+    const rows = Object.entries({ onboot: 1, ...config }).map(([key, value]) => ({
+      key,
+      value,
+      delete: Number(key !== 'onboot'),
+    }));
+    const responses = { '/nodes/n1/qemu/100/pending': rows };
+    const kept = { 'PVE-G22': ['PVE-G22 warning'], 'PVE-G24': name.includes('allow') ? [] : ['PVE-G24 critical'], 'PVE-G30': [] };
+    expect(await alarmsOn({ status: 'stopped' }, responses)).toEqual([]);
+    expect(await alarmsOn({}, responses)).toEqual(kept[check]);
+  },
+);
+
+test('a VM that runs with more memory than its node has is left alone, until more is pending', async () => {
+  expect(await alarmsOn({ memory: 300, pending: { cores: 2 } })).toEqual([]);
+  expect(await alarmsOn({ memory: 300, pending: { memory: 400 * 1024 } })).toEqual(['PVE-G30 warning']);
+});
+
+test.each<[SmallGuest, boolean]>([
+  [{ config: DELETED_IMAGE, pending: { ide2: 'none,media=cdrom' } }, false],
+  [{ pending: DELETED_IMAGE }, true],
+])("get_guest judges a stopped guest's start by its pending changes: %j", async (guest, isBlocked) => {
+  const { structured } = await askSmall({ guests: { 100: { status: 'stopped', ...guest } } }, 'get_guest', { vmid: 100 });
+  expect(String(structured?.['summary']).includes('gone.iso does not exist')).toBe(isBlocked);
+});
+
+test.each<[string, Record<string, unknown>, string]>([
+  ['a local ISO image', { ide0: 'local:iso/a.iso,media=cdrom' }, 'no'],
+  ['a disk of the node', { scsi1: '/dev/sdb' }, 'no'],
+  ["the node's CD drive", { ide0: 'cdrom,media=cdrom' }, 'no'],
+  ['a shared ISO image', { ide0: 'nas:iso/a.iso,media=cdrom' }, 'yes'],
+  ['a PCI device', { hostpci0: '0000:01:00' }, 'yes'],
+])('with %s pending, live migration is judged: %j', (_name, pending, live) => {
+  expect(predict({ pending }).live).toBe(live);
 });
 
 test.each<[string, SmallGuest, typeof ALL_YES]>([

@@ -5,7 +5,7 @@ import type { HaResource } from '../../../pve/ha/read-ha.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
 import type { QuorumOutcome } from '../fencing.ts';
-import { type HaConstraints, isRequestedToRun, preferredNodes } from '../ha-rules.ts';
+import { failsBack, type HaConstraints, isRequestedToRun, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';
 import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
@@ -212,16 +212,23 @@ function notChosen(situation: SituationOnTarget): string | undefined {
   return `HA would recover it on ${inSentence(allowedNodes, 'or', 3)}`;
 }
 
+/** Returns the nodes that HA would move the guest back to after a migration to this node; none if it would stay. */
+export function failbackNodes({ model: { ha }, resource, constraints }: Situation, { node }: Host): readonly string[] {
+  const rule = constraints?.nodeRule;
+  if (ha === undefined || resource === undefined || rule === undefined) return [];
+  const isKeptRunning = isRequestedToRun(resource) && resource.state !== 'ignore';
+  if (!isKeptRunning || !failsBack(rule, resource)) return [];
+  const preferred = preferredNodes(rule, ha.usable);
+  return preferred.includes(node) ? [] : preferred;
+}
+
+export function describeFailback(nodes: readonly string[]): string {
+  return `HA would move it back to ${inSentence(nodes, 'or', 3)}`;
+}
+
 function movesBack(situation: SituationOnTarget): string | undefined {
-  const { model, resource, constraints, host } = situation;
-  if (model.ha === undefined || resource === undefined || isOutsideRule(situation) || model.ha.inMaintenance.has(host.node))
-    return undefined;
-  const preferred = preferredNodes(constraints?.nodeRule, model.ha.usable);
-  const failsBack = constraints?.nodeRule?.failback ?? resource.failback;
-  return when(
-    failsBack !== false && !preferred.includes(host.node),
-    `HA would move it back to ${inSentence(preferred, 'or', 3)}`,
-  );
+  const isRefused = isOutsideRule(situation) || inMaintenance(situation) !== undefined;
+  return isRefused ? undefined : describeIfAny(failbackNodes(situation, situation.host), describeFailback);
 }
 
 function movesPartners({ constraints, resource }: SituationOnTarget): string | undefined {

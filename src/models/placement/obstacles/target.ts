@@ -2,9 +2,12 @@
 
 import { formatBytes, formatDuration, totalSize } from '../../../answer/units.ts';
 import { shortenError } from '../../../logs/error-line.ts';
+import type { ClaimedDevice } from '../../../pve/guests/claimed-devices.ts';
 import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
+import { sharedInNameOnly } from '../../storage/storage-health.ts';
 import { stopText, worstWriteStop } from '../../storage/write-stop.ts';
+import { lacksEntryFor } from '../device-mappings.ts';
 import type { Replica } from '../model.ts';
 import { whyStorageUnusable } from '../unusable-storage.ts';
 import { describeIfAny, type MoveVerdict, type Rule } from '../verdict.ts';
@@ -24,7 +27,10 @@ export const NEEDED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'unknown', 'unknown', 'unknown', (on) => storageInState('unknown', on, on.parsed.localStorages)],
 ];
 
-export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [['storages', 'no', 'no', 'yes', missingForUnusedVolume]];
+export const SHARED_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
+  ['storages', 'no', 'no', 'yes', missingForUnusedVolume],
+  ['storages', 'risky', 'risky', 'risky', onlyMarkedShared],
+];
 
 export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'no', 'no', 'yes', (onTarget) => transferWithVerdict(onTarget, 'live', 'no')],
@@ -69,6 +75,19 @@ function missingForUnusedVolume(onTarget: GuestOnTarget): string | undefined {
   return storageInState('missing', onTarget, [
     ...new Set(unusedVolumes.flatMap(({ storageFacts }) => storageFacts?.storage ?? [])),
   ]);
+}
+
+/** Applies if a storage that the guest needs is marked as shared, but differs between its node and the target. */
+function onlyMarkedShared({ parsed: { model, guest, sharedStorages }, host }: GuestOnTarget): string | undefined {
+  const differing = model.falselyShared.find((storage) => {
+    if (!sharedStorages.includes(storage.storage)) return false;
+    const reports = storage.reports?.filter(({ node }) => node === guest.node || node === host.node) ?? [];
+    return sharedInNameOnly({ ...storage, reports }, model.facts.inventory.nodes) !== undefined;
+  });
+  return (
+    differing &&
+    `storage ${differing.storage} is marked as shared, but isn't the same on ${host.node}, so its volumes may be missing there`
+  );
 }
 
 /** Applies if a volume would be copied to a storage whose writes fail to this extent. */
@@ -195,18 +214,16 @@ function staleReplica(onTarget: GuestOnTarget): string | undefined {
   return `its replica on ${onTarget.host.node} is ${formatDuration(replica.age)} old, and replication is ${replica.status}`;
 }
 
-function mappingsWhere({ parsed }: GuestOnTarget, applies: (nodes: readonly string[]) => boolean): readonly string[] {
-  return parsed.devices.flatMap((device) =>
-    device.mapping !== undefined && applies(mappingEntriesOf(parsed, device).map(({ node }) => node)) ? [device.mapping] : [],
-  );
+function missingMappings({ parsed: { model, devices }, host }: GuestOnTarget): string | undefined {
+  const lacking = devices.filter((device) => lacksEntryFor(model.facts.mappings ?? [], device, host.node));
+  return describeIfAny(lacking, () => `mapping ${mappingNames(lacking)} has no entry for ${host.node}`);
 }
 
-function missingMappings(onTarget: GuestOnTarget): string | undefined {
-  const mappings = mappingsWhere(onTarget, (nodes) => nodes.length > 0 && !nodes.includes(onTarget.host.node));
-  return describeIfAny(mappings, () => `mapping ${mappings.join(', ')} has no entry for ${onTarget.host.node}`);
+function unseenMappings({ parsed, host }: GuestOnTarget): string | undefined {
+  const unseen = parsed.devices.filter((device) => device.mapping !== undefined && mappingEntriesOf(parsed, device).length === 0);
+  return describeIfAny(unseen, () => `can't see whether mapping ${mappingNames(unseen)} has an entry for ${host.node}`);
 }
 
-function unseenMappings(onTarget: GuestOnTarget): string | undefined {
-  const mappings = mappingsWhere(onTarget, (nodes) => nodes.length === 0);
-  return describeIfAny(mappings, () => `can't see whether mapping ${mappings.join(', ')} has an entry for ${onTarget.host.node}`);
+function mappingNames(devices: readonly ClaimedDevice[]): string {
+  return devices.map(({ mapping }) => mapping).join(', ');
 }

@@ -49,7 +49,9 @@ export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
   ['host paths', 'no', 'no', 'yes', where([isHostPath, not(isNeededFromNode)], 'not marked shared=1')],
   ['host drive', 'no', 'no', 'no', where([isHostDrive, not(isOnlyInSnapshot)], "uses the node's own drive or file")],
   ['host drive', 'no', 'no', 'yes', where([isHostDrive, isOnlyInSnapshot], "uses the node's own drive or file")],
-  ['local ISO', 'no', 'no', 'no', localIsos],
+  ['local ISO', 'no', 'no', 'yes', localIsos('must be ejected first')],
+  // A recovery is only a start, which finds the image if the other node has a file of that name.
+  ['local ISO', 'yes', 'yes', 'risky', localIsos('must also exist on the node where it starts')],
   ['local ISO', 'no', 'no', 'yes', where([isLocalIso, isOnlyInSnapshot], 'a local ISO image')],
   ['storages', 'unknown', 'unknown', 'yes', where([hasUnknownStorage, not(isInUse)], 'storage hidden or not defined')],
   ['storages', 'no', 'no', 'yes', unusableSource],
@@ -130,10 +132,13 @@ function lacksContentToStart(volume: Volume, { config }: ParsedGuest): boolean {
   return isInUse(volume) && !allowsStart(volume.storageFacts?.content ?? [], volume, config.type);
 }
 
-function localIsos({ needed }: ParsedGuest): string | undefined {
-  const isos = needed.filter(({ kind, isLocal }) => kind === 'cdrom' && isLocal);
-  const names = isos.map(({ key, volume }) => `${key}: ${volumeName(volume)}`);
-  return describeIfAny(names, () => `${names.join(', ')} (on local storage) must be ejected first`);
+/** Builds a row's test that names the inserted ISO images on local storage, followed by what that means. */
+function localIsos(consequence: string): RuleTest<ParsedGuest> {
+  return ({ needed }) => {
+    const isos = needed.filter(({ kind, isLocal }) => kind === 'cdrom' && isLocal);
+    const names = isos.map(({ key, volume }) => `${key}: ${volumeName(volume)}`);
+    return describeIfAny(names, () => `${names.join(', ')} (on local storage) ${consequence}`);
+  };
 }
 
 /**

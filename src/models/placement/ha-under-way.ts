@@ -1,0 +1,80 @@
+/** What HA is doing now: the guests that it is about to recover from a lost node, and those that it tries to move. */
+
+import { heartbeatAge } from '../../pve/ha/read-ha.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { HaReview } from './ha-review.ts';
+import type { HaModel } from './ha-rules.ts';
+import type { Model } from './model.ts';
+import { clusterWithout, moveOptions } from './move-options.ts';
+import { ignoringObstacles, predictRecovery } from './node-loss.ts';
+import { isHaMove } from './spread.ts';
+import { detailsOf } from './verdict.ts';
+
+/** HA recovers a guest about two minutes after its node's loss, or three if that was the master. After this, something is stuck. */
+const MAX_RECOVERY_DELAY_S = 5 * MINUTE;
+
+const MOVING_STATES: ReadonlySet<string> = new Set(['migrate', 'relocate']);
+
+/** The guests of a node that was lost just now, which HA should restart elsewhere. */
+export interface DueRecovery {
+  readonly node: string;
+  readonly guests: readonly Guest[];
+  /** True if the node was HA's master, so that another must take over first. */
+  readonly wasMaster: boolean;
+}
+
+export function findDueRecoveries({ model }: HaReview, nowMs: number): readonly DueRecovery[] {
+  const { ha } = model;
+  if (ha === undefined) return [];
+  const lostHosts = [...model.hosts.values()].filter(({ node, status }) => status === 'offline' && wasJustLost(ha, node, nowMs));
+  return lostHosts.flatMap(({ node }) => {
+    const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
+    const guests = listRecoverableGuests(wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model, node);
+    return guests.length === 0 ? [] : [{ node, guests, wasMaster }];
+  });
+}
+
+function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean {
+  const lrm = status.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
+  const age = lrm && heartbeatAge(lrm, status, nowMs);
+  return age !== undefined && age < MAX_RECOVERY_DELAY_S;
+}
+
+/** Goes by quorum, HA's state and its rules. A guest's configuration can't be read while its node is offline. */
+function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
+  const cluster = clusterWithout(model, node);
+  const haGuests = [...cluster.moves.values()].filter(isHaMove).map(({ guest }) => guest);
+  return haGuests.filter((guest) => {
+    const recovery = predictRecovery(moveOptions(cluster, guest, 'recovery'));
+    const { verdict } = ignoringObstacles(recovery, ({ what }) => what === 'configuration');
+    return verdict === 'yes' || verdict === 'risky';
+  });
+}
+
+export function isMoving({ state }: { readonly state: string }): boolean {
+  return MOVING_STATES.has(state);
+}
+
+/** A guest that HA is moving, or has to move because its node is in maintenance mode. */
+export interface Departure {
+  readonly guest: Guest;
+  /** What makes every such migration fail, if its configuration shows that. */
+  readonly obstacles: string | undefined;
+}
+
+export function findDepartures({ model, losses, recoveries }: HaReview): readonly Departure[] {
+  return recoveries.flatMap(({ guest }) => {
+    const resource = model.ha?.resources.get(guest.vmid);
+    const cluster = losses.find(({ node }) => node === guest.node);
+    if (resource === undefined || cluster === undefined) return [];
+    // HA sets a guest back to "started" between two attempts.
+    const mustLeave = resource.state === 'started' && model.ha?.inMaintenance.has(guest.node) === true;
+    if (!isMoving(resource) && !mustLeave) return [];
+    const way = guest.type === 'qemu' && resource.state !== 'relocate' ? 'live' : 'offline';
+    // A running migration holds a lock of its own.
+    const unlocked = guest.lock === 'migrate' ? { ...guest, lock: undefined } : guest;
+    const blockers = moveOptions(cluster, unlocked, 'migration').general.filter((obstacle) => obstacle[way] === 'no');
+    return [{ guest, obstacles: detailsOf(blockers) || undefined }];
+  });
+}

@@ -1,0 +1,83 @@
+/** Finds the starts that really failed, since the configuration doesn't show every reason, such as a missing device file. */
+
+import { attemptReading } from '../../api/attempt.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { readCauses } from '../../pve/tasks/read-causes.ts';
+import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
+import { withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
+import { ALL_TASKS_LIMIT } from '../../pve/tasks/read-kept-since.ts';
+import { readTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+import type { FailedStart } from './start-obstacles.ts';
+
+/** Further failures are quoted by their status alone. */
+const MAX_LOGS = 5;
+
+/**
+ * Returns a stopped guest's last start, if that failed.
+ *
+ * @param tasks the guest's tasks, newest first
+ */
+export function findFailedLastStart(guest: Guest, tasks: readonly Task[]): Task | undefined {
+  const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
+  return lastStart?.state === 'failed' ? lastStart : undefined;
+}
+
+/**
+ * Returns, by vmid, the failed last start of each stopped guest, and the failed start at the last boot of each running one.
+ *
+ * Source: GET /nodes/{node}/tasks, and the logs of a few failed starts.
+ */
+export async function readFailedStarts(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+  guests: readonly Guest[],
+): Promise<Reading<ReadonlyMap<number, FailedStart>>> {
+  if (guests.length === 0) return withGaps(new Map());
+  const list = await attemptReading(() => readTasks(call, inventory, { node, maxPerNode: ALL_TASKS_LIMIT }));
+  const tasks = list.data?.tasks ?? [];
+  const boot = findBootPeriod(inventory, node, tasks);
+  const tasksByGuest = groupBy(tasks, taskVmid);
+  const failures = guests.flatMap((guest) => {
+    const guestTasks = tasksByGuest.get(guest.vmid) ?? [];
+    const task = isActive(guest) ? findFailedStartAtBoot(guestTasks, boot) : findFailedLastStart(guest, guestTasks);
+    return task === undefined ? [] : [{ guest, task }];
+  });
+  const causes = await readCauses(
+    call,
+    failures.map(({ task }) => task),
+    inventory.guests,
+    MAX_LOGS,
+  );
+  const entries = failures.map(({ guest, task }): [number, FailedStart] => [
+    guest.vmid,
+    { start: task.start, why: causes.data.get(task.upid) ?? task.status, wasAtBoot: isActive(guest) },
+  ]);
+  return withGaps(new Map(entries), list, causes);
+}
+
+/** Returns the time from the node's last boot until it had started its guests. Undefined if its uptime is unknown. */
+function findBootPeriod({ nodes, readAt }: Inventory, node: string, tasks: readonly Task[]): Period | undefined {
+  const uptime = nodes.find((entry) => entry.node === node)?.uptime;
+  if (uptime === undefined) return undefined;
+  const from = readAt - uptime;
+  // A later `startall` is an administrator's bulk start.
+  const startAll = tasks.findLast(
+    ({ type, start = 0 }) => isTaskType({ type }, 'start-all') && start >= from && start < from + HOUR,
+  );
+  return { from, to: Math.max(from + SAME_BOOT, startAll?.end ?? 0) };
+}
+
+/** @param tasks one guest's tasks, newest first */
+function findFailedStartAtBoot(tasks: readonly Task[], boot: Period | undefined): Task | undefined {
+  if (boot === undefined) return undefined;
+  const firstStart = tasks.findLast(({ type, start = 0 }) => isTaskType({ type }, 'start') && start >= boot.from);
+  return firstStart?.state === 'failed' && (firstStart.start ?? 0) <= boot.to ? firstStart : undefined;
+}

@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { parseTasks } from '../tasks/read-tasks.ts';
+import { findShutdown } from './read-shutdowns.ts';
+
+const STOP_ALL = 1_800_000_000;
+
+const task = (type: string, after: number, more = {}) => ({
+  ...{ upid: `${type} ${after}`, node: 'n1', type, user: 'root@pam', status: 'OK' },
+  ...{ starttime: STOP_ALL + after, endtime: STOP_ALL + after + 60, ...more },
+});
+
+test.each([
+  ['nothing follows it', [task('vzdump', -900), task('stopall', 0)], undefined, true],
+  ["HA's own moves follow it", [task('stopall', 0), task('qmigrate', 500), task('vzmigrate', 1_000)], STOP_ALL + 1_100, true],
+  ['a boot follows it', [task('stopall', 0), task('startall', 300)], undefined, false],
+  ['a backup follows it', [task('stopall', 0), task('vzdump', 90)], undefined, false],
+  ['a migration follows an hour later', [task('stopall', 0), task('qmigrate', 3_600)], undefined, false],
+  ['HA heard from the node an hour later', [task('stopall', 0)], STOP_ALL + 3_600, false],
+  ['an administrator ran it', [task('stopall', 0, { user: 'anna@pve' })], undefined, false],
+])('if %s, a stopall is judged', (_name, rows, heartbeat, isShutdown) => {
+  expect(findShutdown(parseTasks(rows), heartbeat)).toBe(isShutdown ? STOP_ALL : undefined);
+});

@@ -1,0 +1,67 @@
+/** Tells an offline node that was shut down from one that was lost. The cluster keeps each node's newest tasks while it is away. */
+
+import { isoMinute } from '../../answer/units.ts';
+import { attempt } from '../../api/attempt.ts';
+import { complete, type Reading, withGaps } from '../../api/reading.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { Call } from '../api/call.ts';
+import type { Inventory } from '../inventory/inventory.ts';
+import { newestTaskFirst, readClusterTasks, type Task } from '../tasks/read-tasks.ts';
+import { isTaskType } from '../tasks/task-types.ts';
+import { readHaStatus } from './read-ha.ts';
+
+/** By node, when its shutdown or reboot began, in seconds since the epoch. */
+export type Shutdowns = ReadonlyMap<string, number>;
+
+/** A node that was still at work this long after a shutdown's last task had only stopped its guests. */
+const MAX_PAUSE_S = 10 * MINUTE;
+
+/**
+ * Returns when a node's shutdown began, if that is the last thing that it did. A shutdown runs the task `stopall` as root, but
+ * so does a bulk stop.
+ *
+ * @param tasks the node's tasks
+ * @param heartbeat when HA last heard from the node, if it ever did
+ */
+export function findShutdown(tasks: readonly Task[], heartbeat = 0): number | undefined {
+  const newestFirst = tasks.toSorted(newestTaskFirst);
+  const stopAll = newestFirst.find((task) => isTaskType(task, 'stop-all'));
+  if (stopAll?.start === undefined || stopAll.user !== 'root@pam') return undefined;
+  let lastActivity = stopAll.end ?? stopAll.start;
+  for (const task of newestFirst.slice(0, newestFirst.indexOf(stopAll)).toReversed()) {
+    const { start = 0, end = start } = task;
+    // HA stops or moves its own guests only after `stopall`, and the owner may watch that on a console.
+    const isPartOfShutdown = isTaskType(task, 'shutdown', 'stop', 'migrate', 'ha-stop', 'console');
+    if (!isPartOfShutdown || start > lastActivity + MAX_PAUSE_S) return undefined;
+    lastActivity = Math.max(lastActivity, end);
+  }
+  return heartbeat > lastActivity + MAX_PAUSE_S ? undefined : stopAll.start;
+}
+
+/**
+ * Finds the offline nodes that were shut down or rebooted. Sends nothing unless a node is offline, and asks no node.
+ *
+ * Source: GET /cluster/tasks, /cluster/ha/status/current.
+ */
+export async function readShutdowns(call: Call, { nodes }: Pick<Inventory, 'nodes'>): Promise<Reading<Shutdowns>> {
+  const absentNodes = nodes.filter(({ status, responds }) => status === 'offline' && responds !== true).map(({ node }) => node);
+  if (absentNodes.length === 0) return complete(new Map());
+  const tasks = await attempt({}, () => readClusterTasks(call));
+  const tasksOf = (node: string): readonly Task[] => tasks.data?.filter((task) => task.node === node) ?? [];
+  const candidates = absentNodes.filter((node) => findShutdown(tasksOf(node)) !== undefined);
+  if (candidates.length === 0) return withGaps(new Map(), tasks);
+  const ha = await attempt({}, () => readHaStatus(call));
+  const entries = candidates.flatMap((node): [string, number][] => {
+    const lrm = ha.data?.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
+    const time = findShutdown(tasksOf(node), lrm?.heartbeat);
+    return time === undefined ? [] : [[node, time]];
+  });
+  return withGaps(new Map(entries), ha);
+}
+
+/** Words a shutdown so that it completes "pve1" or "it". */
+export function shutdownText(time: number): string {
+  return `was shut down or rebooted at ${isoMinute(time)}`;
+}
+
+export const AFTER_SHUTDOWN_ADVICE = 'if it should be back, check its console, power and network';
