@@ -26,6 +26,8 @@ const NO_CEPH = { status: 500, reason: 'binary not installed: /usr/bin/ceph-mon'
 export class HomeLab {
   /** Further nodes make it a cluster. They are alike, and only the first has tasks. */
   nodes = ['pve1'];
+  /** Those of `nodes` that are off. */
+  offlineNodes = [];
   privileges = AUDITED.map((kind) => `${kind}.Audit`);
   health = { ignore: [], thresholds: {} };
   memory = { total: 256 * GIB, used: 40 * GIB, arc: 0 };
@@ -195,6 +197,7 @@ function guestResponses(guest, now: number) {
 const addressOf = (node: string) => `10.0.0.1${node.at(-1)}`;
 
 function clusterResponses(lab: HomeLab, { query }: Job, now: number) {
+  const isOnline = (node: string) => !lab.offlineNodes.includes(node);
   const figures = {
     maxcpu: 64,
     cpu: 0.05,
@@ -210,13 +213,19 @@ function clusterResponses(lab: HomeLab, { query }: Job, now: number) {
     '/access/acl': () => [{ path: '/', type: 'user', ugid: 'mcp@pve', roleid: 'Reader', propagate: 1 }],
     '/cluster/status': () => [
       ...(lab.nodes.length > 1 ? [{ type: 'cluster', name: 'lab', quorate: 1 }] : []),
-      ...lab.nodes.map((name) => ({ type: 'node', name, online: 1, local: Number(name === 'pve1'), ip: addressOf(name) })),
+      ...lab.nodes.map((name) => ({
+        type: 'node',
+        name,
+        online: Number(isOnline(name)),
+        local: Number(name === 'pve1'),
+        ip: addressOf(name),
+      })),
     ],
     '/cluster/config/nodes': () => (lab.nodes.length > 1 ? lab.nodes.map((name) => ({ name, quorum_votes: '1' })) : []),
     '/cluster/resources': () => [
       ...lab.guests.map((guest) => guestRow(guest, now)),
       ...lab.nodes.flatMap((node) => [
-        { type: 'node', node, status: 'online', uptime: UPTIME + now - NOW, ...figures },
+        { type: 'node', node, status: isOnline(node) ? 'online' : 'offline', uptime: UPTIME + now - NOW, ...figures },
         ...lab.storages.map(({ type, used, total, ...row }) => ({
           ...{ type: 'storage', node, status: 'available', plugintype: type, disk: used, maxdisk: total },
           ...row,

@@ -7,6 +7,7 @@ import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { FAULTS } from '../../logs/faults.ts';
+import { guestOfTask } from '../../logs/task-workers.ts';
 import { poolUnder } from '../../models/storage-map/storage-map.ts';
 import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
@@ -34,6 +35,7 @@ interface Loan {
   readonly needsGuest?: true;
 }
 
+const FAILED_TASK_CHECKS: readonly CheckId[] = ['PVE-T01', 'PVE-T04'];
 const FULL_ROOT_FILE_SYSTEM: Loan = { from: ['PVE-N02'] };
 const LOGGED_DISK_FAULTS: Loan = { from: ['PVE-N18'], only: isLoggedDiskFault };
 const FULL_GUEST_DISKS: Loan = { from: ['PVE-G03', 'PVE-G28'], needsGuest: true };
@@ -50,6 +52,7 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   ],
   disks: [
     { from: ['PVE-S05', 'PVE-S06'] }, // A thin pool or its metadata is nearly full
+    { from: ['PVE-S03'], only: isOnThinPool }, // So is a thin pool that is a storage
     { from: ['PVE-S09'] }, // A disk isn't mounted
     FULL_GUEST_DISKS,
     FULL_ROOT_FILE_SYSTEM,
@@ -75,12 +78,15 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: ['PVE-G21', 'PVE-G39'] }, // A bridge doesn't carry a guest's VLAN
     { from: ['PVE-G22', 'PVE-G36'] }, // A guest's bridge doesn't exist, or doesn't start at boot
     { from: ['PVE-N18'], only: (finding) => loggedPartOf(finding) === 'network' }, // A network card hung or was lost
+    failedTasks('srvreload networking', 'reloadnetworkall'),
   ],
   guests: [
     { from: ['PVE-H01', 'PVE-H02', 'PVE-H10'] }, // HA has given up on a guest, is recovering it, or finds it stopped
     { from: ['PVE-N18'], only: ({ on }) => on.vmid !== undefined }, // A guest crashed or was killed
-    failedTasks('qmstart', 'vzstart'),
+    { from: ['PVE-Q02'], only: isOnNodeWithGuests }, // Their node is offline
+    { from: FAILED_TASK_CHECKS, only: isGuestTask },
   ],
+  nodes: [{ from: ['PVE-Q02'] }], // A node is offline
   cluster: [
     { from: ['PVE-N11'] }, // The clocks differ
     deadServices('corosync', 'pve-cluster'),
@@ -91,6 +97,8 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   ],
   replication: [deadServices('pvescheduler')],
   firewall: [deadServices('pve-firewall', 'proxmox-firewall')],
+  certificates: [failedTasks('acmerenew')],
+  notifications: [deadServices('postfix')],
 };
 
 /** Whether a check is filed under one of these areas, or one of them borrows it. */
@@ -122,7 +130,7 @@ function loansOf({ id, area }: CheckInfo, topics: readonly Area[]): readonly Loa
 }
 
 function failedTasks(...types: readonly string[]): Loan {
-  return { from: ['PVE-T01', 'PVE-T04'], only: hasFault(...types) };
+  return { from: FAILED_TASK_CHECKS, only: hasFault(...types) };
 }
 
 function deadServices(...names: readonly string[]): Loan {
@@ -134,6 +142,12 @@ function hasFault(...names: readonly string[]): Filter {
   return ({ fault = '' }) => names.some((name) => fault.startsWith(name));
 }
 
+/** Picks the failed tasks of a guest, such as `qmigrate 100`. Its backups are a topic of their own. */
+function isGuestTask({ fault = '' }: Finding): boolean {
+  const [type, id] = fault.split(' ');
+  return type !== 'vzdump' && guestOfTask(type, id) !== undefined;
+}
+
 /** Returns the part of the node that a fault from the journal concerns. */
 function loggedPartOf({ reason }: Finding): string | undefined {
   return Object.entries(FAULTS).find(([kind]) => kind === reason)?.[1].part;
@@ -141,6 +155,14 @@ function loggedPartOf({ reason }: Finding): string | undefined {
 
 function isLoggedDiskFault(finding: Finding): boolean {
   return finding.stake === 'data' || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(finding) ?? '');
+}
+
+function isOnThinPool({ on }: Finding, { inventory }: TopicScope): boolean {
+  return inventory.storages.some(({ storage, plugin }) => storage === on.storage && plugin === 'lvmthin');
+}
+
+function isOnNodeWithGuests({ on }: Finding, { inventory }: TopicScope): boolean {
+  return inventory.guests.some(({ node, template }) => node === on.node && !template);
 }
 
 /** For one guest, only the targets of its jobs count. Otherwise any storage that takes backups does: a script may write there. */

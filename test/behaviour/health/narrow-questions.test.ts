@@ -48,6 +48,18 @@ describe('a topic', () => {
     expect(await problemsIn(lab, { area: ['backups'], vmid: 100 })).toEqual([]);
   });
 
+  test.each([
+    ['nodes', true, ['Q02']],
+    ['guests', true, ['Q02']],
+    ['guests', false, []],
+  ])('of %s has an offline node (with a guest: %s) as %j', async (area, hasGuest, ids) => {
+    const lab = healthyLab();
+    lab.nodes.push('pve2', 'pve3');
+    lab.offlineNodes.push('pve3');
+    if (hasGuest) lab.addGuest(102, { row: { node: 'pve3', status: 'unknown' } });
+    expect(await problemsIn(lab, { area: [area] })).toEqual(ids);
+  });
+
   test('borrows no info finding', async () => {
     const lab = healthyLab();
     logInKernel(lab, 'ata3: hard resetting link');

@@ -44,6 +44,15 @@ function backUpToDirectory(lab: HomeLab, path: string, { total, used }) {
   lab.jobs[0].storage = 'dumps';
 }
 
+function addThinPool(lab: HomeLab, dataShare: number, metadataShare: number) {
+  const total = 9000 * GIB;
+  const used = dataShare * total;
+  lab.storages.push({ storage: 'thin', type: 'lvmthin', vgname: 'pve', thinpool: 'data', content: 'images', total, used });
+  lab.responses['/nodes/{node}/disks/lvmthin'] = [
+    { vg: 'pve', lv: 'data', lv_size: total, used, metadata_size: 100, metadata_used: 100 * metadataShare },
+  ];
+}
+
 function failService(lab: HomeLab, name: string) {
   const failed = { name, service: name, state: 'failed', 'active-state': 'failed', 'unit-state': 'enabled' };
   lab.responses['/nodes/{node}/services'] = [failed];
@@ -78,18 +87,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       lab.responses['/nodes/{node}/storage/{storage}/rrddata'] = ({ path }) => (path.includes('/tank/') ? history : []);
     },
   },
-  'full thin metadata': {
-    check: 'S05',
-    topics: ON_DISKS,
-    storage: 'thin',
-    plant(lab) {
-      const [total, used] = [2000 * GIB, 100 * GIB];
-      lab.storages.push({ storage: 'thin', type: 'lvmthin', vgname: 'pve', thinpool: 'data', content: 'images', total, used });
-      lab.responses['/nodes/{node}/disks/lvmthin'] = [
-        { vg: 'pve', lv: 'data', lv_size: total, used, metadata_size: 100, metadata_used: 90 },
-      ];
-    },
-  },
+  'full thin metadata': { check: 'S05', topics: ON_DISKS, storage: 'thin', plant: (lab) => addThinPool(lab, 0.05, 0.9) },
+  'a full thin pool': { check: 'S03', topics: ON_DISKS, storage: 'thin', plant: (lab) => addThinPool(lab, 0.9, 0.1) },
   'a failing SSD': { check: 'D01', topics: ON_DISKS, plant: (lab) => Object.assign(lab.disks[0], { health: 'FAILED' }) },
   'a hard disk with pending sectors': {
     check: 'D06',
@@ -168,6 +167,23 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     plant: (lab) =>
       [0, 1, 2, 3].map((day) => lab.addTask('aptupdate', '', HOUR + day * DAY, "command 'apt-get update' failed: exit code 100")),
   },
+  'a failed certificate renewal': {
+    check: 'T01',
+    topics: ['tasks', 'certificates'],
+    plant: (lab) => lab.addTask('acmerenew', '', HOUR, 'validating challenge failed'),
+  },
+  'a failed network reload': {
+    check: 'T01',
+    topics: ['tasks', 'network'],
+    plant: (lab) => lab.addTask('srvreload', 'networking', HOUR, "command 'ifreload -a' failed: exit code 1"),
+  },
+  'a failed migration': {
+    check: 'T01',
+    topics: ['tasks', 'guests'],
+    vmid: 100,
+    plant: (lab) => lab.addTask('qmigrate', 100, HOUR, 'migration aborted'),
+  },
+  'a dead mail server': { check: 'N08', topics: ['nodes', 'notifications'], plant: (lab) => failService(lab, 'postfix') },
   'an unsupported release': {
     check: 'V04',
     isOfCluster: true,
