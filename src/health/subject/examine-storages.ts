@@ -3,8 +3,9 @@
  * under them. Only a storage that looks wrong is then examined in full.
  */
 
+import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { truncationGaps } from '../../api/make-gaps.ts';
-import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type CheckFinding, checkContext, type RankedFinding } from '../../findings/check.ts';
 import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import { estimateOutlooks } from '../../models/metrics/read-space-outlooks.ts';
@@ -93,7 +94,18 @@ export async function readStorageVerdicts(
     'storage forecasts',
     "some storages' history wasn't read",
   );
-  return withGaps(examined.data, examined, forecastGaps);
+  return withGaps(examined.data, summariseHidden(examined), forecastGaps);
+}
+
+/** Moves the privileges that only an examination lacks, such as for a storage's bridge, out of the answer's first line. */
+function summariseHidden(gaps: Gaps): Gaps {
+  const hiddenPart = truncationGaps(
+    hasUnexpectedGaps({ ...NO_GAPS, hidden: gaps.hidden }),
+    "part of the storages' health",
+    "this token can't see all that the storages rest on",
+  );
+  const hasOtherGaps = gaps.problems.length > 0 || gaps.why !== undefined;
+  return mergeGaps(hasOtherGaps ? { ...gaps, hidden: [] } : NO_GAPS, hiddenPart);
 }
 
 /** Returns the storages on which writes fail, for an answer that shows no findings. */

@@ -7,7 +7,6 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
-import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { isPartOfReport } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -127,15 +126,7 @@ async function readTargetAlarms(
     withoutJob.some(({ guest, best }) => best?.storage === storage && nodes.includes(guest.node));
   const targets = available.filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0 || isUsedWithoutJob(storage));
   const examined = await attemptReading(() => examineTargets(call, inventory, targets));
-  // A privilege that only this examination lacks says nothing about the backups, so it stays out of the first line.
-  const lacksPrivilege = hasUnexpectedGaps({ ...NO_GAPS, hidden: examined.hidden });
-  const hiddenPart = truncationGaps(
-    lacksPrivilege,
-    "part of the storages' health",
-    "this token can't see all that the storages rest on",
-  );
-  const hasOtherGaps = examined.problems.length > 0 || examined.why !== undefined;
-  return withGaps(examined.data?.alarms ?? [], hasOtherGaps ? { ...examined, hidden: [] } : NO_GAPS, hiddenPart);
+  return withGaps(examined.data?.alarms ?? [], examined);
 }
 
 function withTargetAlarms(

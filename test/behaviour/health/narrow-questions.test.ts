@@ -237,12 +237,18 @@ test('an all-clear with a caveat still says what was skipped', async () => {
   expect(headlineOf((await lab.ask('get_cluster_overview')).text)).toMatch(/what could be checked.*skips hard disks/);
 });
 
-test("a privilege that only a target's examination lacks stays out of coverage's first line", async () => {
+test.each([
+  ['check_backup_coverage', {}],
+  ['list_backup_jobs', {}],
+  ['check_capacity', { disk: '1G' }],
+])("a privilege that only a storage's examination lacks stays out of the first line of %s", async (tool, args) => {
   const lab = healthyLab();
+  Object.assign(lab.storages[1], { type: 'nfs', server: '10.0.0.9', shared: 1 });
+  fill(lab, 'tank', 0.9);
   fill(lab, 'pbs', 0.98);
-  const before = await lab.ask('check_backup_coverage');
+  const before = await lab.ask(tool, args);
   lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
-  const { text } = await lab.ask('check_backup_coverage');
+  const { text } = await lab.ask(tool, args);
   expect(headlineOf(text)).toBe(headlineOf(before.text));
   expect(text).toMatch(/^Not checked: .*storages' health/m);
 });
