@@ -101,8 +101,8 @@ test.each([
   ['get_cluster_overview', 'ssd', [], undefined],
   ['get_cluster_overview', 'hdd', [], 'hard disks'],
   ['get_cluster_overview', 'hdd', ['smart'], undefined],
-  ['get_node_status', 'ssd', [], 'disks, storage forecasts, updates and the firewall'],
-  ['get_node_status', 'ssd', ['smart'], 'storage forecasts, updates and the firewall'],
+  ['get_node_status', 'ssd', [], 'its guests, disks, storage forecasts, updates and the firewall'],
+  ['get_node_status', 'ssd', ['smart'], 'its guests, storage forecasts, updates and the firewall'],
 ])('the all-clear of %s, with an %s and %j switched off, skips %s', async (tool, type, skip, skipped) => {
   const lab = healthyLab();
   lab.disks[0].type = type;
@@ -110,6 +110,12 @@ test.each([
   const { text } = await lab.ask(tool);
   expect(/skips (.*)\./.exec(headlineOf(text))?.[1]).toBe(skipped);
   expect(toolsSuggestedIn(text).includes('check_health')).toBe(skipped !== undefined);
+});
+
+test('the all-clear of a node without guests skips none', async () => {
+  const lab = healthyLab();
+  lab.nodes.push('pve2');
+  expect(headlineOf((await lab.ask('get_node_status', { node: 'pve2' })).text)).toMatch(/which skips disks/);
 });
 
 test.each(['check_backup_coverage', 'list_backup_jobs'])(
