@@ -148,10 +148,13 @@ export function loadRecordings(role: RecordedRole): RecordingSet {
   const refusals = new Map(commonFile ? own.filter(({ status }) => status === 403).map((r) => [r.path, r]) : []);
   if (commonFile) for (const recording of readLines(commonFile)) byKey.set(keyOf(recording.path, recording.params), recording);
   for (const recording of own) byKey.set(keyOf(recording.path, recording.params), recording);
+  // A token can always read its own permissions: only a request for another user's is refused.
+  const refusalOf = (path: string, params: QueryValues) =>
+    path === '/access/permissions' && params.userid === undefined ? undefined : refusals.get(path);
   const set: RecordingSet = {
     role,
     all: [...byKey.values()],
-    find: (path, params = {}) => ownByKey.get(keyOf(path, params)) ?? refusals.get(path) ?? byKey.get(keyOf(path, params)),
+    find: (path, params = {}) => ownByKey.get(keyOf(path, params)) ?? refusalOf(path, params) ?? byKey.get(keyOf(path, params)),
   };
   loaded.set(role, set);
   return set;

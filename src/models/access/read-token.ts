@@ -48,7 +48,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
   const access = assessToken({
     identity,
     release,
-    permissions: new Map([...permissions, ...inherited]),
+    permissions: new Map([...permissions, ...inherited.filter(([, held]) => held.size > 0)]),
     reach: (read) => reachByRead.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
     owner: owner.data,
     isBackupListRefused: refusal.data,

@@ -115,8 +115,9 @@ test("a guest's moves are read only after its uptime was reset, and stand beside
   for (const ago of [900, 700, 500, 300]) list.add({ type: 'qmigrate', id: '100', starttime: now - ago, seconds: 20 });
   vi.spyOn(world.tasks, 'get').mockImplementation((node) => (node === 'pve1' ? list.sorted() : []));
   const rowOf = (text: string) => tableOf(text, 'resources').find((row) => row['sid'] === 'vm:100');
-  expect(rowOf((await h.call('get_ha_status')).text)).toMatchObject({ preferred: 'pve1', failback: 'no' });
-  expect(h.demo.requests.filter(({ path }) => path === '/cluster/tasks')).toEqual([]);
+  const rowWithLongUptime = rowOf((await h.call('get_ha_status')).text);
+  expect(rowWithLongUptime).toMatchObject({ preferred: 'pve1', failback: 'no' });
+  expect(rowWithLongUptime).not.toHaveProperty('moves');
 
   Object.assign(world.guests.get(100) ?? {}, { startedAt: now - 280 });
   const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');

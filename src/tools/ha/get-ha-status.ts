@@ -34,7 +34,7 @@ import {
   haLines,
   listResources,
   maintenanceClause,
-  movingClause,
+  movingClauses,
   unmovedClauses,
 } from './ha-headline.ts';
 import {
@@ -303,7 +303,7 @@ function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: reado
     ...shuttingDown.map((node) => `node ${node} is shutting down, and waits for HA's guests`),
     ...maintenanceClause(new Set(inMaintenance), resources),
     ...unmovedClauses(unmoved.filter((entry) => entry.byRule !== undefined || !hasProblem(entry))),
-    ...movingClause(resources),
+    ...movingClauses(resources),
     ...(oftenMoved.length === 0 ? [] : [`the last day saw repeated migrations of ${listResources(oftenMoved)}`]),
   ];
 }

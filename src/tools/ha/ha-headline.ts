@@ -65,7 +65,7 @@ export function faultClauses(
   const silentManagers = managers.flatMap(({ role, node, problem }) =>
     problem === undefined ? [] : `the ${role === 'lrm' ? 'LRM' : role} on ${node}`,
   );
-  const faulty = resources.filter(({ problem }) => problem !== undefined);
+  const faulty = resources.filter(({ problem, isStuck }) => problem !== undefined && !isStuck);
   const byStateOrProblem = groupBy(faulty, ({ state = '', problem }) => (STATE_CLAUSES.has(state) ? state : problem));
   const ignoredRuleCount = rules.filter((rule) => ruleStatus(rule) === 'ignored').length;
   const clauses = [...quorum];
@@ -93,10 +93,15 @@ export function absenceClauses(shutdowns: Shutdowns, dueRecoveries: readonly Due
   return [...recoveryClauses, ...[...shutdowns].map(([node, time]) => `node ${node} ${shutdownText(time)}, and isn't back`)];
 }
 
-/** Names the guests whose migration is under way. */
-export function movingClause(resources: readonly ResourceRow[]): readonly string[] {
+/** Names the guests that HA fails to move, with the reason if there is only one, and those whose migration is under way. */
+export function movingClauses(resources: readonly ResourceRow[]): readonly string[] {
+  const stuck = resources.filter(({ isStuck }) => isStuck);
+  const reason = stuck.length === 1 ? `: ${stuck[0]?.problem}` : '';
   const moving = resources.filter((resource) => isMoving(resource) && resource.problem === undefined);
-  return moving.length === 0 ? [] : [`HA is moving ${listResources(moving)}`];
+  return [
+    ...(stuck.length === 0 ? [] : [`HA fails to move ${listResources(stuck)}${reason}`]),
+    ...(moving.length === 0 ? [] : [`HA is moving ${listResources(moving)}`]),
+  ];
 }
 
 /** Names the nodes in maintenance mode, which outlasts reboots and so is easily forgotten. */

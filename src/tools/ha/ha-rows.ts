@@ -44,6 +44,7 @@ export function resourceRow(
     ...resource,
     guest: guest?.name,
     problem,
+    isStuck: whyStuck !== undefined,
     if_node_fails: hindrance,
     placement: [...group, ...activeRules.map((rule) => rule.rule)],
     max_restart: resource.maxRestart,
