@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import { configJsonSchema } from './config-schema.ts';
@@ -158,10 +159,10 @@ describe('an invalid configuration file', () => {
     [
       cluster({ tokenSecretEnv: undefined, tokenSecretFile: 'no.txt' }),
       'clusters.main.tokenSecretFile',
-      /"\/home\/me\/etc\/no.txt" does not exist/,
+      `"${resolve('/home/me/etc/no.txt')}" does not exist`,
     ],
     [cluster({ tokenSecretEnv: undefined, tokenSecret: 'short' }), 'clusters.main.tokenSecret', /UUID/],
-    [cluster({ caFile: 'no.pem' }), 'clusters.main.caFile', /"\/home\/me\/etc\/no.pem" does not exist/],
+    [cluster({ caFile: 'no.pem' }), 'clusters.main.caFile', `"${resolve('/home/me/etc/no.pem')}" does not exist`],
     [cluster({ fingerprints: [] }), 'clusters.main.fingerprints', /a list of SHA-256/],
     [cluster({ fingerprints: ['AB:CD'] }), 'clusters.main.fingerprints', /4 hex digits/],
     [cluster({ servername: '::1' }), 'clusters.main.servername', /address/],

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { inspect } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from '../../test/support/settings.ts';
@@ -341,7 +342,7 @@ describe('--settings', () => {
 
   test("a file that can't be read does not fall back to the environment", async () => {
     const error = await failure({ env: VALID_ENV, flags });
-    expect(error.message).toContain('--settings: "/home/me/conf/my.env" does not exist');
+    expect(error.message).toContain(`--settings: "${resolve('/home/me/conf/my.env')}" does not exist`);
   });
 
   test('paths in the file are relative to its folder', async () => {
