@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { filterVerdicts } from './group-filter.ts';
 
 test.each([
@@ -22,5 +23,7 @@ test.each([
 });
 
 test('a pattern that would backtrack for ever gives no verdict', () => {
+  const limit = vi.spyOn(LIMIT_MS, 'regex', 'get').mockReturnValue(1);
+  onTestFinished(() => limit.mockRestore());
   expect([...filterVerdicts(['regex:(a+)+$'], [`host/${'a'.repeat(60)}b`]).values()]).toEqual([undefined]);
 });
