@@ -61,8 +61,11 @@ export const LIMIT_MS = {
   clusterName: 1_000,
   /** Waiting for a datastore's disks, which may be asleep. */
   spinUp: 15_000,
-  /** Matching an administrator's pattern. One that the server matches in linear time can take years in JavaScript. */
-  regex: 200,
+  /**
+   * Matching an administrator's pattern. One that the server matches in linear time can take years in JavaScript. This is wall
+   * time, so it must allow for a busy machine that pauses a simple match.
+   */
+  regex: 2_000,
 
   // Requests
   /** Connecting. Short if there is another entry node to try, otherwise long enough for a distant node. */
