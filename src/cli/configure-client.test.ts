@@ -18,8 +18,24 @@ it('says to quit Claude Desktop, and names the variables that an entry loses', a
   expect(stdout + stderr).not.toMatch(/open-sesame|MINE/);
 });
 
-describe.runIf(process.platform === 'linux')("VS Code's two files", () => {
-  const [OWN, COPILOT] = ['.config/Code/User/mcp.json', '.copilot/mcp-config.json'];
+it.each([
+  ['~/.cursor/mcp.json', '.cursor/mcp.json'],
+  ['~draft.json', 'work/~draft.json'],
+])('--file %s writes %s in the home folder', async (typed, file) => {
+  for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, home);
+  const cwd = vi.spyOn(process, 'cwd').mockReturnValue(join(home, 'work'));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    cwd.mockRestore();
+  });
+  await runCliInProcess(['client-config', 'cursor', '--demo', '--write', '--file', typed]);
+  expect(Object.keys(JSON.parse(readFileSync(join(home, file), 'utf8')).mcpServers)).toEqual(['proxmox-demo']);
+});
+
+describe("VS Code's two files", () => {
+  const APPS: Record<string, string> = { win32: 'AppData/Roaming', darwin: 'Library/Application Support' };
+  const OWN = join(APPS[process.platform] ?? '.config', 'Code/User/mcp.json');
+  const COPILOT = join('.copilot', 'mcp-config.json');
   const OLD_ENTRY = '{"servers":{"proxmox":{}}}';
   const read = (file: string) => (existsSync(join(home, file)) ? readFileSync(join(home, file), 'utf8') : undefined);
   function configure(files: Record<string, string>, ...flags: string[]) {

@@ -1,4 +1,5 @@
 import { Command, Option } from 'commander';
+import { expandTilde } from '../config/read-file.ts';
 import { VARIABLES } from '../config/variables.ts';
 import { VERSION } from '../server/version.ts';
 
@@ -25,7 +26,7 @@ export function serveCommand(): Command {
     .option('--toolsets <list>', 'toolsets to enable: default, all, small, or names separated by commas')
     .option('--output <format>', 'text (default) or structured')
     .option('--structured', 'short for --output structured')
-    .option('--audit-log <file>', 'write one JSON line per call; "-" means stderr, the default with --http')
+    .option('--audit-log <file>', 'write one JSON line per call; "-" means stderr, the default with --http', expandTilde)
     .option('--demo', 'use the demo cluster; needs no settings')
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--http [host:port]', 'serve at /mcp (default 127.0.0.1:8765)')
@@ -41,8 +42,8 @@ export function serveCommand(): Command {
     .optionsGroup(HTTP_HEADING)
     .option('--allowed-host <name>', 'a name under which clients reach this server; can be repeated', collectRepeated)
     .option('--allowed-origin <origin>', 'a web page that can call this server; can be repeated', collectRepeated)
-    .option('--tls-cert <file>', 'serve HTTPS with this certificate chain')
-    .option('--tls-key <file>', "the certificate's key")
+    .option('--tls-cert <file>', 'serve HTTPS with this certificate chain', expandTilde)
+    .option('--tls-key <file>', "the certificate's key", expandTilde)
     .option('--caller-proxmox-token', 'callers can send their own Proxmox token (X-Proxmox-Token)')
     .option('--rate-limit <n>', 'requests per minute per caller (default 600)')
     .option('--max-concurrent <n>', 'concurrent requests per caller (default 32)')

@@ -1,4 +1,5 @@
 import { Argument, type Command, Option } from 'commander';
+import { expandTilde } from '../config/read-file.ts';
 import { CLIENT_IDS } from './clients/clients.ts';
 import type { ClientConfigFlags } from './configure-client.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -78,7 +79,7 @@ export function addShellCommands(program: Command, setExitCode: (code: ExitCode)
     .option('--link', 'print only the link that opens the client')
     .option('--write', "add it to the client's file, and keep a backup")
     .option('--dry-run', 'show what --write would change')
-    .option('--file <path>', "use this file instead of the client's own")
+    .option('--file <path>', "use this file instead of the client's own", expandTilde)
     .action(async (client: string, flags: ClientConfigFlags) => {
       const { runClientConfig } = await import('./configure-client.ts');
       setExitCode(await runClientConfig(client, flags));

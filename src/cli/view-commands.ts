@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { expandTilde } from '../config/read-file.ts';
 import type { ExitCode } from './exit-codes.ts';
 import type { ReportFlags } from './report/flags.ts';
 import type { ViewFlags } from './view.ts';
@@ -41,8 +42,8 @@ export function addViewCommands(program: Command, setExitCode: (code: ExitCode) 
   withClusterOptions(program.command('report'))
     .summary('Write a report and say what changed, by mail or on a phone.')
     .description('Write the state of the cluster or backup server as one HTML page, for cron and mail.')
-    .option('--out <file>', 'write the page to this file, and a summary to standard output')
-    .option('--previous <file>', 'compare with an earlier report: what is new, worse or resolved')
+    .option('--out <file>', 'write the page to this file, and a summary to standard output', expandTilde)
+    .option('--previous <file>', 'compare with an earlier report: what is new, worse or resolved', expandTilde)
     .option('--if-changed', 'with --previous: print nothing and exit with 0 unless something has changed')
     .option('--remind <age>', 'with --previous: announce critical findings again if they stay open this long, e.g. 7d')
     .option('--send <command>', 'give the news to this command on standard input; if it fails, it is tried again')

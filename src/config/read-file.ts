@@ -65,10 +65,18 @@ export function homeFolder(): string {
   }
 }
 
-/** Expands `~/`, because clients start servers without a shell. Other relative paths are resolved against `base`. */
+/**
+ * Replaces a leading `~/` with the home folder. Clients start servers without a shell, and Windows' shells pass `~` on as
+ * typed.
+ */
+export function expandTilde(path: string): string {
+  return /^~[/\\]/.test(path) ? join(homeFolder(), path.slice(2)) : path;
+}
+
+/** Expands `~/`, and resolves any other relative path against `base`. */
 export function resolvePath(path: string, base: string): string {
-  if (/^~[/\\]/.test(path)) return join(homeFolder(), path.slice(2));
-  return isAbsolute(path) ? path : resolve(base, path);
+  const expanded = expandTilde(path);
+  return isAbsolute(expanded) ? expanded : resolve(base, expanded);
 }
 
 const REASONS: ReadonlyMap<string, string> = new Map([
