@@ -3,6 +3,9 @@ import { savedScript, script, style } from 'embedded-view';
 import type { About } from './overview.ts';
 import { type Child, escapeHtml, h, toHtml } from './tree.ts';
 
+/** How every page begins. */
+export const DOCTYPE = '<!doctype html>';
+
 /** SVG patterns: hatching, and a grid of squares for drawing large numbers of guests. */
 const PATTERNS = h(
   'svg.defs',
@@ -46,7 +49,7 @@ function policyTag(isLive: boolean): string {
 /** Builds a self-contained page. */
 export function page({ title, cluster, head, body, source }: PageParts): string {
   return [
-    '<!doctype html>',
+    DOCTYPE,
     '<html lang="en"><head><meta charset="utf-8">',
     // A chat wraps the page and sets its own policy, which allows no connections unless the resource declares some.
     source === 'chat' ? '' : policyTag(source !== undefined),

@@ -65,6 +65,30 @@ test('--if-changed is silent until a task fails, and then begins with that', asy
   expect([code, stdout.split('\n')[0]]).toEqual([4, 'demo: Restore failed (pve1)']);
 });
 
+test('--out and --previous take ~/ for the home folder', async () => {
+  for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, folder);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await report(['--out', '~/next.html', '--previous', '~/report.html', '--if-changed'])).toEqual(SILENCE);
+  expect(existsSync(join(folder, 'next.html'))).toBe(true);
+});
+
+test.each([
+  ['a page on a terminal', true, [], true],
+  ['a page in a pipe', false, [], false],
+  ['JSON on a terminal', true, ['--json'], false],
+  ['a summary on a terminal', true, ['--out', '~/next.html'], false],
+])('%s is followed by a hint about --out or not', async (_, isTerminal, flags, hasHint) => {
+  for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, folder);
+  const { isTTY } = process.stdout;
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    process.stdout.isTTY = isTTY;
+  });
+  process.stdout.isTTY = isTerminal;
+  const { stdout, stderr } = await report(flags);
+  expect([stdout.endsWith('</html>\n'), /--out.* view /.test(stderr)]).toEqual([flags.length === 0, hasHint]);
+});
+
 test("a cluster that can't be read is never silent, keeps its report, and is announced once when it is back", async () => {
   const failed = await report(['--out', page, '--previous', page, '--if-changed'], '00000000-0000-4000-8000-000000000000');
   expect(failed).toMatchObject({ code: 3, stdout: expect.stringContaining("can't be read") });

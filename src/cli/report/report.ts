@@ -20,6 +20,7 @@ import { systemClock } from '../../util/time/clock.ts';
 import { hasPassed } from '../../util/time/has-passed.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Failure } from '../../view/answers.ts';
+import { DOCTYPE } from '../../view/page.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { withDefaultSettingsFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
@@ -51,6 +52,9 @@ import { retryUntilSettled } from './retry.ts';
 import { createCommandSender, type Send, type SendFailure, withResends } from './send-command.ts';
 
 const printLine = linePrinter('report');
+
+const PAGE_ON_TERMINAL_HINT =
+  'that was the page, in HTML. To save it, add --out report.html; to see the cluster in a browser, use view instead of report';
 
 type Notify = (line: string) => void;
 
@@ -88,6 +92,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     if (output !== undefined) process.stdout.write(output);
     if (pageErrors.length > 0) throw pageErrors[0];
     if (output !== undefined) notices.forEach(printLine);
+    if (process.stdout.isTTY && output?.startsWith(DOCTYPE)) printLine(PAGE_ON_TERMINAL_HINT);
     return code;
   } catch (thrown) {
     // Send the failure too. Nobody reads what a scheduled job prints, and silence means that all is well.
