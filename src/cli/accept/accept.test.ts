@@ -67,6 +67,14 @@ function run(words: string[], flags = {}, context = {}) {
 const DECLINING = { confirm: async () => false };
 const remove = (words: string[], flags = {}) => run(words, { remove: true, ...flags });
 
+test.each([[['Certificate', 'expires']], [['101']], [['B00', '101']], [[]]])(
+  '%j is no id, so it says where to find one',
+  (words) => {
+    for (const flags of [{}, { remove: true }])
+      expect(() => parseAcceptRequest(words, flags, NOW * 1000)).toThrow(/message.*mcp-proxmox call check_health/);
+  },
+);
+
 test('unreadable data is accepted only by name, since no report may have warned of it yet', async () => {
   checks = [tasks('a'), finds('N20', 'nodes', 'warning', { on: onNode('pve1'), fault: 'disks', evidence: 'e' })];
   await run([], { allWarnings: true });

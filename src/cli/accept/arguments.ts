@@ -1,9 +1,11 @@
 /** Turns the command line of `mcp-proxmox accept` into one action. */
 
 import { currentCheckId } from '../../answer/earlier-releases.ts';
+import { ApiError } from '../../api/errors.ts';
 import { acceptanceSchema } from '../../config/config-schema.ts';
 import { knownCheckOf } from '../../health/run/select-checks.ts';
 import { isoDay } from '../../util/time/typed-times.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
 import { UsageError } from '../shell/tool-words.ts';
 import { parseEndTime, TRANSIENT_DAYS } from '../typed-end.ts';
 import type { ClusterFlags } from '../view.ts';
@@ -33,7 +35,7 @@ export type Request =
   | (AcceptTerms & { readonly action: 'accept'; readonly wanted: Wanted })
   | (AcceptTerms & { readonly action: 'all-warnings'; readonly passingUntil: string });
 
-/** @throws UsageError, or an ApiError for a check that doesn't exist */
+/** @throws UsageError */
 export function parseAcceptRequest(words: readonly string[], flags: AcceptFlags, nowMs: number): Request {
   const flagWithoutNames = (flags.list && '--list') || (flags.narrow && '--narrow') || (flags.allWarnings && '--all-warnings');
   if (flagWithoutNames && words.length > 0) throw new UsageError(`${flagWithoutNames} takes no check or name`);
@@ -54,9 +56,24 @@ function parseTerms(flags: AcceptFlags, nowMs: number): AcceptTerms {
 }
 
 function parseWanted([check, ...names]: readonly string[], { tag }: AcceptFlags): Wanted {
-  if (check === undefined) throw new UsageError('which finding? Give its id and object, such as B13 101, or --all-warnings');
+  if (check === undefined) throw missingIdError('which finding? Give its id and object, such as B13 101, or --all-warnings');
   if (tag !== undefined && names.length > 0) throw new UsageError("--tag can't be combined with names");
-  return { id: knownCheckOf(currentCheckId(check.toUpperCase())).id, names, tag };
+  return { id: parseCheckId(check), names, tag };
+}
+
+function parseCheckId(typed: string): string {
+  try {
+    return knownCheckOf(currentCheckId(typed.toUpperCase())).id;
+  } catch (thrown) {
+    if (!(thrown instanceof ApiError)) throw thrown;
+    throw missingIdError(`${JSON.stringify(typed)} is not a check's id. Begin with the id, as in B13 101`);
+  }
+}
+
+/** Adds where to find a finding's id. */
+function missingIdError(what: string): UsageError {
+  const command = clusterCommand('call check_health');
+  return new UsageError(`${what}. In the report's message, the id ends each alarm's line. To list today's, run: ${command}`);
 }
 
 function parseLastDay(typed: string, nowMs: number): string {
