@@ -199,7 +199,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
       [...REPLICATION, /^No quorum/, /pve1 did not respond/],
-      ['list_recent_tasks', {}, /^Found \d+ tasks in \S+ d on the nodes that responded/],
+      ['list_recent_tasks', {}, /^Found \d+ tasks from the last \S+ d on the nodes that responded/],
     ],
   },
   {

@@ -100,10 +100,15 @@ function countText(selection: TaskSelection, end: number): string {
   if (tasks.length === 0) return describeEmptyList(selection, `${nounPrefix}${words?.none ?? 'tasks'}`);
   const count = counted(tasks.length, `${nounPrefix}task`);
   const oldest = tasks.length > 1 ? tasks.toSorted(newestTaskFirst).at(-1)?.start : undefined;
-  const span = state === 'running' || oldest === undefined ? '' : ` in ${formatDuration(Math.max(1, end - oldest))}`;
-  if (words === undefined) return `Found ${count}${span}`;
+  const span = state === 'running' || oldest === undefined ? undefined : formatDuration(Math.max(1, end - oldest));
+  if (words === undefined) return span === undefined ? `Found ${count}` : `Found ${count} ${describeOrigin(span, selection)}`;
   const predicate = tasks.length === 1 ? words.one : (words.many ?? words.one);
-  return `${count} ${predicate}${span}`;
+  return span === undefined ? `${count} ${predicate}` : `${count} ${predicate} in ${span}`;
+}
+
+/** Says when the tasks began. After "Found", a bare `in 32 min` would read as the time that the search took. */
+function describeOrigin(span: string, { period }: TaskSelection): string {
+  return period.to === undefined ? `from the last ${span}` : `from the period's last ${span}`;
 }
 
 function latestText(task: Task, { args: { vmid }, tasks, inventory: { guests } }: TaskSelection, nowMs: number): string {

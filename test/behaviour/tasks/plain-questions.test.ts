@@ -39,3 +39,17 @@ test.each([
   expect(structured).toMatchObject({ tasks: [{ times }] });
   expect(text.includes('at least')).toBe(isLowerBound);
 });
+
+test.each([
+  [{}, 'from the last 5 h'],
+  [{ until: '1h' }, "from the period's last 4 h"],
+])("with %j, the tasks' age doesn't read as the duration of the search", async (args, words) => {
+  const now = Math.floor(Date.now() / 1000);
+  const tasks = [2, 5].map((hoursAgo) => {
+    const starttime = now - hoursAgo * HOUR;
+    const upid = `UPID:n1:00001234:00ABCDEF:${starttime.toString(16).toUpperCase()}:aptupdate::root@pam:`;
+    return { upid, node: 'n1', type: 'aptupdate', user: 'root@pam', starttime, endtime: starttime + 3, status: 'OK' };
+  });
+  const { text } = await askSmall({ nodes: { n1: {} } }, 'list_recent_tasks', args, { '/nodes/n1/tasks': tasks });
+  expect(text).toContain(`Found 2 tasks ${words}`);
+});
