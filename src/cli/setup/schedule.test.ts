@@ -61,7 +61,7 @@ test('launchd gets each argument whole, as XML', () => {
 });
 
 test("the Task Scheduler's arguments are quoted for Windows, and then for PowerShell", () => {
-  const [[action], [testing]] = stepsOn('win32', "C:\\Users\\Jo O'Neil$1", {
+  const [[action], , [testing]] = stepsOn('win32', "C:\\Users\\Jo O'Neil$1", {
     launch: { command: 'C:\\Program Files\\nodejs\\node.exe', args: ['C:\\my clone\\mcp-proxmox.mjs'] },
     settingsFile: "C:\\Users\\Jo O'Neil$1\\lab.env",
     curl: 'C:\\Program Files\\Git\\curl.exe',
@@ -79,4 +79,13 @@ test("the Task Scheduler's arguments are quoted for Windows, and then for PowerS
 test('a curly apostrophe is doubled for PowerShell too', () => {
   const [[action]] = stepsOn('win32', 'C:\\O’Neil');
   expect(action).toContain("-WorkingDirectory 'C:\\O’’Neil'");
+});
+
+test.each([
+  ['darwin', '/Users/jo', "launchctl kickstart gui/$(id -u)/'local.Jo'\\''s lab.report'"],
+  ['win32', 'C:\\Users\\jo', "Start-ScheduledTask -TaskName 'Jo''s lab report'"],
+])('on %s, the last step runs the job once from the scheduler', (platform, home, command) => {
+  const steps = stepsOn(platform, home, { settingsFile: `${home}/Jo's lab.env` });
+  // The test message comes after the scheduler's steps.
+  expect(steps.at(-2)).toEqual([command]);
 });

@@ -40,6 +40,8 @@ const ADDRESS_FILE = 'mcp-proxmox.curl';
 export const REPORT_HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
 const MAX_CRON_COMMAND_BYTES = 998;
+const RUN_ONCE_ADVICE =
+  'Then test the job by running it once. Its first run sends a message within minutes, and later runs only news';
 
 /**
  * Describes this machine. Returns undefined in the Docker image, which has no scheduler, and whose paths mean nothing
@@ -129,31 +131,40 @@ function escapedForCron(line: string): string {
 function launchdSteps({ command, args, name }: ReportJob, home: string): readonly Step[] {
   const label = `local.${name}.report`;
   const file = posix.join(home, 'Library/LaunchAgents', `${label}.plist`);
+  const log = posix.join(home, 'Library/Logs', `${name}.log`);
   const plistString = (value: string): string => `<string>${escapeHtml(value)}</string>`;
   const plist = [
     '<plist version="1.0"><dict>',
     `<key>Label</key>${plistString(label)}`,
     `<key>ProgramArguments</key><array>${[command, ...args].map(plistString).join('')}</array>`,
     `<key>StartCalendarInterval</key><dict><key>Hour</key><integer>${REPORT_HOUR}</integer><key>Minute</key><integer>0</integer></dict>`,
-    `<key>StandardErrorPath</key>${plistString(posix.join(home, 'Library/Logs', `${name}.log`))}`,
+    `<key>StandardErrorPath</key>${plistString(log)}`,
     '</dict></plist>',
   ];
+  const service = `gui/$(id -u)/${shellWord(label)}`;
   // launchd refuses to load a job over its earlier version.
-  const unload = `launchctl bootout gui/$(id -u)/${shellWord(label)} 2>/dev/null`;
+  const unload = `launchctl bootout ${service} 2>/dev/null`;
+  // macOS lets Terminal reach the local network and the Documents folder, but may deny both to a job.
+  const runOnce = `${RUN_ONCE_ADVICE}. macOS may deny the job what it allows Terminal; errors go to ${log}:`;
   return [
     { title: `For a report at ${REPORT_HOUR}:00, or when the Mac next wakes, save this as ${file}:`, lines: plist },
     { title: 'Then load it:', lines: [unload, `launchctl bootstrap gui/$(id -u) ${shellWord(file)}`] },
+    { title: runOnce, lines: [`launchctl kickstart ${service}`] },
   ];
 }
 
 function windowsTaskSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
+  const taskName = quoteForPowerShell(`${name} report`);
   const task = [
     `$action = New-ScheduledTaskAction -Execute ${quoteForPowerShell(command)} -WorkingDirectory ${quoteForPowerShell(folder)} -Argument ${windowsArguments(args)}`,
     `$trigger = New-ScheduledTaskTrigger -Daily -At ${REPORT_HOUR}:00`,
     '$settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries',
-    `Register-ScheduledTask -TaskName ${quoteForPowerShell(`${name} report`)} -Action $action -Trigger $trigger -Settings $settings -Force`,
+    `Register-ScheduledTask -TaskName ${taskName} -Action $action -Trigger $trigger -Settings $settings -Force`,
   ];
-  return [{ title: `For a report at ${REPORT_HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
+  return [
+    { title: `For a report at ${REPORT_HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task },
+    { title: `${RUN_ONCE_ADVICE}:`, lines: [`Start-ScheduledTask -TaskName ${taskName}`] },
+  ];
 }
 
 /** Joins arguments into one PowerShell string. No shell reads its contents, so only an argument with a space needs quoting. */
