@@ -12,8 +12,8 @@ test('the tools for what a cluster uses are added by default, and logs is not am
   expect(await offered(OFFICE)).toBe('default,ceph,sdn,maintenance');
 });
 
-test('nothing is offered for one box', async () => {
-  expect(await offered(ONE_BOX)).toBeUndefined();
+test('one box is offered the tools for updates and certificates, and no others', async () => {
+  expect(await offered(ONE_BOX)).toBe('default,maintenance');
 });
 
 test('no means no', async () => {

@@ -27,6 +27,11 @@ const OFFERS: readonly Offer[] = [
     question: "The cluster has several nodes. Add the tools for corosync's links, package versions and certificates?",
     fits: ({ nodes = [] }) => nodes.length > 1,
   },
+  {
+    toolset: 'maintenance',
+    question: 'Add the tools for package updates and certificates?',
+    fits: ({ nodes = [] }) => nodes.length === 1,
+  },
 ];
 
 /**
