@@ -27,5 +27,5 @@ test('the heading accounts for every guest', () => {
     state: ['covered', 'no-job', 'stale', 'hidden'],
     today: ['fresh', 'none', 'old', 'unseen'],
   };
-  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh, complete backup; 1 can't be confirmed.");
+  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh backup; 1 can't be confirmed.");
 });

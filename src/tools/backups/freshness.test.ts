@@ -48,16 +48,22 @@ test('the first line and the heading count each guest once', () => {
   expect(freshnessText(guests, 'guest')).toBe(
     'Backups are overdue for 100. 101 is in no backup job, with no fresh backup seen. 2 of 4 guests have a fresh backup, 1 of them in no backup job.',
   );
-  expect(freshnessHeading(guests, 'guest')).toBe(
-    '1 of 4 guests has a fresh, complete backup; 1 has a fresh backup but no enabled job.',
-  );
+  expect(freshnessHeading(guests, 'guest')).toBe('2 of 4 guests have a fresh backup, 1 of them in no enabled job.');
 });
 
 test.each([
   [['no-usable-backup-found none', 'no-job none', 'no-job none'], 'None of 3 guests has a fresh, complete backup.'],
   [['stale old', 'no-job unseen'], 'None of 2 guests is known to have a fresh, complete backup.'],
-  [['covered fresh', 'incomplete fresh', 'doubtful fresh'], '1 of 3 guests has a fresh, complete backup.'],
-  [['covered fresh', 'covered fresh'], 'All 2 guests have a fresh, complete backup.'],
+  [
+    ['covered fresh', 'incomplete fresh', 'doubtful fresh'],
+    'All 3 guests have a fresh backup, 1 of them in doubt, 1 of them with volumes left out.',
+  ],
+  [
+    ['covered fresh', 'incomplete fresh', 'hidden unseen'],
+    "2 of 3 guests have a fresh backup, 1 of them with volumes left out; 1 can't be confirmed.",
+  ],
+  [['stale old', 'hidden unseen'], "None of 2 guests is known to have a fresh, complete backup; 1 can't be confirmed."],
+  [['covered fresh', 'covered fresh'], 'All 2 guests have a fresh backup.'],
   [['hidden unseen', 'unreachable unseen'], "The backups of 2 guests can't be confirmed."],
   [['no-job fresh', 'no-job fresh'], '2 guests have a fresh backup but no enabled job.'],
   [['stale old'], '1 guest has no fresh, complete backup.'],

@@ -26,6 +26,8 @@ export function guestsHave(guests: readonly Pick<CoverageRow, 'vmid'>[], what: s
  */
 export type Freshness = 'none' | 'old' | 'no-job' | 'unseen' | 'fresh-without-job' | 'doubtful' | 'incomplete' | 'fresh';
 
+const FRESH_GROUPS: readonly Freshness[] = ['fresh', 'fresh-without-job', 'doubtful', 'incomplete'];
+
 /** Returns the one group that a guest is counted in. Its state decides, and `today` can only make that worse. */
 export function freshnessOf({ state, today }: CoverageRow): Freshness {
   if (state === 'no-job') return today === 'fresh' ? 'fresh-without-job' : 'no-job';
@@ -51,32 +53,24 @@ function describeMissingJob(guests: readonly CoverageRow[]): string {
   return length === guests.length ? 'only in a disabled backup job' : 'in a disabled backup job or none';
 }
 
-/** One sentence that accounts for every guest, for a page that shows the groups below it. */
+/** One sentence that counts the fresh backups as `freshnessText` does, for a page that shows the groups below it. */
 export function freshnessHeading(guests: readonly CoverageRow[], noun: string): string {
   const totalText = countAll(guests, noun);
   const unseenCount = guestsInGroups(guests, 'unseen').length;
   if (unseenCount === guests.length) return `The backups of ${totalText} can't be confirmed.`;
-  const areAllFresh = guestsInGroups(guests, 'fresh', 'fresh-without-job').length === guests.length;
-  const restsOnLogs = guests.some(({ source }) => source === 'task-logs');
-  const evidence = areAllFresh && restsOnLogs ? ', going by the task logs' : '';
-  // These guests are counted apart, because only a job shows whether their backups are complete.
-  const withoutJobCount = guestsInGroups(guests, 'fresh-without-job').length;
-  const withoutJobText = `${withoutJobCount === 1 ? 'has' : 'have'} a fresh backup but no enabled job`;
-  if (withoutJobCount === guests.length) return `${totalText} ${withoutJobText}${evidence}.`;
-  const clauses = [
-    describeCompleteShare(guests, totalText) + evidence,
-    withoutJobCount > 0 && `${thousands(withoutJobCount)} ${withoutJobText}`,
-    unseenCount > 0 && `${thousands(unseenCount)} can't be confirmed`,
-  ];
-  return `${clauses.filter(Boolean).join('; ')}.`;
+  const fresh = guestsInGroups(guests, ...FRESH_GROUPS);
+  const restsOnLogs = fresh.length === guests.length && guests.some(({ source }) => source === 'task-logs');
+  const evidence = restsOnLogs ? ', going by the task logs' : '';
+  if (guestsInGroups(guests, 'fresh-without-job').length === guests.length)
+    return `${totalText} ${guests.length === 1 ? 'has' : 'have'} a fresh backup but no enabled job${evidence}.`;
+  const share = fresh.length === 0 ? describeNoFreshBackup(guests, totalText) : describeFreshShare(fresh, guests, totalText);
+  const counts = [share + evidence, ...countSubgroups(fresh, 'in no enabled job')].join(', ');
+  return unseenCount === 0 ? `${counts}.` : `${counts}; ${thousands(unseenCount)} can't be confirmed.`;
 }
 
-/** Says how many guests have a fresh, complete backup. It claims that none has only if that is known of each. */
-function describeCompleteShare(guests: readonly CoverageRow[], totalText: string): string {
+/** Claims that no guest has a fresh, complete backup only if that is known of each. */
+function describeNoFreshBackup(guests: readonly CoverageRow[], totalText: string): string {
   const backup = 'fresh, complete backup';
-  const { length } = guestsInGroups(guests, 'fresh');
-  if (length === guests.length) return `${length === 1 ? `${totalText} has` : `All ${totalText} have`} a ${backup}`;
-  if (length > 0) return `${thousands(length)} of ${totalText} ${length === 1 ? 'has' : 'have'} a ${backup}`;
   const isCertain = guests.every(({ state, today }) => state === 'incomplete' || today === 'old' || today === 'none');
   if (guests.length === 1) return `${totalText} ${isCertain ? 'has no' : "isn't known to have a"} ${backup}`;
   return `None of ${totalText} ${isCertain ? 'has' : 'is known to have'} a ${backup}`;
@@ -104,23 +98,32 @@ export function freshnessText(guests: readonly CoverageRow[], noun: string): str
 }
 
 function freshBackupsText(guests: readonly CoverageRow[], totalText: string): string | false {
-  const fresh = guestsInGroups(guests, 'fresh', 'fresh-without-job', 'doubtful', 'incomplete');
+  const fresh = guestsInGroups(guests, ...FRESH_GROUPS);
   // A guest whose job failed counts as a problem even if it has a fresh backup from elsewhere, so don't claim that there is
   // none.
   if (fresh.length === 0 && guests.some(({ today }) => today === 'fresh')) return false;
-  const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${thousands(fresh.length)} of`;
-  const subgroupClause = (group: Freshness, words: string): string | false => {
-    const { length } = guestsInGroups(fresh, group);
-    return length > 0 && `${length} of them ${words}`;
-  };
   const parts = [
-    fresh.length === 0
-      ? 'No fresh backup was found'
-      : `${share} ${totalText} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`,
+    fresh.length === 0 ? 'No fresh backup was found' : describeFreshShare(fresh, guests, totalText),
     guests.some((guest) => guest.source === 'task-logs' && freshnessOf(guest) !== 'unseen') && 'going by the task logs',
-    subgroupClause('fresh-without-job', describeMissingJob(guestsInGroups(fresh, 'fresh-without-job'))),
-    subgroupClause('doubtful', 'in doubt'),
-    subgroupClause('incomplete', 'with volumes left out'),
+    ...countSubgroups(fresh, describeMissingJob(guestsInGroups(fresh, 'fresh-without-job'))),
   ];
   return parts.filter(Boolean).join(', ');
+}
+
+function describeFreshShare(fresh: readonly CoverageRow[], guests: readonly CoverageRow[], totalText: string): string {
+  const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${thousands(fresh.length)} of`;
+  return `${share} ${totalText} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`;
+}
+
+/** Counts the guests whose fresh backup comes with a caveat, such as `2 of them in doubt`. */
+function countSubgroups(fresh: readonly CoverageRow[], withoutJobWords: string): readonly string[] {
+  const subgroups = [
+    ['fresh-without-job', withoutJobWords],
+    ['doubtful', 'in doubt'],
+    ['incomplete', 'with volumes left out'],
+  ] as const;
+  return subgroups.flatMap(([group, words]) => {
+    const { length } = guestsInGroups(fresh, group);
+    return length === 0 ? [] : `${length} of them ${words}`;
+  });
 }

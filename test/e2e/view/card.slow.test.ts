@@ -41,7 +41,11 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
   test.each([
     ['get_cluster_overview', {}, /^pve3 is offline/],
     ['check_health', {}, /^pve3 is offline/],
-    ['check_backup_coverage', {}, /^11 of 32 guests have a fresh, complete backup; 5 can't be confirmed\.$/],
+    [
+      'check_backup_coverage',
+      {},
+      /^14 of 32 guests have a fresh backup, 3 of them with volumes left out; 5 can't be confirmed\.$/,
+    ],
     ['get_guest', WEB, /^web-01 \(VM 100\) on pve1 is running/],
     ['get_incident_timeline', { since: '7d' }, /\. \d+ incidents in all\.$/],
     ['get_metrics', { ...WEB, node: null }, /^web-01 used/],
