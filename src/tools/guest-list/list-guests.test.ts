@@ -44,6 +44,13 @@ describe('list_guests', () => {
     expect(rows.every(holds)).toBe(true);
   });
 
+  test('boot_disk_used is known only of running containers', async () => {
+    const rows = tableOf((await h.call('list_guests', { fields: ['vmid', 'type', 'status', 'boot_disk_used'] })).text);
+    const runningContainers = rows.filter((r) => r['type'] === 'lxc' && r['status'] === 'running');
+    expect(runningContainers.length).toBeGreaterThan(0);
+    expect(rows.filter((r) => /\d/.test(r['boot_disk_used'] ?? ''))).toEqual(runningContainers);
+  });
+
   test('a pool includes its nested pools', async () => {
     const pools = new Set(tableOf((await h.call('list_guests', { pool: 'prod' })).text).map((r) => r['pool']));
     expect(pools).toEqual(new Set(['prod', 'prod/web']));
