@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
-import type { Answer, Row } from './answers.ts';
+import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
+import type { Answer, Reply, Row } from './answers.ts';
 import { toText } from './tree.ts';
+import { viewAt } from './views.ts';
 
 /** Each guest's name, state and findings. */
 function listOf(guests: readonly Row[], findings: readonly Row[]): readonly (readonly string[])[] {
@@ -73,4 +74,29 @@ test('addresses and OS are shown on request, and a guest that the answer lacks i
     ['192.0.2.1/24 (reported)', 'debian (configured)'],
     ['not read', 'not read'],
   ]);
+});
+
+test('a guest that is off is muted, unless it has an alarm or may have one', () => {
+  const statuses = ['running', 'stopped', 'stopped', 'stopped', 'template', 'unknown', 'paused'];
+  const Guests = { answer: { guests: columns(...statuses.map((status, index) => ({ vmid: 100 + index, name: 'vm', status }))) } };
+  const details = columns({ severity: 'warning', vmids: ['102'] }, { severity: 'info', vmids: ['103'] });
+  const mutedGuests = (Health: Reply) =>
+    visible(viewAt('guests').draw(LIVE_PAGE, { Guests, Health }), 'tr')
+      .filter(({ attributes }) => attributes['class'] === 'off')
+      .map((row) => toText(visible(row, 'th')));
+  expect(mutedGuests({ answer: { details } })).toEqual(['101 vm', '103 vm', '104 vm']);
+  expect(mutedGuests(undefined)).toEqual([]);
+  expect(mutedGuests({ error: 'no answer', kind: 'timeout' })).toEqual([]);
+});
+
+test("a guest shows its memory's size, and a running container how full its disk is", () => {
+  const GIB = 2 ** 30;
+  const guests = columns(
+    { vmid: 100, type: 'lxc', status: 'running', memory_bytes: GIB, boot_disk_bytes: 8 * GIB, boot_disk_used_bytes: 2 * GIB },
+    { vmid: 101, type: 'qemu', status: 'running', memory_bytes: 4 * GIB, boot_disk_bytes: 32 * GIB },
+    { vmid: 102, type: 'lxc', status: 'stopped', memory_bytes: 2 * GIB, boot_disk_bytes: 8 * GIB },
+  );
+  expect(columnOf('Memory size', { Guests: { guests } })).toEqual(['1 GiB', '4 GiB', '2 GiB']);
+  expect(columnOf('Boot disk', { Guests: { guests } })).toEqual(['25% of 8 GiB', '32 GiB', '8 GiB']);
+  expect(viewAt('guests').questions['Guests']?.args['fields']).toEqual(expect.arrayContaining(['memory', 'boot_disk_used']));
 });

@@ -37,7 +37,7 @@ import {
   type ViewContext,
 } from './parts.ts';
 import { HEALTH_QUESTIONS, severityOf } from './problems.ts';
-import { type Column, table, usageBarColumns } from './table.ts';
+import { type Column, percent, table, usageBarColumns } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** The rest can be found by searching or by filtering by node. */
@@ -49,7 +49,8 @@ const HOST_VIEW_TOOLTIP = 'What the VM takes on the host, cache included, becaus
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
 export function guestFiguresQuestion(node?: string): Question {
-  const fields = ['vmid', 'type', 'name', 'node', 'status', 'cpu', 'mem', 'mem_from_host', 'boot_disk', 'uptime', 'lock'];
+  const usageFields = ['cpu', 'mem', 'mem_from_host', 'memory', 'boot_disk', 'boot_disk_used'];
+  const fields = ['vmid', 'type', 'name', 'node', 'status', 'uptime', 'lock', ...usageFields];
   return { tool: 'list_guests', args: { fields, node } };
 }
 
@@ -83,6 +84,8 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   const findings = findingsByGuest(rows(health, 'details'));
   const isCut = guests.length > MAX_ROWS;
   const hasAlarm = (guest: Row): boolean => alarms('any', guest['vmid']) !== undefined;
+  // Without the health check's answer, any guest may have an alarm.
+  const isMuted = (guest: Row): boolean => isOff(guest) && health !== undefined && !hasAlarm(guest);
   const shown = isCut ? [...guests].sort((a, b) => trueFirst(hasAlarm(a), hasAlarm(b))).slice(0, MAX_ROWS) : guests;
   const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort(byName);
   const nodeLinks = nodes.map((each) => link(context, route(hasAddresses ? 'addresses' : 'guests', each), each));
@@ -109,6 +112,8 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
           ['Findings', (row) => findingsCell(findings.get(String(row['vmid'])) ?? []), 'any'],
         ],
         shown,
+        MAX_ROWS,
+        (guest) => (isMuted(guest) ? 'off' : undefined),
       ),
       !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
       isCut && mutedLine(`Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
@@ -116,12 +121,19 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   ];
 }
 
-/** The class `xl` shows these columns only on wide screens. */
+/** The class `xl` shows these columns only on wide screens. `xxl` needs still more room, or it would squeeze the findings. */
 function usageColumns(alarms: Alarms): readonly Column[] {
   return [
-    ['Boot disk', (row) => formatted(row, 'boot_disk_bytes', formatBytes), 'n.xl'],
+    ['Boot disk', (row) => [h('span.xxl', diskUsageWords(row)), formatted(row, 'boot_disk_bytes', formatBytes)], 'n.xl'],
     ...loadColumns(alarms).map(([heading, cell, classes]): Column => [heading, cell, `${classes}.xl`]),
+    ['Memory size', (row) => formatted(row, 'memory_bytes', formatBytes), 'n.xxl'],
   ];
+}
+
+/** Returns what precedes the disk's size, such as `42% of `. Only running containers report their usage. */
+function diskUsageWords(guest: Row): Child {
+  const size = number(guest, 'boot_disk_bytes');
+  return size !== undefined && formatted(guest, 'boot_disk_used_bytes', (used) => `${percent((100 * used) / size)} of `);
 }
 
 /** On a large cluster the answer covers only the first guests, and the others show "not read". */
@@ -140,6 +152,10 @@ function addressColumns(answer: Answer | undefined): readonly Column[] {
 
 function isRunning(guest: Row): boolean {
   return text(guest, 'status') === 'running';
+}
+
+function isOff(guest: Row): boolean {
+  return guest['status'] === 'stopped' || guest['status'] === 'template';
 }
 
 function formatted(row: Row, key: string, format: (value: number) => string): Child {

@@ -2,8 +2,8 @@ import { savedScript, script, style } from 'embedded-view';
 import { expect, test } from 'vitest';
 import { livePage, page } from './page.ts';
 
-test("the view's script and CSS total at most 88 KB", () => {
-  expect(Buffer.byteLength(script) + Buffer.byteLength(style)).toBeLessThanOrEqual(88_000);
+test("the view's script and CSS total at most 89 KB", () => {
+  expect(Buffer.byteLength(script) + Buffer.byteLength(style)).toBeLessThanOrEqual(89_000);
 });
 
 test('a page loads no external resources and runs only its own script', () => {

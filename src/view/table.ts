@@ -11,20 +11,29 @@ import { type Child, h } from './tree.ts';
  */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, classes?: string];
 
-/** Builds a plain table whose first column labels each row. If all headings are empty, it has no heading row. */
-export function table(columns: readonly Column[], rows: readonly Row[], maxUnfolded = rows.length): Child {
+/**
+ * Builds a plain table whose first column labels each row. If all headings are empty, it has no heading row.
+ *
+ * @param classOf returns a row's CSS class, if it has one
+ */
+export function table(
+  columns: readonly Column[],
+  rows: readonly Row[],
+  maxUnfolded = rows.length,
+  classOf?: (row: Row) => string | undefined,
+): Child {
   const hasHeadings = columns.some(([heading]) => heading !== '');
   const headingCells = columns.map(([heading, , classes]) => h(withClasses('td', classes), heading));
   const bodyRows = rows.slice(0, maxUnfolded).map((row) => {
     const cells = columns.map(([, drawCell, classes], index) =>
       h(withClasses(index === 0 ? 'th' : 'td', classes), drawCell(row)),
     );
-    return h('tr', cells);
+    return h(withClasses('tr', classOf?.(row)), cells);
   });
   const overflow = rows.slice(maxUnfolded);
   return [
     rows.length > 0 && h('table.t', hasHeadings && h('tr.m', headingCells), bodyRows),
-    overflow.length > 0 && foldedUnder(`${thousands(overflow.length)} more`, table(columns, overflow)),
+    overflow.length > 0 && foldedUnder(`${thousands(overflow.length)} more`, table(columns, overflow, overflow.length, classOf)),
   ];
 }
 
