@@ -1,29 +1,16 @@
 /** Draws the answer of check_capacity: each node's usage, and what would happen if it failed. */
 
-import { type Alarms, createAlarmLookup } from './alarms.ts';
-import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
+import type { Alarms } from './alarms.ts';
+import { emptyMessage, number, type Question, type Replies, type Row, rows, text } from './answers.ts';
 import { muted } from './elements.ts';
 import { byName, count, trueFirst } from './format.ts';
-import { drawHeader, withoutHealthAnswer } from './header.ts';
 import { bar, link, part, partOrPlaceholder, route, type ViewContext } from './parts.ts';
-import { HEALTH_QUESTIONS } from './problems.ts';
-import { storagePart } from './storage-part.ts';
 import { table, usageBarColumns } from './table.ts';
-import { type Child, type Element, h } from './tree.ts';
+import type { Child } from './tree.ts';
 
 const MAX_ROWS = 8;
 
 export const CAPACITY_QUESTIONS: Readonly<Record<string, Question>> = { Capacity: { tool: 'check_capacity', args: {} } };
-export const METRICS_INDEX_QUESTIONS = { ...CAPACITY_QUESTIONS, ...HEALTH_QUESTIONS };
-
-/** Lists the nodes and storages, each with a link to its metrics. */
-export function drawMetricsIndex(context: ViewContext, replies: Replies): readonly Element[] {
-  const alarms = createAlarmLookup(answerOf(replies['Health']));
-  return [
-    drawHeader(context, withoutHealthAnswer(replies), 'Metrics for which node or storage?'),
-    h('div.cols', nodesPart(context, replies['Capacity'], alarms), storagePart(context, replies, alarms)),
-  ];
-}
 
 /** By the value of the `if_node_fails` column. */
 const ROOM_WORDING: Readonly<Record<string, string>> = {

@@ -1,10 +1,11 @@
 import type { Question, Replies } from './answers.ts';
 import { backupQuestions, drawBackups } from './backups-view.ts';
-import { drawMetricsIndex, METRICS_INDEX_QUESTIONS } from './capacity-parts.ts';
+import { CAPACITY_QUESTIONS } from './capacity-parts.ts';
 import { drawSearchResults, findQuestions } from './find-view.ts';
 import { drawGuest, guestQuestions } from './guest-view.ts';
 import { drawGuestList, guestListQuestions } from './guests-view.ts';
 import { drawIncidents, incidentsQuestion, parseTimeFrame } from './incidents-view.ts';
+import { drawMetricsIndex, metricsIndexQuestions } from './metrics-index.ts';
 import { drawMetrics, metricsQuestions } from './metrics-view.ts';
 import { type About, drawOverview, overviewQuestions } from './overview.ts';
 import type { ViewContext } from './parts.ts';
@@ -16,8 +17,16 @@ export interface View {
   draw(context: ViewContext, replies: Replies): readonly Element[];
 }
 
-/** Returns the view for a route such as `guest/100`, whose segments are URL-encoded. Unknown routes fall back to the overview. */
-export function viewAt(address: string, about: About = 'cluster'): View {
+/**
+ * Returns the view for a route such as `guest/100`, whose segments are URL-encoded. Unknown routes fall back to the overview.
+ *
+ * @param repliesTo returns the replies so far, for a view whose questions depend on an answer
+ */
+export function viewAt(
+  address: string,
+  about: About = 'cluster',
+  repliesTo: (questions: View['questions']) => Replies = () => ({}),
+): View {
   const overview = { questions: overviewQuestions(about), draw: drawOverview };
   if (about === 'server') return overview;
   const [name, ...segments] = address.split('/').map(decodeSegment);
@@ -48,7 +57,8 @@ export function viewAt(address: string, about: About = 'cluster'): View {
     }
     case 'metrics': {
       const [kind, id, frame = 'day', node] = segments;
-      if (kind === undefined || id === undefined) return { questions: METRICS_INDEX_QUESTIONS, draw: drawMetricsIndex };
+      if (kind === undefined || id === undefined)
+        return { questions: metricsIndexQuestions(repliesTo(CAPACITY_QUESTIONS)), draw: drawMetricsIndex };
       return { questions: metricsQuestions({ kind, name: id, frame, node }), draw: drawMetrics };
     }
     case 'find': {

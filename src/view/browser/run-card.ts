@@ -2,7 +2,7 @@ import { clusterNameInReply, type Failure, isFailed, NOT_DELIVERED, type Questio
 import { drawCard, type Result } from '../card.ts';
 import { link, type ViewContext } from '../parts.ts';
 import { type Child, h } from '../tree.ts';
-import { viewAt } from '../views.ts';
+import { type View, viewAt } from '../views.ts';
 import { connectHost } from './host.ts';
 import { main, onClick, paint, routeOf } from './screen.ts';
 import { createStore, noticeAfter, REFRESHING } from './store.ts';
@@ -30,6 +30,7 @@ export function runCard(tool: string | undefined): void {
     cluster ||= clusterNameInReply(reply);
     draw();
   });
+  const currentView = (): View => viewAt(route, 'cluster', store.repliesTo);
 
   async function ask(question: Question): Promise<Reply> {
     const reply = await host.call(question);
@@ -64,7 +65,7 @@ export function runCard(tool: string | undefined): void {
     const openingCall = route === ANSWER_ROUTE ? host.opening() : undefined;
     notice = REFRESHING;
     draw();
-    const failure = await (openingCall === undefined ? store.refresh(viewAt(route).questions) : repeatOpeningCall(openingCall));
+    const failure = await (openingCall === undefined ? store.refresh(currentView().questions) : repeatOpeningCall(openingCall));
     notice = noticeAfter(failure);
     draw();
   }
@@ -83,7 +84,7 @@ export function runCard(tool: string | undefined): void {
       );
       return;
     }
-    const view = viewAt(route);
+    const view = currentView();
     const replies = store.repliesTo(view.questions);
     const hasFailed = Object.values(replies).some(isFailed);
     // Chat clients have no back button.

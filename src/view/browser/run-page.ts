@@ -1,6 +1,6 @@
 import { clusterNameInReplies } from '../answers.ts';
 import { h } from '../tree.ts';
-import { viewAt } from '../views.ts';
+import { type View, viewAt } from '../views.ts';
 import { main, onClick, paint, routeOf } from './screen.ts';
 import { askServer } from './source.ts';
 import { createStore, noticeAfter, REFRESHING } from './store.ts';
@@ -16,9 +16,10 @@ export function runPage(configured: string): void {
   const route = (): string => location.hash.slice(1);
   const about = main.dataset['about'] === 'server' ? 'server' : 'cluster';
   const store = createStore(askServer, draw);
+  const currentView = (): View => viewAt(route(), about, store.repliesTo);
 
   function draw(): void {
-    const view = viewAt(route(), about);
+    const view = currentView();
     const replies = store.repliesTo(view.questions);
     cluster ||= clusterNameInReplies(replies);
     paint(h('p.m', notice), view.draw({ cluster, card: false, live: true }, replies));
@@ -31,7 +32,7 @@ export function runPage(configured: string): void {
   async function refresh(): Promise<void> {
     notice = REFRESHING;
     draw();
-    notice = noticeAfter(await store.refresh(viewAt(route(), about).questions));
+    notice = noticeAfter(await store.refresh(currentView().questions));
     draw();
   }
 
