@@ -32,11 +32,27 @@ jobs:
       # The slow suites run on the oldest and the newest Node.js.
       - run: bash .ci/run
         if: matrix.os == 'ubuntu-latest' && (matrix.node == 20 || matrix.node == 26)
-      - run: npm ci --no-audit --no-fund && npm test
+      - run: npm test
         if: matrix.os == 'ubuntu-latest' && matrix.node != 20 && matrix.node != 26
       # More than `npm test`, because the commands and their files must work on Windows too.
       - run: npm ci --no-audit --no-fund && npm run build && npx vitest run --exclude "**/*.slow.test.ts"
         if: matrix.os != 'ubuntu-latest'
+
+  # The README's commands, each in a checkout that has nothing installed.
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm run demo
+      - run: git clean -dfxq
+      - run: npm test
 
   package:
     runs-on: ubuntu-latest

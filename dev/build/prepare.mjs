@@ -1,5 +1,5 @@
 // Builds dist/ whenever npm installs or packs this folder: dist/ isn't in git, so without this an install would have no command.
-// `npm run setup` and `npm run demo` start here too, so that they work in a fresh clone and after `git pull`.
+// `npm run setup`, `npm run demo` and `npm test` start here too, so that they work in a fresh clone and after `git pull`.
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';

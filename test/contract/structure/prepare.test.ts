@@ -1,14 +1,17 @@
-/** The scripts behind `npm run demo` and `npm run setup`, in a small checkout with stand-ins for npm and the bundler. */
+/** The scripts behind `npm run demo`, `npm run setup` and `npm test`, in a small checkout with stand-ins for npm and the bundler. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { asNodeVersion } from '../../support/run-cli.ts';
 
-const NPM = `#!/bin/sh
-echo "$1" >> npm.log
-[ -z "$OFFLINE" ] || { printf 'npm error code ENOTFOUND\\nnpm error     at lookup (dns.js:1:1)\\n' >&2; exit 1; }`;
+const NPM = `require('node:fs').appendFileSync('npm.log', process.argv[2] + '\\n');
+if (process.env.OFFLINE) {
+  console.error('npm error code ENOTFOUND\\nnpm error     at lookup (dns.js:1:1)');
+  process.exit(1);
+}`;
 const BUNDLER = `import { mkdirSync, writeFileSync } from 'node:fs';
 export function build({ outDir = 'dist' }) {
   mkdirSync(outDir, { recursive: true });
@@ -33,7 +36,9 @@ function prepare(locked: object, env = {}) {
     'package.json': readFileSync('package.json', 'utf8'),
     'src/cli/main.ts': 'old',
     'npm.log': '',
-    npm: NPM,
+    'npm.cjs': NPM,
+    npm: '#!/bin/sh\nexec node npm.cjs "$@"',
+    'npm.cmd': '@node npm.cjs %*',
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
@@ -47,14 +52,38 @@ function prepareIn(cwd: string, env = {}) {
   const { status, stderr } = spawnSync(process.execPath, ['dev/build/prepare.mjs'], {
     cwd,
     encoding: 'utf8',
-    env: { PATH: `${cwd}:${dirname(process.execPath)}`, npm_config_local_prefix: cwd, ...env },
+    // On Windows, Node.js finds the shell by ComSpec.
+    env: {
+      PATH: cwd + delimiter + dirname(process.execPath),
+      ComSpec: process.env['ComSpec'],
+      npm_config_local_prefix: cwd,
+      ...env,
+    },
   });
   const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
   const dist = Object.fromEntries(readdirSync(join(cwd, 'dist')).map((name) => [name, read(`dist/${name}`)]));
   return { cwd, status, stderr, dist, npm: read('npm.log').trim() };
 }
 
-describe.skipIf(process.platform === 'win32')('before a build', () => {
+// A pre-script wouldn't do: npm leaves those out for a user who has set ignore-scripts.
+it.each(['demo', 'setup', 'test'] as const)('the script %s installs and builds by itself', (name) => {
+  expect(manifest.scripts[name].split(' && ')[0]).toBe('node dev/build/prepare.mjs');
+});
+
+it("the README's commands have no &&, which PowerShell 5.1 lacks", () => {
+  const blocks = readFileSync('README.md', 'utf8').match(/```sh\n.*?```/gs) ?? [];
+  const lines = blocks.flatMap((block) => block.split('\n'));
+  expect(lines).toContainEqual(expect.stringMatching(/^npm test\b/));
+  expect(lines.filter((line) => line.includes('&&'))).toEqual([]);
+});
+
+describe('before a build', () => {
+  it('a fresh clone gets a clean install', () => {
+    const { cwd } = prepare({});
+    rmSync(join(cwd, 'node_modules'), { recursive: true });
+    expect(prepareIn(cwd).npm).toBe('ci');
+  });
+
   it.each([
     ['a new package is installed', ADDED, {}, 'install'],
     ['a new version is installed', { 'node_modules/tsdown': { version: '2.0.0', optional: true } }, {}, 'install'],

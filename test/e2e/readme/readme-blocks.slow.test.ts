@@ -122,7 +122,7 @@ async function confirm(command: string): Promise<void> {
 
 /** Copies what a fresh clone would contain: tracked files, and new ones that aren't ignored. */
 async function checkout(): Promise<string> {
-  const folder = join(home, 'checkout');
+  const folder = await mkdtemp(join(home, 'checkout-'));
   const { stdout } = await run('git', ['ls-files', '--cached', '--others', '--exclude-standard', '-z'], {
     maxBuffer: 32 * 1024 * 1024,
   });
@@ -154,7 +154,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     '%s',
     { timeout: full ? 1_800_000 : 120_000 },
     async (_, block) => {
-      if (block.includes('npm ci') || block === 'npm run demo') {
+      if (block === 'npm test' || block === 'npm run demo') {
         if (full) await bash(block, await checkout());
       } else if (block.includes('inspector')) {
         // The MCP Inspector's UI needs a browser, so use its CLI mode instead.
