@@ -43,7 +43,7 @@ describe("VS Code's two files", () => {
       mkdirSync(dirname(join(home, file)), { recursive: true });
       writeFileSync(join(home, file), text);
     }
-    vi.stubEnv('HOME', home);
+    for (const name of ['HOME', 'USERPROFILE']) vi.stubEnv(name, home);
     onTestFinished(() => void vi.unstubAllEnvs());
     return runCliInProcess(['client-config', 'vscode', ...flags]);
   }

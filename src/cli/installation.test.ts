@@ -32,16 +32,16 @@ it.skipIf(process.platform === 'win32').each<[string, Partial<Installation>, str
   ['a bundle', { node: undefined, ...onPath() }, `node ${IN_CLONE}`],
   ['the image', { isContainer: true, script: '/app/mcp-proxmox.mjs' }, 'docker run -it --rm OPTIONS mcp-proxmox'],
   ['a clone in a container', { isContainer: true }, `node ${IN_CLONE}`],
-  [
-    'Windows',
-    { platform: 'win32', script: 'C:\\My Code\\mcp-proxmox.mjs', ...onPath('mcp-proxmox') },
-    'node "C:\\My Code\\mcp-proxmox.mjs"',
-  ],
 ])('names the program in %s', (_, differences, program) => {
   expect(invocationOf({ ...CLONE, ...differences }, []).program).toBe(program);
 });
 
-it.skipIf(process.platform === 'win32').each([
+it('names the program by its path on Windows, even if it is on the PATH', () => {
+  const windows = { ...CLONE, platform: 'win32', script: 'C:\\My Code\\mcp-proxmox.mjs', ...onPath('mcp-proxmox') };
+  expect(invocationOf(windows, []).program).toBe('node "C:\\My Code\\mcp-proxmox.mjs"');
+});
+
+it.each([
   [['view'], []],
   [['view', '--demo'], ['--demo']],
   [['check', '--demo', 'scoped'], ['--demo']],
@@ -49,6 +49,12 @@ it.skipIf(process.platform === 'win32').each([
     ['--settings', '~/lab.env'],
     ['--settings', '~/lab.env'],
   ],
+  [['accept', 'B13', '--', '--demo'], []],
+])('a run with %j passes on %j', (argv, flags) => {
+  expect(invocationOf(CLONE, argv).settingsFlags).toEqual(flags);
+});
+
+it.skipIf(process.platform === 'win32').each([
   [
     ['report', '--env-file=/etc/my lab.env'],
     ['--settings', "'/etc/my lab.env'"],
@@ -57,8 +63,7 @@ it.skipIf(process.platform === 'win32').each([
     ['report', '--config', '/home/ann/all.json', '--out', 'a.html'],
     ['--config', '~/all.json'],
   ],
-  [['accept', 'B13', '--', '--demo'], []],
-])('a run with %j passes on %j', (argv, flags) => {
+])('a run with the POSIX paths %j passes on %j', (argv, flags) => {
   expect(invocationOf(CLONE, argv).settingsFlags).toEqual(flags);
 });
 

@@ -30,7 +30,7 @@ test.runIf(process.getuid?.() === 0)("root doesn't take over another user's file
   expect(fs.statSync(path)).toMatchObject({ uid: 1234, gid: 4321 });
 });
 
-test.skipIf(process.platform === 'win32')('the old file is never written to, so a failure leaves it whole', async () => {
+test('the old file is never written to, so a failure leaves it whole', async () => {
   const sameFile = join(folder, 'same');
   fs.linkSync(path, sameFile);
   await replaceFile(path, 'new');

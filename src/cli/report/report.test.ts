@@ -116,10 +116,11 @@ test('a cluster that stays away is looked at again only on the first morning', a
   expect([await morning(), await morning(), pauses.length]).toMatchObject([told, told, 3]);
 });
 
-test.skipIf(process.platform === 'win32')('a first report is private, and --fail-on warning fails it', async () => {
+test('a first report is private, and --fail-on warning fails it', async () => {
   const out = join(folder, 'new.html');
   const { code } = await report(['--out', out, '--fail-on', 'warning']);
-  expect([code, statSync(out).mode & 0o777]).toEqual([4, 0o600]);
+  expect(code).toBe(4);
+  if (process.platform !== 'win32') expect(statSync(out).mode & 0o777).toBe(0o600);
 });
 
 /** Settings with two names for the demo cluster. */

@@ -50,10 +50,11 @@ test.each([
   await takeDefaults(() => expect.unreachable('a second run has nothing to write'));
 });
 
-test.skipIf(process.platform === 'win32')('a Claude Code that has never run is found, and gets a private file', async () => {
-  save('claude', {});
+test('a Claude Code that has never run is found, and gets a private file', async () => {
+  save(process.platform === 'win32' ? 'claude.exe' : 'claude', {});
   await takeDefaults();
-  expect([read('.claude.json'), statSync(join(home, '.claude.json')).mode & 0o777]).toEqual([OURS, 0o600]);
+  expect(read('.claude.json')).toEqual(OURS);
+  if (process.platform !== 'win32') expect(statSync(join(home, '.claude.json')).mode & 0o777).toBe(0o600);
 });
 
 test('what the client saves during the question is kept', async () => {

@@ -43,15 +43,13 @@ test('if the user wants messages but gives no address, the lines to save by hand
   ]);
 });
 
-test.skipIf(isWindows)('the suggested topic is shown, and saved in a private file', async () => {
+test('the suggested topic is shown, and saved in a private file', async () => {
   const { run, files, ui, addressFile } = dialogue([true, '', false]);
   await run();
   const [, [topic]] = ui.show.mock.calls[0];
   expect(topic).toMatch(/^proxmox-[\da-f]{16}$/);
-  expect([files(), statSync(addressFile).mode & 0o777]).toEqual([
-    { address: `url = https://ntfy.sh/${topic}\nlocation\nmax-redirs = 0\n` },
-    0o600,
-  ]);
+  expect(files()).toEqual({ address: `url = https://ntfy.sh/${topic}\nlocation\nmax-redirs = 0\n` });
+  if (!isWindows) expect(statSync(addressFile).mode & 0o777).toBe(0o600);
 });
 
 test.each([

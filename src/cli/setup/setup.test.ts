@@ -21,6 +21,8 @@ const server = await startBackupServer(demo);
 afterAll(() => Promise.all([demo.close(), server.close()]));
 
 const FILE = '.config/mcp-proxmox.env';
+/** Where desktop programs keep their settings. On Linux and Windows, the variables below put that in the home folder itself. */
+const APPS = process.platform === 'darwin' ? 'Library/Application Support' : '.';
 const [OLD_PIN, OTHER_PIN] = ['AA', 'BB'].map((byte) => Array(32).fill(byte).join(':'));
 const OLD_SECRET = '11111111-1111-4111-8111-111111111111';
 const CLOSED_URL = 'https://127.0.0.1:1';
@@ -157,15 +159,18 @@ test.each([
 });
 
 const UNTESTED = 'PROXMOX_CONFIG=clusters.json\n';
+/** On macOS, Devin Desktop has no folder among the other programs'. */
+const DEVIN_FILES = ['.config/devin/mcp_config.json', ...(process.platform === 'darwin' ? [] : ['devin/mcp_config.json'])];
+
 const serverList = ({ node, script }, flags = [], env = {}) => ({
   lab: { command: JSON.parse(node), args: [JSON.parse(script), ...flags], env },
 });
 
-test.runIf(process.platform === 'linux').each([
+test.each([
   [['.copilot/mcp-config.json', 'copilot/mcp-config.json', join('.github', 'mcp.json')], ['mcpServers']],
-  [['Code/User/mcp.json', 'Code/User/profiles/1a/mcp.json', '.vscode/mcp.json'], ['servers']],
-  [['Code/User/settings.json'], ['mcp', 'servers']],
-  [['.config/devin/mcp_config.json', 'devin/mcp_config.json', '.codeium/windsurf/mcp_config.json'], ['mcpServers']],
+  [[`${APPS}/Code/User/mcp.json`, `${APPS}/Code/User/profiles/1a/mcp.json`, '.vscode/mcp.json'], ['servers']],
+  [[`${APPS}/Code/User/settings.json`], ['mcp', 'servers']],
+  [[...DEVIN_FILES, '.codeium/windsurf/mcp_config.json'], ['mcpServers']],
   [['.claude/.config.json', '.claude.json', '.mcp.json'], ['mcpServers']],
   [['.cache/lm-studio/mcp.json', '.lmstudio/mcp.json'], ['mcpServers']],
   [['.gemini/config/mcp_config.json', '.gemini/antigravity/mcp_config.json'], ['mcpServers']],
@@ -233,11 +238,11 @@ test('advice gives the two paths apart, never as the start of a command', async 
     expect([...paths, paths.join(' ')].map((part) => advice.includes(part))).toEqual([true, true, false]);
 });
 
-test.runIf(process.platform === 'linux').each([
+test.each([
   ['Update them?', serverList(OLD), 'none'],
   ['Write it?', {}, 'claude-desktop'],
 ])('the user is told to quit Claude Desktop before "%s"', async (question, mcpServers, client) => {
-  save('Claude/claude_desktop_config.json', JSON.stringify({ mcpServers }));
+  save(`${APPS}/Claude/claude_desktop_config.json`, JSON.stringify({ mcpServers }));
   const confirm = vi.fn(() => true);
   await visit(UNTESTED, { 'Configure a client?': client, [question]: confirm });
   expect(confirm).toHaveBeenCalledWith(expect.stringContaining('Quit Claude Desktop'));
