@@ -50,8 +50,8 @@ test.each([
   await takeDefaults(() => expect.unreachable('a second run has nothing to write'));
 });
 
-test('a Claude Code that has never run is found, and gets a private file', async () => {
-  save(process.platform === 'win32' ? 'claude.exe' : 'claude', {});
+test.each(['claude', 'claude.exe'])('a Claude Code that has never run is found as %s, and gets a private file', async (name) => {
+  save(name, {});
   await takeDefaults();
   expect(read('.claude.json')).toEqual(OURS);
   if (process.platform !== 'win32') expect(statSync(join(home, '.claude.json')).mode & 0o777).toBe(0o600);

@@ -47,7 +47,7 @@ export async function configureClients(
 function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
   if (client.successor !== undefined && host.exists(dirname(client.successor.file(host)))) return true;
   if (client.userScope === undefined) return host.exists(dirname(client.file(host)));
-  const commands = findOnPath('claude', host.env['PATH'] ?? '');
+  const commands = ['claude', 'claude.exe'].flatMap((name) => findOnPath(name, host.env['PATH'] ?? ''));
   return [claudeCodeFolder(host), client.userScope.file(host), ...commands].some(host.exists);
 }
 
