@@ -12,11 +12,21 @@ if (process.env.OFFLINE) {
   console.error('npm error code ENOTFOUND\\nnpm error     at lookup (dns.js:1:1)');
   process.exit(1);
 }`;
-const BUNDLER = `import { mkdirSync, writeFileSync } from 'node:fs';
+const BUNDLER = `import fs, { mkdirSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+function addLockedChunk(outDir) {
+  writeFileSync(outDir + '/chunk.mjs', 'new');
+  const { renameSync } = fs;
+  fs.renameSync = (from, to) => {
+    if (to.endsWith('chunk.mjs')) throw new Error('EBUSY: resource busy or locked, rename');
+    renameSync(from, to);
+  };
+  syncBuiltinESMExports();
+}
 export function build({ outDir = 'dist' }) {
   mkdirSync(outDir, { recursive: true });
   writeFileSync(outDir + '/mcp-proxmox.mjs', 'new');
-  if (process.env.BUILD === 'cannot be moved') mkdirSync(outDir + '/chunk.mjs');
+  if (process.env.BUILD === 'cannot be moved') addLockedChunk(outDir);
   if (process.env.BUILD === 'throws') throw new Error('no space left');
   if (process.env.BUILD === 'warns') { console.error('unresolved import'); process.exitCode = 1; }
 }`;
