@@ -106,8 +106,8 @@ function describeWorst(worst: Row): string {
   const secondsLeft = secondsUntilFull(worst);
   if (secondsLeft <= 0) return `${name} is full`;
   if (failsWrites(worst)) return `${name} is ${text(worst, 'state')}`;
-  if (secondsLeft < DAY / 2) return `${name} will be full today`;
+  if (secondsLeft < DAY / 2) return `${name} will be full today at this rate`;
   // Without a forecast, "none fills up" would go further than the evidence.
   if (secondsLeft >= FORECAST_REACH) return `the fullest is ${name}, at ${Math.round(number(worst, 'used_pct') ?? 0)}%`;
-  return `${name} will be full in ${roughDuration(secondsLeft)}`;
+  return `${name} will be full in ${roughDuration(secondsLeft)} at this rate`;
 }
