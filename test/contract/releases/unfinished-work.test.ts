@@ -7,6 +7,7 @@
  *
  * The `state/` of 0.7.0 to 0.9.0 has the same two accidents, and the retry of the request for LVM, which was lost too.
  * For 0.9.0, no proxy gave up: the program stopped waiting, so its requests are `left`, not `failed`.
+ * 0.10.0 writes the same files as 0.9.0.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
