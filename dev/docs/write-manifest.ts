@@ -50,7 +50,7 @@ const VALUES = [
     variable: 'PROXMOX_TOKEN_ID',
     type: 'string',
     title: 'API token id',
-    description: 'mcp@pve!assistant; give it the role PVEAuditor on / and nothing more',
+    description: 'mcp@pve!assistant; give it the role PVEAuditor on /, and Sys.Syslog to let it read the journal',
     required: true,
   },
   {

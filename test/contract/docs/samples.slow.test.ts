@@ -1,0 +1,67 @@
+/** The main pages of the manual open with a real answer, which `npm run docs` renews. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { answerForTerminal, callText } from '../../../src/cli/terminal-answer.ts';
+import { readForReport } from '../../../src/report/read-for-report.ts';
+import { openHarness } from '../../support/harness.ts';
+import { HomeLab } from '../../support/home-lab.ts';
+import { reportOf } from '../../support/reports.ts';
+import { keepPart } from './keep.ts';
+
+const WIDTH = 100;
+
+let demo;
+beforeAll(async () => {
+  demo = await openHarness({ frozenClock: true, coarseHistory: false, backupServer: {}, crash: true, systemLog: true });
+});
+afterAll(() => demo.close());
+
+function keepSample(page, lines) {
+  const sample = ['```text', ...lines.filter((line) => line !== ''), '```'].join('\n');
+  expect(sample).not.toContain('…');
+  keepPart(page, 'sample', sample);
+}
+
+it.each([
+  {
+    page: 'docs/health.md',
+    tool: 'check_health',
+    args: { area: 'disks' },
+    excerpt: { sections: ['findings'], columns: ['severity', 'id', 'what', 'on'] },
+  },
+  {
+    page: 'docs/backups.md',
+    tool: 'check_backup_coverage',
+    args: { vmid: 100 },
+    excerpt: { sections: ['guests'], columns: ['vmid', 'name', 'state', 'last_backup', 'backup_storage'] },
+  },
+  {
+    page: 'docs/predictions.md',
+    tool: 'get_node_status',
+    args: { node: 'pve1', sections: ['reboot'] },
+    excerpt: { sections: ['reboot'], columns: [] },
+  },
+  { page: 'docs/reading-answers.md', tool: 'list_nodes', args: {}, excerpt: undefined },
+])('$page opens with a real answer', async ({ page, tool, args, excerpt }) => {
+  const { text, isError } = await demo.call(tool, args);
+  expect(isError, text).toBe(false);
+  keepSample(page, [`$ mcp-proxmox call ${callText(tool, args)} --demo`, ...answerForTerminal(text, WIDTH, excerpt)]);
+});
+
+async function reportOn(lab, previous) {
+  const { clock, runtime } = lab.start();
+  const data = await clock.run(readForReport(runtime, false, { budgetMs: 300_000 }));
+  await clock.run(runtime.close());
+  return reportOf(data, previous, { name: 'homelab' });
+}
+
+it('docs/report.md opens with a real message', async () => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.disks[0].model = 'Samsung SSD 870';
+  lab.responses['/cluster/backup/{id}/included_volumes'] = { children: [] };
+  const { saved } = await reportOn(lab);
+  lab.disks[0].health = 'FAILED';
+  const report = await reportOn(lab, saved);
+  expect(report.changes).toEqual(['new PVE-D01 pve1 /dev/sda']);
+  keepSample('docs/report.md', report.briefText(() => true).split('\n'));
+});
