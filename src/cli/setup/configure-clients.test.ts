@@ -51,7 +51,9 @@ test.each([
 });
 
 test.each(['claude', 'claude.exe'])('a Claude Code that has never run is found as %s, and gets a private file', async (name) => {
-  save(name, {});
+  // Not in the home folder, where Windows would take it for Claude Desktop's folder, `Claude`.
+  vi.stubEnv('PATH', join(home, 'bin'));
+  save(`bin/${name}`, {});
   await takeDefaults();
   expect(read('.claude.json')).toEqual(OURS);
   if (process.platform !== 'win32') expect(statSync(join(home, '.claude.json')).mode & 0o777).toBe(0o600);
