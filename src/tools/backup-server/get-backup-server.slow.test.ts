@@ -286,9 +286,13 @@ describe('a datastore that keeps growing', () => {
     expect([graded, briefing.findings[0].leads_to.length]).toEqual([['critical PBS-D03 bulk'], 2]);
   });
 
-  test('is no finding if it is the cache of an S3 bucket, whatever the release lists', async () => {
-    const backend = 'bucket=b,client=c,type=s3';
-    expect((await askWith((world) => Object.assign(filling(world), { backend }), { release: '3.4' })).found).toEqual([]);
+  test('gets no forecast and no note on pruning if it is the cache of an S3 bucket, whatever the release lists', async () => {
+    const askAbout = async (backend?: string) => {
+      const { graded, briefing } = await askWith((world) => Object.assign(filling(world), { backend }), { release: '3.4' });
+      return [...graded, /Pruning frees/.test(String(briefing.notes))];
+    };
+    expect(await askAbout('bucket=b,client=c,type=s3')).toEqual(['warning PBS-D03 bulk', false]);
+    expect(await askAbout()).toEqual(['critical PBS-D03 bulk', true]);
   });
 });
 

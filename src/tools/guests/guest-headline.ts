@@ -314,9 +314,11 @@ export function worstFault(review: GuestReview): RankedFinding | undefined {
   );
 }
 
-/** Describes the guest's backups, without the volumes that they leave out: a finding reports those. */
+/** Describes the guest's backups, without the volumes that they leave out: a finding reports those. None reports a boot device. */
 export function backupsText({ details: { backups }, nowMs }: GuestReview): string | undefined {
-  return backups && describeBackups({ ...backups, leftOut: NOTHING_LEFT_OUT }, nowMs);
+  if (backups === undefined) return undefined;
+  const leftOut = backups.leftOut.bootDevice === undefined ? NOTHING_LEFT_OUT : backups.leftOut;
+  return describeBackups({ ...backups, leftOut }, nowMs);
 }
 
 export function hasBackupFinding({ examination }: GuestReview): boolean {
