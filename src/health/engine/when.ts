@@ -36,7 +36,7 @@ export interface SubjectOutline extends TracedDependencies {
   /** True if the subject's node is checked too. */
   readonly withNode: boolean;
   readonly isClustered: boolean;
-  /** The network bridges that the subject uses. */
+  /** The network bridges that the subject uses, now or from its next start. */
   readonly bridges: readonly string[];
   /** True if one of the guest's network cards has a VLAN tag or trunk. */
   readonly hasVlan?: boolean | undefined;

@@ -30,6 +30,8 @@ export interface Subject {
   readonly directDependencies: DirectDependencies;
   /** Set if it is a guest. */
   readonly guest?: Guest | undefined;
+  /** The bridges that the guest's pending changes add. It doesn't depend on them yet, but its next start does. */
+  readonly pendingBridges?: readonly string[] | undefined;
   /** True if it is the node itself. */
   readonly isNode?: boolean | undefined;
   /** What the answer has seen besides the checks' findings, such as a failed task. */

@@ -15,6 +15,7 @@ import type { LastChange } from '../../models/guests/power-change.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { ceilingsOf } from '../../models/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../models/metrics/read-recent-history.ts';
+import { atNextStart } from '../../models/placement/pending-changes.ts';
 import { type GuestJournal, isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { readGuestLines } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -177,10 +178,17 @@ function runHealthChecks(
   return examineSubject(call, inventory, {
     guest,
     directDependencies: directDependenciesOf(guest, details.config),
+    pendingBridges: listPendingBridges(evidence),
     symptoms,
     preloadedFacts,
     judgeReplicas,
   });
+}
+
+function listPendingBridges({ guest, details: { config, pending } }: GuestEvidence): readonly string[] {
+  if (config === undefined) return [];
+  const { nics } = atNextStart({ guest, config, changes: pending?.changes }).config;
+  return nics.flatMap(({ bridge }) => bridge ?? []).filter((bridge) => !config.nics.some((nic) => nic.bridge === bridge));
 }
 
 async function readGuestJournal(

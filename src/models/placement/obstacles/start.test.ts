@@ -80,6 +80,12 @@ test.each(OBSTACLES)('check_health reports %s, also while it is pending', async 
   expect(await alarmsOn({ pending: config })).toEqual([`${check} warning`]);
 });
 
+test.each(OBSTACLES)('get_guest reports %s too while it is pending', async (_name, pending, { check }) => {
+  const guests = { 100: { config: { onboot: 1 }, pending } };
+  const { structured } = await askSmall({ ...CLUSTER, guests }, 'get_guest', { vmid: 100 });
+  expect(structured.findings).toContainEqual(expect.objectContaining({ id: check, severity: 'warning' }));
+});
+
 test.each(OBSTACLES)(
   'once the removal of %s is pending, only what a running guest uses keeps its alarm',
   async (name, config, { check }) => {
