@@ -19,6 +19,7 @@ import type { Check } from '../engine/define-check.ts';
 import { type Budget, type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
 import { absencesAmong, type FactReading, readHealthFacts } from '../engine/read-facts.ts';
 import { guestsToScan } from '../engine/read-guests.ts';
+import { isWaitingShutdown } from '../nodes/node-services.ts';
 import { judgeReplicas } from '../subject/judge-targets.ts';
 import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
 import { hideForeignEntries, readAcceptedEntries } from './read-accepted.ts';
@@ -52,7 +53,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   // An accepted finding can name its cause, and only the cause's check shows whether that still exists.
   const causeChecks = causeChecksOf(checks, (await allEntries(health)).acceptances);
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
-  const factNames = await chooseFacts(call, checks, causeChecks);
+  const factNames = new Set([...(await chooseFacts(call, checks, causeChecks)), ...factsForOutage(base.inventory, host)]);
 
   const [accepted, { base: currentBase, facts, scan, reused }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
@@ -84,7 +85,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
 
   const gaps = mergeGaps(base.guests, base.storages, staleInventoryGaps(inventory));
   const tokenOutages = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
-  const outages = [...tokenOutages, ...findOutages({ inventory, facts, gaps }, request)];
+  const outages = [...tokenOutages, ...findOutages({ inventory, facts, gaps, verdict }, request)];
   const cluster = facts.membership.data?.name;
   return {
     base: currentBase,
@@ -110,16 +111,33 @@ async function chooseFacts(call: Call, checks: readonly Check[], causeChecks: re
   return new Set<FactName>(['nodes', ...factsOf(runnable.sort(bySeverity)), ...factsOf(causeChecks), ...absentFacts.keys()]);
 }
 
+/** An answer about an offline node or its guest says whether the node was shut down, whichever checks it runs. */
+function factsForOutage({ nodes }: Inventory, host: string | undefined): readonly FactName[] {
+  return nodes.some(({ node, status }) => node === host && status === 'offline') ? ['shutdowns'] : [];
+}
+
 /** Returns the outages that failed reads have shown, and those in the inventory that concern the request. */
 function findOutages(
-  { inventory, facts, gaps }: Pick<Examination, 'inventory' | 'facts' | 'gaps'>,
+  { inventory, facts, gaps, verdict }: Pick<Examination, 'inventory' | 'facts' | 'gaps' | 'verdict'>,
   { isAboutAll, host }: HealthRequest,
 ): readonly Outage[] {
-  const observed = outagesBehind([...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems]);
+  const failures = [...Object.values(facts).flatMap(({ factGaps }) => factGaps), ...gaps.problems];
+  const observed = withoutShutdownEffects(outagesBehind(failures), inventory, verdict);
   if (isAboutAll) return outageOf(inventory, facts.membership.data?.quorate, observed, facts.shutdowns.data);
   const relevantNodes = inventory.nodes.filter(({ node, lacksCorosync }) => node === host || lacksCorosync);
   const nodeOutages = outageOf({ ...inventory, nodes: relevantNodes }, undefined, [], facts.shutdowns.data);
   return [...nodeOutages, ...observed];
+}
+
+/** Drops the outage that a node sends no reports, if a finding says that it is shutting down: it has stopped pvestatd for that. */
+function withoutShutdownEffects(
+  outages: readonly Outage[],
+  inventory: Inventory,
+  { findings }: HealthVerdict,
+): readonly Outage[] {
+  const shuttingDown = new Set(findings.filter(isWaitingShutdown).flatMap(({ finding }) => finding.on.node ?? []));
+  const effects = outagesBehind(staleInventoryGaps(inventory, shuttingDown).problems);
+  return outages.filter(({ what }) => !effects.some((effect) => effect.what === what));
 }
 
 /** Decides for how many guests the facts are read. Undefined means as many as time allows. */

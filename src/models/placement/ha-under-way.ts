@@ -5,7 +5,7 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { HaReview } from './ha-review.ts';
 import type { HaModel } from './ha-rules.ts';
-import type { Model } from './model.ts';
+import type { Model, StorageFacts } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { ignoringObstacles, predictRecovery } from './node-loss.ts';
 import { isHaMove } from './spread.ts';
@@ -41,15 +41,21 @@ function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean 
   return age !== undefined && age < MAX_RECOVERY_DELAY_S;
 }
 
-/** Goes by quorum, HA's state and its rules. A guest's configuration can't be read while its node is offline. */
+/** Goes by quorum, HA's state, its rules and the storages. A guest's configuration can't be read while its node is offline. */
 function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
   const cluster = clusterWithout(model, node);
   const haGuests = [...cluster.moves.values()].filter(isHaMove).map(({ guest }) => guest);
   return haGuests.filter((guest) => {
     const recovery = predictRecovery(moveOptions(cluster, guest, 'recovery'));
     const { verdict } = ignoringObstacles(recovery, ({ what }) => what === 'configuration');
-    return verdict === 'yes' || verdict === 'risky';
+    return (verdict === 'yes' || verdict === 'risky') && mayHaveDisksElsewhere(model, guest);
   });
+}
+
+/** Another node can have a guest's disks only through a shared storage or as a replica. */
+function mayHaveDisksElsewhere({ storages, replicas }: Model, { vmid }: Guest): boolean {
+  const takesDisks = ({ content }: StorageFacts): boolean => content.includes('images') || content.includes('rootdir');
+  return replicas.has(vmid) || [...storages.values()].some((storage) => storage.shared && takesDisks(storage));
 }
 
 export function isMoving({ state }: { readonly state: string }): boolean {

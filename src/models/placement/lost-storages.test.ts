@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
-import { modelFrom, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
+import { modelFrom, nodeRule, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { predictNodeLoss } from './node-loss.ts';
 import { planReboot } from './reboot.ts';
@@ -47,6 +47,12 @@ test.each<[string, SmallGuest, string]>([
 ])('a guest is moved only if the server of its storage can stay up, case %#', (server, other, action) => {
   const { steps } = reboot(cluster(server, { 100: user('n1'), 101: other }));
   expect(steps.find(({ guest }) => guest.vmid === 100)?.action).toBe(action);
+});
+
+test('that server also stays up if maintenance mode moves it', () => {
+  const guests = { 100: user('n1'), 101: { ...nas(), ha: 'started' } };
+  const { steps } = reboot({ ...cluster(GUEST, guests), rules: [nodeRule('vm:101', 'n1')] });
+  expect(steps.map(({ action }) => action)).toEqual(['migrate live', 'maintenance mode']);
 });
 
 test("the tools name the storage and the other nodes' guests on it", async () => {

@@ -30,7 +30,7 @@ export function findFailedLastStart(guest: Guest, tasks: readonly Task[]): Task 
 }
 
 /**
- * Returns, by vmid, the failed last start of each stopped guest, and the failed start at the last boot of each running one.
+ * Returns, by vmid, each stopped guest's last start if that failed, and otherwise any guest's failed start at the last boot.
  *
  * Source: GET /nodes/{node}/tasks, and the logs of a few failed starts.
  */
@@ -47,8 +47,9 @@ export async function readFailedStarts(
   const tasksByGuest = groupBy(tasks, taskVmid);
   const failures = guests.flatMap((guest) => {
     const guestTasks = tasksByGuest.get(guest.vmid) ?? [];
-    const task = isActive(guest) ? findFailedStartAtBoot(guestTasks, boot) : findFailedLastStart(guest, guestTasks);
-    return task === undefined ? [] : [{ guest, task }];
+    const failedLastStart = isActive(guest) ? undefined : findFailedLastStart(guest, guestTasks);
+    const task = failedLastStart ?? findFailedStartAtBoot(guestTasks, boot);
+    return task === undefined ? [] : [{ guest, task, wasAtBoot: failedLastStart === undefined }];
   });
   const causes = await readCauses(
     call,
@@ -56,9 +57,9 @@ export async function readFailedStarts(
     inventory.guests,
     MAX_LOGS,
   );
-  const entries = failures.map(({ guest, task }): [number, FailedStart] => [
+  const entries = failures.map(({ guest, task, wasAtBoot }): [number, FailedStart] => [
     guest.vmid,
-    { start: task.start, why: causes.data.get(task.upid) ?? task.status, wasAtBoot: isActive(guest) },
+    { start: task.start, why: causes.data.get(task.upid) ?? task.status, wasAtBoot },
   ]);
   return withGaps(new Map(entries), list, causes);
 }

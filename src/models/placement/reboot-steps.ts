@@ -70,6 +70,11 @@ export function isMovedLiveByHa({ action, guest }: Pick<Step, 'action' | 'guest'
   return action === 'HA moves it' && guest.type === 'qemu';
 }
 
+function canLeaveLive(step: Step): boolean {
+  if (step.action === 'maintenance mode') return step.guest.type === 'qemu';
+  return step.action === 'migrate live' || isMovedLiveByHa(step);
+}
+
 /** The storages that go down with the node although these guests leave it. */
 export function storagesStillLost({ lostStorages }: ClusterWithoutNode, leaving: readonly Step[]): readonly ServedStorage[] {
   return lostStorages.filter((served) => !leaving.some(({ guest }) => guest.vmid === served.guest?.vmid));
@@ -82,10 +87,7 @@ export function storagesStillLost({ lostStorages }: ClusterWithoutNode, leaving:
 export function planSteps(cluster: ClusterWithoutNode, policy: ShutdownPolicy | undefined, facts: BootChecks): readonly Step[] {
   const servedByNode = cluster.lostStorages.filter(({ guest }) => guest === undefined);
   const optimisticSteps = planGuests({ ...cluster, lostStorages: servedByNode }, policy, facts);
-  const lostStorages = storagesStillLost(
-    cluster,
-    optimisticSteps.filter((step) => step.action === 'migrate live' || isMovedLiveByHa(step)),
-  );
+  const lostStorages = storagesStillLost(cluster, optimisticSteps.filter(canLeaveLive));
   return lostStorages.length === servedByNode.length ? optimisticSteps : planGuests({ ...cluster, lostStorages }, policy, facts);
 }
 

@@ -173,8 +173,11 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
 }
 
 export function failedStartText(failure: FailedStart, nowMs: number): string {
-  const start = failure.wasAtBoot === true ? 'start at the last boot' : 'last start';
-  return `its ${start} failed${agoText(failure, nowMs)}: ${reasonOf(failure)}`;
+  return `its ${nameOfStart(failure)} failed${agoText(failure, nowMs)}: ${reasonOf(failure)}`;
+}
+
+export function nameOfStart({ wasAtBoot }: FailedStart): string {
+  return wasAtBoot === true ? 'start at the last boot' : 'last start';
 }
 
 function agoText({ start }: FailedStart, nowMs: number): string {

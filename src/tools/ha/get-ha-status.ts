@@ -4,6 +4,7 @@ import { sentences } from '../../answer/summary.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { isWaitingShutdown } from '../../health/nodes/node-services.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import type { Fencing } from '../../models/incidents/fencings.ts';
@@ -193,7 +194,7 @@ interface Diagnosis {
   readonly fencings: readonly Fencing[];
   /** The guests that still run on a node in maintenance mode. */
   readonly unmoved: readonly Unmoved[];
-  /** The nodes whose shutdown waits for those guests. */
+  /** The nodes whose shutdown waits for HA's guests. */
   readonly shuttingDown: readonly string[];
   readonly shutdowns: Shutdowns;
   readonly dueRecoveries: readonly DueRecovery[];
@@ -216,8 +217,7 @@ async function diagnose(
   const canFence = inventory !== undefined && review !== undefined && inventory.nodes.length > 1;
   const fencings = canFence ? await readRecentFencings(call, inventory, status?.managers ?? []) : NOT_ASKED;
   const shutdowns = canFence ? await readShutdowns(call, inventory) : NOT_ASKED;
-  const unmoved = review === undefined ? [] : findUnmovedGuests(review);
-  const shuttingDown = await readNodesShuttingDown(call, unique(unmoved.map(({ guest }) => guest.node)));
+  const shuttingDown = await readNodesShuttingDown(call, review === undefined ? [] : listEmptyingNodes(review));
   const examined = causes.data?.examined;
   return {
     failingGuests,
@@ -226,12 +226,17 @@ async function diagnose(
     fault: examined && urgentFault(examined),
     journal: journal.data ?? [],
     fencings: fencings.data ?? [],
-    unmoved,
+    unmoved: review === undefined ? [] : findUnmovedGuests(review),
     shuttingDown: shuttingDown.data,
     shutdowns: shutdowns.data ?? new Map(),
     dueRecoveries: review === undefined ? [] : findDueRecoveries(review, call.now()),
     gaps: [causes, journal, fencings, shutdowns, shuttingDown],
   };
+}
+
+/** Returns the nodes in maintenance mode that HA's guests have yet to leave. */
+function listEmptyingNodes({ model, recoveries }: HaReview): readonly string[] {
+  return unique(recoveries.map(({ guest }) => guest.node)).filter((node) => model.ha?.inMaintenance.has(node));
 }
 
 function hasHaProblem({ quorate }: HaStatus, resources: readonly ResourceRow[], managers: readonly ManagerRow[]): boolean {
@@ -284,8 +289,10 @@ function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: reado
   const ledToFencing = (time: number) => fencings.some((fencing) => fencing.from - MINUTE <= time && time <= fencing.time);
   const otherLines = journal.filter(({ group }) => !ledToFencing(group.first));
   const oftenMoved = resources.filter(({ vmid }) => migratesTooOften(moves?.ofGuests.get(vmid)));
-  // A service that is down is cause enough, and an offline node is named anyway. Otherwise name the most urgent fault, in its last and shortest wording.
-  const isCauseNamed = downServices.length > 0 || fault?.check.id === NODE_OFFLINE;
+  // A service that is down is cause enough, and a node that is offline or shutting down is named anyway. Otherwise name the most
+  // urgent fault, in its last and shortest wording.
+  const isNamedShutdown = fault !== undefined && isWaitingShutdown(fault) && shuttingDown.length > 0;
+  const isCauseNamed = downServices.length > 0 || fault?.check.id === NODE_OFFLINE || isNamedShutdown;
   const faultClause = examined === undefined || isCauseNamed ? [] : findingClauses(fault, examined).slice(-1);
   const dueVmids = dueRecoveries.flatMap(({ guests }) => guests.map(({ vmid }) => vmid));
   const otherResources = resources.map((row) => (dueVmids.includes(row.vmid ?? 0) ? { ...row, problem: undefined } : row));

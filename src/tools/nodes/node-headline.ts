@@ -153,7 +153,9 @@ function usageText({ node, status }: NodeFacts): string | undefined {
 /** Guests that are neither running nor stopped, and that the counts would hide. */
 function describeHaltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
   const halted = guests.filter((guest) => guest.node === node && HALTED.has(guest.status));
-  const descriptions = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
+  const descriptions = halted.map((guest) =>
+    guest.status === 'paused' ? labelOf(guest) : `${labelOf(guest)} (${guest.status})`,
+  );
   return descriptions.length === 0 ? undefined : `paused guests: ${shortList(descriptions, MAX_NAMED_GUESTS)}`;
 }
 

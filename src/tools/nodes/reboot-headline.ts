@@ -9,9 +9,11 @@ import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import { mayNotComeBack, type Reboot } from '../../models/placement/reboot.ts';
 import type { Action, Step } from '../../models/placement/reboot-steps.ts';
+import { nameOfStart } from '../../models/placement/start-obstacles.ts';
 import { STOP_WORDS } from '../../models/storage/write-stop.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { asSentence } from '../common/first-lines.ts';
 
@@ -91,7 +93,7 @@ function listDangers(plan: Plan): readonly string[] {
 
 /** Says that guests won't or may not start again, apart for those that a migration would keep running. */
 function describeAbsence(steps: readonly Step[], outcome: string): readonly string[] {
-  const canMigrate = ({ action }: Step): boolean => MANUAL_MIGRATIONS.includes(action);
+  const canMigrate = (step: Step): boolean => MANUAL_MIGRATIONS.includes(step.action) || needsMaintenanceMode(step);
   const staying = steps.filter((step) => !canMigrate(step)).map(({ guest }) => guest);
   const movable = steps.filter(canMigrate).map(({ guest }) => guest);
   return [
@@ -125,18 +127,22 @@ function describePoolFault({ check, finding }: CheckFinding): string {
 function listSideEffects(plan: Plan): readonly string[] {
   const { policy, tasks, lostStorages, stalled, findings } = plan;
   const movedCount = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
-  const starting = guestsThat(plan, ({ action, failedStart }) => action === 'starts at boot' && failedStart === undefined);
-  const failedLastTime = guestsThat(plan, ({ action, failedStart }) => action === 'starts at boot' && failedStart !== undefined);
   const lesserFindings = findings.filter(({ isHarmful }) => !isHarmful);
   const clauses: string[] = [];
   if (lesserFindings.length > 0) clauses.push(`check first: ${titlesOf(lesserFindings)}`);
   if (tasks.length > 0) clauses.push(`${counted(tasks.length, 'running task')} would be aborted`);
   if (movedCount > 0) clauses.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(movedCount, 'guest')} elsewhere`);
   if (lostStorages.length > 0 && stalled.length === 0) clauses.push(describeLostStorages(lostStorages));
-  if (starting.length > 0) clauses.push(`${vmidsOf(starting)} (off now) would start`);
-  if (failedLastTime.length > 0)
-    clauses.push(`the node would try to start ${vmidsOf(failedLastTime)} (off now), whose last start failed`);
-  return clauses;
+  return [...clauses, ...describeNewStarts(plan.steps.filter(({ action }) => action === 'starts at boot'))];
+}
+
+/** Names the guests that are off now but start at boot. It promises nothing for those whose start has failed. */
+function describeNewStarts(steps: readonly Step[]): readonly string[] {
+  const byFailure = groupBy(steps, ({ failedStart }) => failedStart && nameOfStart(failedStart));
+  return [...byFailure].map(([start, group]) => {
+    const guests = `${vmidsOf(group.map(({ guest }) => guest))} (off now)`;
+    return start === undefined ? `${guests} would start` : `the node would try to start ${guests}, whose ${start} failed`;
+  });
 }
 
 /** If only a dead LRM (HA's local resource manager) keeps the guest from moving, returns that LRM's node. */

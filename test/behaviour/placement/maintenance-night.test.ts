@@ -39,6 +39,8 @@ describe('a node that is offline', () => {
     ['get_node_status', { node: 'n1' }],
     ['get_cluster_overview', {}],
     ['check_health', { check: ['Q02'] }],
+    ['check_health', { vmid: 101 }],
+    ['check_health', { node: 'n1', area: 'backups' }],
     ['get_guest', { vmid: 101 }],
     ['get_ha_status', {}],
     ['get_incident_timeline', {}],
@@ -102,6 +104,37 @@ describe('a shutdown that waits', () => {
     };
     expect((await ask(cluster, tool, args, responses)).summary).toMatch(/^(Node n1 is online\. It|Node n1) is shutting down/);
   });
+
+  test.each([
+    ['get_cluster_overview', {}],
+    ['check_health', {}],
+    ['check_health', { node: 'n1' }],
+  ])('explains to %s %j why the node has stopped reporting', async (tool, args) => {
+    const silent = changed(
+      cluster,
+      '/cluster/resources',
+      (row) => row.type === 'node' && row.node === 'n1' && { status: 'unknown' },
+    );
+    const blamesReports = async (...services) => {
+      const { summary, next } = await ask(cluster, tool, args, { ...silent, '/nodes/n1/services': services });
+      return [summary.includes('n1 reports no status'), String(next).includes('systemctl status pvestatd')];
+    };
+    expect(await blamesReports(STOPPING_LRM, ...FOR_SHUTDOWN, ...stopped('pvestatd'))).toEqual([false, false]);
+    expect(await blamesReports(...stopped('pvestatd'))).toEqual([true, true]);
+  });
+
+  test.each([
+    ['moves', {}],
+    ['fails to move', LOCAL_ISO],
+  ])('is named once, and not as maintenance mode, while HA %s a guest', async (_name, config) => {
+    const moving = { nodes: cluster.nodes, guests: { 100: { ha: 'migrate', config } } };
+    const countsWith = async (...services) => {
+      const { summary } = await ask(moving, 'get_ha_status', {}, { '/nodes/n1/services': services });
+      return [/is shutting down/g, /maintenance mode/gi].map((words) => summary.match(words)?.length ?? 0);
+    };
+    expect(await countsWith(STOPPING_LRM, ...FOR_SHUTDOWN)).toEqual([1, 0]);
+    expect(await countsWith()).toEqual([0, 1]);
+  });
 });
 
 describe('a node that was just lost', () => {
@@ -121,6 +154,20 @@ describe('a node that was just lost', () => {
     const cluster = { ...lost, ...changes };
     const { summary } = await ask(cluster, 'get_ha_status', {}, silentFor(cluster, age));
     expect(summary.includes('HA should restart 100')).toBe(isRestartDue);
+  });
+
+  test.each([
+    ['is replicated', { n2: {} }, true],
+    ["isn't replicated", {}, false],
+  ])('where no shared storage takes disks, and the guest %s', async (_name, replicas, isRestartDue) => {
+    const cluster = { ...lost, guests: { 100: { ha: 'started', replicas } } };
+    const forBackups = (row) => row.storage === 'nas' && { content: 'backup,iso' };
+    const responses = {
+      ...silentFor(cluster, 60),
+      ...changed(cluster, '/storage', forBackups),
+      ...changed(cluster, '/cluster/resources', forBackups),
+    };
+    expect((await ask(cluster, 'get_ha_status', {}, responses)).summary.includes('HA should restart 100')).toBe(isRestartDue);
   });
 });
 
@@ -193,7 +240,8 @@ describe('the reboot plan', () => {
     ['failed once by hand', 'running', [start(9_000), start(8_000, NO_DEVICE)], false, 'yes'],
     ['failed before the last boot', 'running', [start(40), start(-500, NO_DEVICE)], false, 'yes'],
     ['is off, and last failed to start', 'stopped', [start(9_000, NO_DEVICE)], true, 'yes'],
-    ['is off, but has started since', 'stopped', [start(9_000), start(40, NO_DEVICE)], false, 'yes'],
+    ['is off, and started by hand after failing at boot', 'stopped', [start(9_000), start(40, NO_DEVICE)], true, 'yes'],
+    ['is off, and started after failing by hand', 'stopped', [start(9_000), start(8_000, NO_DEVICE)], false, 'yes'],
   ])('for a guest that %s', async (_name, status, tasks, isQuoted, safe) => {
     const cluster = { nodes: { n1: {} }, guests: { 100: { status, config: { onboot: 1 } } } };
     const uptime = changed(cluster, '/cluster/resources', ({ type }) => type === 'node' && { uptime: UPTIME });
@@ -210,6 +258,11 @@ describe('the reboot plan', () => {
   test('says that a migration would save a guest that has no start at boot', async () => {
     const { summary } = await plan({ guests: { 100: {}, 101: { config: { usb0: 'host=1-2' } } } });
     expect(summary).toMatch(/101 won't come back\..*100 won't come back unless migrated/s);
+  });
+
+  test('says so too if that takes maintenance mode', async () => {
+    const guests = { 100: { ha: 'started', pending: { net0: 'virtio=A,bridge=vmbr7' } } };
+    expect((await plan({ guests, rules: prefersN1 })).summary).toContain("100 won't come back unless migrated");
   });
 
   test('names what a stopped pvestatd leaves unchecked', async () => {
