@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { parseTasks } from '../tasks/read-tasks.ts';
-import { findShutdown } from './read-shutdowns.ts';
+import { findShutdown, readShutdowns } from './read-shutdowns.ts';
 
 const STOP_ALL = 1_800_000_000;
 
@@ -19,4 +21,13 @@ test.each([
   ['an administrator ran it', [task('stopall', 0, { user: 'anna@pve' })], undefined, false],
 ])('if %s, a stopall is judged', (_name, rows, heartbeat, isShutdown) => {
   expect(findShutdown(parseTasks(rows), heartbeat)).toBe(isShutdown ? STOP_ALL : undefined);
+});
+
+test.each([
+  [false, ['n1']],
+  [true, []],
+])("an offline node that responds (%s) wasn't shut down", async (responds, found) => {
+  const call = stubCall((path) => (path === '/cluster/tasks' ? [task('stopall', 0)] : []));
+  const nodes = parseInventory([{ type: 'node', node: 'n1', status: 'offline' }]).nodes.map((node) => ({ ...node, responds }));
+  expect([...(await readShutdowns(call, { nodes })).data.keys()]).toEqual(found);
 });

@@ -381,5 +381,6 @@ test.each<[Partial<Cluster>, string]>([
 test('a count of failures says "at least" if logs before the last success were left unread', async () => {
   const issuesOf = async (runs: readonly Run[]) => String((await ask({ runs })).guests[0]?.['issues']);
   expect(await issuesOf([bad(), bad(1), good(2)])).toMatch(/^last 2 runs failed/);
+  expect(await issuesOf([bad(), bad(1), good(2), { ...bad(3), lines: undefined }])).toMatch(/^last 2 runs failed/);
   expect(await issuesOf([bad(), bad(1), { ...bad(2), lines: undefined }, good(3)])).toMatch(/^at least the last 2 runs failed/);
 });

@@ -10,10 +10,10 @@ import { openHarness } from '../../support/harness.ts';
 import { inProcess } from '../../support/in-process.ts';
 import { toolNamed } from '../../support/tool-named.ts';
 
-async function coverageWith(change: (groups) => void) {
+async function coverageWith(change: (groups) => void, storageSettings: object = { server: '10.0.0.9' }) {
   const h = await openHarness({});
   const server = createLocalBackupServer(h.demo);
-  h.demo.world.storages.find(({ storage }) => storage === 'pbs-main').section.server = '10.0.0.9';
+  Object.assign(h.demo.world.storages.find(({ storage }) => storage === 'pbs-main').section, storageSettings);
   change(server.world.datastores.find(({ name }) => name === 'main').namespaces.get('prod/pve'));
   const settings = {
     name: 'pbs',
@@ -37,4 +37,9 @@ test("the logs still count if it holds only others' backups, since it is then pr
     for (const group of groups) group.owner = 'other@pbs';
   };
   expect(await coverageWith(giveAway)).toMatchObject({ state: 'covered' });
+});
+
+test('they also count if only the host matches, since another server may listen on the other port', async () => {
+  const otherPort = { server: 'pbs.demo.example', port: 8008, fingerprint: undefined };
+  expect(await coverageWith((groups) => groups.splice(0), otherPort)).toMatchObject({ state: 'covered' });
 });

@@ -52,6 +52,12 @@ describe('a node that is offline', () => {
     expect(await saysShutdown(task('stopall', '', 7_000))).toBe(false);
   });
 
+  test("doesn't explain the loss of another node", async () => {
+    const twoOffline = { nodes: { ...cluster.nodes, n4: { offline: true }, n5: {} } };
+    const responses = { '/nodes/n4/version': noRoute, '/nodes/n4/status': noRoute, ...withTasks(task('stopall', '', 700)) };
+    expect((await ask(twoOffline, 'get_cluster_overview', {}, responses)).summary).toMatch(/^n1 and n4 are offline\./);
+  });
+
   test('stays critical after a shutdown', async () => {
     const { findings } = await ask(cluster, 'check_health', { check: ['Q02'] }, withTasks(task('stopall', '', 700)));
     expect(findings).toMatchObject([{ id: 'PVE-Q02', severity: 'critical', remark: expect.stringContaining('should be back') }]);
@@ -135,6 +141,12 @@ describe('a shutdown that waits', () => {
     expect(await countsWith(STOPPING_LRM, ...FOR_SHUTDOWN)).toEqual([1, 0]);
     expect(await countsWith()).toEqual([0, 1]);
   });
+});
+
+test('a failed service is named once in the sentence about it', async () => {
+  const failed = { service: 'pve-cluster', state: 'failed', 'active-state': 'failed', 'unit-state': 'enabled' };
+  const { summary } = await ask({}, 'get_node_status', { node: 'n1' }, { '/nodes/n1/services': [failed] });
+  expect(summary.match(/pve-cluster/g)).toHaveLength(1);
 });
 
 describe('a node that was just lost', () => {
