@@ -22,6 +22,8 @@ export interface RebootFacts extends BootChecks {
   readonly policy: ShutdownPolicy | undefined;
   /** The checks' verdicts on the storages of its running guests. */
   readonly writeStops?: readonly WriteStop[];
+  /** The other nodes that are online, but may be shutting down. The plan counts on their votes and their room. */
+  readonly leavingNodes?: readonly string[];
 }
 
 export interface Reboot extends ClusterWithoutNode {
@@ -44,6 +46,7 @@ export interface Reboot extends ClusterWithoutNode {
   /** True if the checks didn't all finish. */
   readonly isCutShort: boolean;
   readonly writeStops: readonly WriteStop[];
+  readonly leavingNodes: readonly string[];
 }
 
 export function planReboot(facts: RebootFacts): Reboot {
@@ -70,6 +73,7 @@ export function planReboot(facts: RebootFacts): Reboot {
     unread: [...steps.map(({ guest }) => guest).filter(isActive), ...possibleUsersElsewhere].filter(isConfigUnread),
     findings: bootFindings(model, node, listGuestsStartingAtBoot(steps), facts),
     writeStops: facts.writeStops ?? [],
+    leavingNodes: facts.leavingNodes ?? [],
     isCutShort: facts.isCutShort === true || steps.some(({ guest }) => isBootUnchecked(model, guest)),
   };
   return { ...reboot, verdict: judgeReboot(reboot) };
@@ -94,7 +98,7 @@ function judgeReboot(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   if (steps.some(({ staysOff }) => staysOff !== undefined)) return 'no';
   if (findings.some(({ isHarmful }) => isHarmful)) return 'no';
   if (quorum === 'unknown' || cephStall !== undefined || stalled.length > 0) return 'unknown';
-  if (steps.some(mayNotComeBack)) return 'unknown';
+  if (steps.some(mayNotComeBack) || reboot.leavingNodes.length > 0) return 'unknown';
   if (reboot.writeStops.length > 0 || reboot.poolFaults.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';

@@ -39,6 +39,17 @@ export function findShutdown(tasks: readonly Task[], heartbeat = 0): number | un
 }
 
 /**
+ * Whether a node that is still online has just begun what looks like a shutdown.
+ *
+ * @param clusterTasks the newest tasks of all nodes
+ */
+export function mayBeShuttingDown(node: string, clusterTasks: readonly Task[], now: number): boolean {
+  const tasks = clusterTasks.filter((task) => task.node === node);
+  const tasksUntilNow = tasks.map((task) => (task.state === 'running' ? { ...task, end: now } : task));
+  return findShutdown(tasksUntilNow, now) !== undefined;
+}
+
+/**
  * Finds the offline nodes that were shut down or rebooted. Sends nothing unless a node is offline, and asks no node.
  *
  * Source: GET /cluster/tasks, /cluster/ha/status/current.

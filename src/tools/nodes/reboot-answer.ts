@@ -22,6 +22,7 @@ import { detailsOf } from '../../models/placement/verdict.ts';
 import { worstWriteStop } from '../../models/storage/write-stop.ts';
 import { describeServer } from '../../models/storage-map/map-text.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { mayBeShuttingDown } from '../../pve/ha/read-shutdowns.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
@@ -108,8 +109,11 @@ export async function readReboot(
   const isPolicyVisible = options !== undefined && model.ha !== undefined;
   const policy = isPolicyVisible ? parsePolicy(policyName) : undefined;
   const { checkedModel, writeStops, storageGaps } = await checkStorages(call, inventory, model, node, running);
+  const leavingNodes = listOtherOnlineNodes(model, node).filter((name) =>
+    mayBeShuttingDown(name, tasks ?? [], call.now() / 1000),
+  );
   const report = {
-    ...planReboot({ model: checkedModel, node, policy, writeStops, ...bootChecks, failedStarts, isCutShort }),
+    ...planReboot({ model: checkedModel, node, policy, writeStops, leavingNodes, ...bootChecks, failedStarts, isCutShort }),
     tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !isTaskType(task, 'console')) ?? [],
     hasNetworkChanges: network?.data.pending !== undefined,
     configuredPolicy: policy,
@@ -133,13 +137,16 @@ async function checkStorages(
   const usedNames = storagesUsedBy(model, running);
   const nodeStorages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? []));
   const storages = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
-  const otherNodes = model.online.map((host) => host.node).filter((name) => name !== node);
   const { data, ...storageGaps } = await gather({
     writeStops: readWriteStops(call, inventory, { storages, node }),
-    checkedModel: judgeTargets(call, model, running, otherNodes),
+    checkedModel: judgeTargets(call, model, running, listOtherOnlineNodes(model, node)),
   });
   const writeStops = storages.flatMap((storage) => worstWriteStop(storage, data.writeStops) ?? []);
   return { checkedModel: data.checkedModel, writeStops, storageGaps };
+}
+
+function listOtherOnlineNodes(model: Reboot['model'], node: string): readonly string[] {
+  return model.online.map((host) => host.node).filter((name) => name !== node);
 }
 
 /** HA treats a missing or unknown policy as the default, `conditional`. */

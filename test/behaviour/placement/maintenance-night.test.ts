@@ -64,6 +64,18 @@ describe('a node that is offline', () => {
   });
 });
 
+test.each([
+  ['is stopping its guests', [task('stopall', '', 900, 'running')], 'unknown'],
+  ['waits for HA to move its guests', [task('stopall', '', 700), task('qmigrate', 100, 200, 'migration aborted')], 'unknown'],
+  ['is back', [task('stopall', '', 400), task('startall', '', 100)], 'yes'],
+  ['stopped its guests long ago', [task('stopall', '', 7_000)], 'yes'],
+])('while another node %s, the verdict on a reboot is as given', async (_name, tasks, safe) => {
+  const cluster = { nodes: { n1: {}, n2: {}, n3: {} } };
+  const askAbout = (node) => ask(cluster, 'get_node_status', { node, sections: ['reboot'] }, { '/cluster/tasks': tasks });
+  expect((await askAbout('n2')).reboot.safe).toBe(safe);
+  expect((await askAbout('n1')).reboot.safe).toBe('yes');
+});
+
 describe('a shutdown that waits', () => {
   const cluster = {
     nodes: { n1: { lrm: 'maintenance mode' }, n2: {}, n3: {} },
