@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { answerForTerminal, callText } from '../../../src/cli/terminal-answer.ts';
 import { readForReport } from '../../../src/report/read-for-report.ts';
-import { openHarness } from '../../support/harness.ts';
+import { type Harness, openHarness } from '../../support/harness.ts';
 import { HomeLab } from '../../support/home-lab.ts';
 import { reportOf } from '../../support/reports.ts';
 import { keepPart } from './keep.ts';
 
 const WIDTH = 100;
 
-let demo;
+let demo: Harness;
 beforeAll(async () => {
   demo = await openHarness({ frozenClock: true, coarseHistory: false, backupServer: {}, crash: true, systemLog: true });
 });

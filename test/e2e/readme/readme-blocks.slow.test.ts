@@ -25,12 +25,12 @@ let env: Record<string, string>;
 
 const IN_CLONE = 'node dist/mcp-proxmox.mjs';
 
-/** The shell code blocks in these pages. A block whose lines have comments is a list of separate steps. */
-const blocks = ['README.md', 'docs/clients.md', 'docs/reading-answers.md', 'docs/shell.md']
+/** The shell code blocks in these pages. The README's first block is a list of separate steps. */
+const blocks = ['README.md', 'docs/clients.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8'))
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])
   .map(([, text = '']) => text.trim())
-  .flatMap((block) => (block.includes('  # ') ? block.replace(/ +# .*/g, '').split('\n') : [block]));
+  .flatMap((block) => (block.startsWith('npm run demo') ? block.split('\n') : [block]));
 
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: 20 });
@@ -148,6 +148,10 @@ it("the README's client entry works once its placeholders are filled in", async 
 describe.runIf(hasTerminal)('every command block', () => {
   it('is found', () => {
     expect(blocks.length).toBeGreaterThanOrEqual(7);
+  });
+
+  it("has no comment, which a Mac's zsh would pass on as arguments", () => {
+    expect(blocks.filter((block) => / # /.test(block))).toEqual([]);
   });
 
   it.each(blocks.map((block) => [block.split('\n')[0] ?? '', block]))(
