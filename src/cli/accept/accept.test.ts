@@ -110,6 +110,12 @@ describe('by name', () => {
     expect(await open()).toEqual(['B13 ab:1:x:2']);
   });
 
+  test('a wrong name is answered with names that can be pasted into a shell', async () => {
+    checks = [disks({ on: { name: 'pbs second' }, evidence: 'e' }, vm(100, 'scsi0'))];
+    await expect(run(['B13', 'pbs', 'second'])).rejects.toThrow("'pbs second'");
+    expect(await run(['B13', 'pbs second'])).toBe(0);
+  });
+
   test('a name is found although the answer printed its spaces as one', async () => {
     checks = [disks(vm(100, '/mnt/My  Disk'), vm(100, '/'))];
     await run(['B13', '100:/mnt/My Disk']);
