@@ -73,7 +73,7 @@ function parseCheckId(typed: string): string {
 /** Adds where to find a finding's id. */
 function missingIdError(what: string): UsageError {
   const command = clusterCommand('call check_health');
-  return new UsageError(`${what}. In the report's message, the id ends each alarm's line. To list today's, run: ${command}`);
+  return new UsageError(`${what}. In the report's message, the id ends each alarm's line. To list the findings, run: ${command}`);
 }
 
 function parseLastDay(typed: string, nowMs: number): string {

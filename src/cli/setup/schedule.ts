@@ -41,7 +41,7 @@ export const REPORT_HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
 const MAX_CRON_COMMAND_BYTES = 998;
 const RUN_ONCE_ADVICE =
-  'Then test the job by running it once. Its first run sends a message within minutes, and later runs only news';
+  'Then test the job by running it once. Its first run sends a message within minutes, and later runs send only news';
 
 /**
  * Describes this machine. Returns undefined in the Docker image, which has no scheduler, and whose paths mean nothing
