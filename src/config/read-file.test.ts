@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { permissionWarning, readFileFromDisk, readNamedFile } from './read-file.ts';
+import { expandTilde, permissionWarning, readFileFromDisk, readNamedFile } from './read-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'config-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -84,4 +84,8 @@ test.skipIf(process.platform === 'win32').each([
   vi.stubEnv('CREDENTIALS_DIRECTORY', '/run/user/1000/credentials/');
   onTestFinished(() => void vi.unstubAllEnvs());
   expect(permissionWarning('X', { path, shown: path, text: '', mode }) !== undefined).toBe(warns);
+});
+
+test('~\\ is the home folder too, as Windows users type it', () => {
+  expect(expandTilde('~\\report.html')).toBe(join(homedir(), 'report.html'));
 });

@@ -1,11 +1,13 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { NOW } from '../../../test/support/health-facts.ts';
 import { acceptLine, entryText } from '../../findings/accept-text.ts';
 import { onGuest, onNode, onPart } from '../../findings/finding.ts';
+import { ANYWHERE, setInvocation } from '../../util/words/own-command.ts';
+import { UsageError } from '../shell/tool-words.ts';
 import { performAcceptRequest } from './accept.ts';
 import { parseAcceptRequest } from './arguments.ts';
 import { readEntries } from './edit-file.ts';
@@ -70,8 +72,13 @@ const remove = (words: string[], flags = {}) => run(words, { remove: true, ...fl
 test.each([[['Certificate', 'expires']], [['101']], [['B00', '101']], [[]]])(
   '%j is no id, so it says where to find one',
   (words) => {
-    for (const flags of [{}, { remove: true }])
-      expect(() => parseAcceptRequest(words, flags, NOW * 1000)).toThrow(/message.*mcp-proxmox call check_health/);
+    setInvocation({ ...ANYWHERE, settingsFlags: ['--settings', 'lab.env'] });
+    onTestFinished(() => setInvocation(ANYWHERE));
+    for (const flags of [{}, { remove: true }]) {
+      const parse = () => parseAcceptRequest(words, flags, NOW * 1000);
+      expect(parse).toThrow(UsageError);
+      expect(parse).toThrow(/message.*mcp-proxmox call check_health --settings lab\.env$/);
+    }
   },
 );
 

@@ -16,6 +16,10 @@ test('one box is offered the tools for updates and certificates, and no others',
   expect(await offered(ONE_BOX)).toBe('default,maintenance');
 });
 
+test("nothing is offered for a cluster that couldn't be listed", async () => {
+  expect(await offered({})).toBeUndefined();
+});
+
 test('no means no', async () => {
   expect(await offered(OFFICE, {}, { confirm: async () => false })).toBeUndefined();
 });
