@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { columns, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import type { Answer, Question, Replies } from './answers.ts';
+import { toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
 /** Opens Metrics on a cluster with these nodes, and returns whose metrics it asks for, its charts and its links. */
@@ -41,4 +42,15 @@ test.each(['online', 'offline'])('with a second node that is %s, it offers the c
     charts: 0,
     links: expect.arrayContaining(['#metrics/node/pve', '#metrics/node/pve2', STORAGE_LINK]),
   });
+});
+
+test("until the nodes are known, it doesn't ask the user to choose one", () => {
+  const drawn = viewAt('metrics').draw(LIVE_PAGE, { Capacity: undefined, Health: undefined });
+  expect(visible(drawn, 'h1').map(toText)).toEqual(['Reading the nodes …']);
+});
+
+test("the only node's charts name their own gaps, but not the health check's", () => {
+  const lacking = (why: string) => ({ answer: { coverage: 'partial', coverage_why: why } });
+  const drawn = viewAt('metrics').draw(LIVE_PAGE, { Metrics: lacking('no history'), Health: lacking('no journal') });
+  expect(toText(visible(drawn, 'summary')).match(/no (?:history|journal)/g)).toEqual(['no history']);
 });

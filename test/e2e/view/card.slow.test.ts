@@ -1,7 +1,7 @@
 import type { Client } from '@modelcontextprotocol/client';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { Browser, Frame } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { demoClusterSettings } from '../../../src/cli/demo-settings.ts';
 import { type Harness, openHarness, settingsFor } from '../../support/harness.ts';
 import { openHttp, type TestServer } from '../../support/http.ts';
@@ -127,6 +127,16 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
     await expect.poll(() => card.evaluate('innerHeight - document.body.offsetHeight')).toBe(0);
     await card.click('a:has-text("Back to the answer")');
     expect(await titleOf(card)).toBe(title);
+  });
+
+  test("leads from the overview to the only node's charts", async () => {
+    const oneNode = await openHarness({ nodes: 1, guests: 2 });
+    const client = await localClient(oneNode, SHOWS_CARDS);
+    onTestFinished(() => client.close().then(oneNode.close));
+    const { card } = await chat.show(client, 'get_cluster_overview', {});
+    await card.click('a:has-text("Storage and metrics")');
+    await settled(card);
+    expect(await card.locator('.plot').count()).toBeGreaterThan(0);
   });
 
   test('waits visibly, and calls nothing once the call is cancelled', async () => {
