@@ -1,5 +1,6 @@
 import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
@@ -49,6 +50,15 @@ describe('list_guests', () => {
     const runningContainers = rows.filter((r) => r['type'] === 'lxc' && r['status'] === 'running');
     expect(runningContainers.length).toBeGreaterThan(0);
     expect(rows.filter((r) => /\d/.test(r['boot_disk_used'] ?? ''))).toEqual(runningContainers);
+  });
+
+  test('boot_disk_used is unknown, not zero, for a container that reports no size', async () => {
+    const container = { type: 'lxc', vmid: 200, id: 'lxc/200', node: 'n1', status: 'running', uptime: 900, disk: 0, maxdisk: 0 };
+    const resources = [{ type: 'node', node: 'n1', status: 'online' }, container];
+    const args = { fields: ['vmid', 'status', 'boot_disk_used'] };
+    const { structured } = await askSmall({ nodes: { n1: {} } }, 'list_guests', args, { '/cluster/resources': resources });
+    expect(structured.guests).toMatchObject([{ vmid: 200, status: 'running' }]);
+    expect(structured.guests[0].boot_disk_used_bytes).toBeUndefined();
   });
 
   test('a pool includes its nested pools', async () => {
