@@ -41,3 +41,9 @@ it('old values and check ids select what they did', async () => {
   });
   expect((await data('list_storage', { content: 'none' })).storages).toMatchObject([{ type: 'iscsi' }]);
 });
+
+it("a failed task still has critical findings, although the demo's newest one has none at some hours", async () => {
+  const { tasks } = await data('list_recent_tasks', { state: 'failed', node: 'pve2', fields: ['upid'] });
+  const { findings } = await data('get_task', { upid: tasks[0].upid });
+  expect(findings.map(({ severity }) => severity)).toContain('critical');
+});
