@@ -237,7 +237,7 @@ test("a line is a guest's by the address of its interface, and not by that of a 
   expect(shown).toMatchObject([{ line: expect.stringContaining('192.0.2.91') }]);
 });
 
-test('a mapped device and a disk that is given by its id are looked up only if the kernel has complained', async () => {
+test("the kernel's complaints about a guest's mapped device, and about a disk that is given by its id, are shown", async () => {
   configure(VM, { ...HEALTHY_VM, hostpci0: 'mapping=card', scsi1: '/dev/disk/by-id/ata-DISK_A1' });
   giveTasks(VM);
   serve(/\/mapping\/pci$/, () => [{ id: 'card', map: ['node=pve1,path=0000:41:00.0', 'node=pve2,path=0000:42:00.0'] }]);
@@ -250,12 +250,21 @@ test('a mapped device and a disk that is given by its id are looked up only if t
   );
   const shown = tableOf(await textOf(VM, withJournal), 'journal').map(({ line }) => line);
   expect(shown.sort()).toEqual([`kernel: ${complaints[0]}`, `kernel: ${complaints[2]}`]);
+});
 
+// The check of a guest's next start needs to know whether its mapping has an entry for its node.
+test.each([
+  [{ scsi1: '/dev/disk/by-id/ata-DISK_A1' }, []],
+  [{ hostpci0: '0000:41:00.0' }, []],
+  [{ hostpci0: 'mapping=card' }, ['/cluster/mapping/dir', '/cluster/mapping/pci', '/cluster/mapping/usb']],
+])('while the kernel is quiet, %j is looked up in %j', async (device, expected) => {
+  configure(VM, { ...HEALTHY_VM, ...device });
+  giveTasks(VM);
   giveJournal(worldOf(h.demo), 'pve1', [[HOUR, 'app[7]: tick', 6]]);
-  withJournal.session.clearCache();
   const from = h.demo.requests.length;
   await textOf(VM, withJournal);
-  expect(h.demo.requests.slice(from).filter(({ path }) => /mapping|disks\/list/.test(path))).toEqual([]);
+  const paths = h.demo.requests.slice(from).map(({ path }) => path);
+  expect(paths.filter((path) => /mapping|disks\/list/.test(path)).sort()).toEqual(expected);
 });
 
 test("a guest's failed task brings its node's fault of that time, and a failure of every day stays a row", async () => {
