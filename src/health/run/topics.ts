@@ -7,7 +7,6 @@ import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { FAULTS } from '../../logs/faults.ts';
-import { guestOfTask } from '../../logs/task-workers.ts';
 import { poolUnder } from '../../models/storage-map/storage-map.ts';
 import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
@@ -16,6 +15,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { entersGuests } from '../engine/read-guests.ts';
+import { guestOfFault } from '../tasks/guest-of-fault.ts';
 
 /** What the call has read, and the guest that it asks about, if any. */
 interface TopicScope {
@@ -144,8 +144,7 @@ function hasFault(...names: readonly string[]): Filter {
 
 /** Picks the failed tasks of a guest, such as `qmigrate 100`. Its backups are a topic of their own. */
 function isGuestTask({ fault = '' }: Finding): boolean {
-  const [type, id] = fault.split(' ');
-  return type !== 'vzdump' && guestOfTask(type, id) !== undefined;
+  return !fault.startsWith('vzdump') && guestOfFault(fault) !== undefined;
 }
 
 /** Returns the part of the node that a fault from the journal concerns. */

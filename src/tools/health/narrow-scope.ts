@@ -8,6 +8,7 @@ import { isInFocus } from '../../health/run/judge.ts';
 import type { CheckSelection } from '../../health/run/select-checks.ts';
 import { isBorrowed, isOnTopic } from '../../health/run/topics.ts';
 import { hinders, isOfInfrastructure } from '../../health/subject/subject.ts';
+import { guestOfFault } from '../../health/tasks/guest-of-fault.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 
 /** Whether a finding concerns the node or the guest that was asked about. Without either, every finding does. */
@@ -37,9 +38,9 @@ export function isNodesTaskCheck({ area, about }: CheckInfo): boolean {
   return area === 'tasks' && about === 'node';
 }
 
-/** Whether such a check's finding is an alarm about this guest, which its fault names, as in `qmigrate 100`. */
+/** Whether such a check's finding is an alarm about this guest. */
 export function isFailedTaskOf({ finding, severity }: CheckFinding, vmid: number | undefined): boolean {
-  return severity !== 'info' && finding.fault?.endsWith(` ${vmid}`) === true;
+  return severity !== 'info' && vmid !== undefined && guestOfFault(finding.fault ?? '') === vmid;
 }
 
 /** Drops those findings and gaps of borrowed checks that don't belong to the requested areas. */

@@ -87,6 +87,15 @@ test("a guest's health has its own failed tasks, and not another's", async () =>
   }
 });
 
+test("the failed task of an OSD isn't that of the guest with its number", async () => {
+  const lab = healthyLab();
+  lab.addTask('cephdestroyosd', 100, HOUR, 'OSD is in use');
+  lab.addTask('cephdestroyosd', 100, 2 * HOUR, 'OSD is in use');
+  expect(await problemsIn(lab)).toEqual(['T01']);
+  expect(await problemsIn(lab, { vmid: 100 })).toEqual([]);
+  expect(await problemsIn(lab, { area: ['guests'] })).toEqual([]);
+});
+
 test.each([
   [{ node: 'n1' }, ['PVE-E02']],
   [{ node: 'n2' }, []],
