@@ -65,7 +65,7 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: ['PVE-N18'], only: affectsBackupTarget }, // The journal shows a read-only file system or a degraded RAID
     { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isPoolOfBackupTarget }, // The pool is faulty or full
     { from: ['PVE-T05'] }, // A guest's last backup logged errors
-    { from: ['PVE-T03'], only: ({ on }) => on.name.startsWith('vzdump') }, // A backup runs unusually long
+    { from: ['PVE-T03'], only: isOnBackupTask }, // A backup runs unusually long
     { from: ['PVE-G01'], only: hasFault('backup') }, // A backup has left its lock behind
     failedTasks('vzdump'),
     deadServices('pvescheduler'),
@@ -84,6 +84,7 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: ['PVE-H01', 'PVE-H02', 'PVE-H10'] }, // HA has given up on a guest, is recovering it, or finds it stopped
     { from: ['PVE-N18'], only: ({ on }) => on.vmid !== undefined }, // A guest crashed or was killed
     { from: ['PVE-Q02'], only: isOnNodeWithGuests }, // Their node is offline
+    { from: ['PVE-T03'], only: (finding) => finding.on.vmid !== undefined && !isOnBackupTask(finding) }, // A guest's task hangs
     { from: FAILED_TASK_CHECKS, only: isGuestTask },
   ],
   nodes: [{ from: ['PVE-Q02'] }], // A node is offline
@@ -145,6 +146,15 @@ function hasFault(...names: readonly string[]): Filter {
 /** Picks the failed tasks of a guest, such as `qmigrate 100`. Its backups are a topic of their own. */
 function isGuestTask({ fault = '' }: Finding): boolean {
   return !fault.startsWith('vzdump') && guestOfFault(fault) !== undefined;
+}
+
+/** Whether a finding says that a backup runs unusually long. A node runs one at a time, so that holds up all its others. */
+export function isHangingBackup({ check, finding }: CheckFinding): boolean {
+  return check.id === 'PVE-T03' && isOnBackupTask(finding);
+}
+
+function isOnBackupTask({ on }: Finding): boolean {
+  return on.name.startsWith('vzdump');
 }
 
 /** Returns the part of the node that a fault from the journal concerns. */

@@ -6,7 +6,7 @@ import type { CheckGap } from '../../health/engine/missing-data.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { isInFocus } from '../../health/run/judge.ts';
 import type { CheckSelection } from '../../health/run/select-checks.ts';
-import { isBorrowed, isOnTopic } from '../../health/run/topics.ts';
+import { isBorrowed, isHangingBackup, isOnTopic } from '../../health/run/topics.ts';
 import { hinders, isOfInfrastructure } from '../../health/subject/subject.ts';
 import { guestOfFault } from '../../health/tasks/guest-of-fault.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
@@ -20,8 +20,9 @@ export function isInScope(result: CheckFinding, { node, area = [] }: CheckSelect
 function concernsGuest(result: CheckFinding, { vmid, node }: Guest, areas: readonly Area[]): boolean {
   const { check, finding } = result;
   if (isNodesTaskCheck(check)) return isFailedTaskOf(result, vmid);
-  // A guest's backups also depend on its node's scheduler and storages, whose findings don't name the guest.
-  const mayAffectBackups = areas.includes('backups') && isOfInfrastructure(check) && finding.on.vmid === undefined;
+  // A guest's backups also depend on its node's scheduler, storages and running backup, whose findings don't name the guest.
+  const isOfNode = isOfInfrastructure(check) && finding.on.vmid === undefined;
+  const mayAffectBackups = areas.includes('backups') && (isOfNode || isHangingBackup(result));
   return isInFocus(finding.on, mayAffectBackups ? { node } : { vmid });
 }
 

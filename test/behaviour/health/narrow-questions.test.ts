@@ -87,6 +87,19 @@ test("a guest's health has its own failed tasks, and not another's", async () =>
   }
 });
 
+test.each([
+  ['vzdump', '', 'pve1', ['T03']],
+  ['vzdump', 101, 'pve1', ['T03']],
+  ['vzdump', '', 'pve2', []],
+  ['vzmigrate', 101, 'pve1', []],
+])('while %s %j hangs on pve1, the backups and tasks of a guest on %s have %j', async (type, id, node, ids) => {
+  const lab = healthyLab();
+  lab.nodes.push('pve2');
+  lab.addGuest(102, { row: { node } });
+  lab.addTask(type, id, 30 * HOUR, 'running');
+  for (const area of [['backups'], ['backups', 'tasks']]) expect(await problemsIn(lab, { area, vmid: 102 })).toEqual(ids);
+});
+
 test("the failed task of an OSD isn't that of the guest with its number", async () => {
   const lab = healthyLab();
   lab.addTask('cephdestroyosd', 100, HOUR, 'OSD is in use');

@@ -183,6 +183,18 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     vmid: 100,
     plant: (lab) => lab.addTask('qmigrate', 100, HOUR, 'migration aborted'),
   },
+  'a migration that hangs': {
+    check: 'T03',
+    topics: ['tasks', 'guests'],
+    vmid: 100,
+    plant: (lab) => lab.addTask('qmigrate', 100, 30 * HOUR, 'running'),
+  },
+  "a guest's backup that hangs": {
+    check: 'T03',
+    topics: ['tasks', 'backups'],
+    vmid: 100,
+    plant: (lab) => lab.addTask('vzdump', 100, 30 * HOUR, 'running'),
+  },
   'a dead mail server': { check: 'N08', topics: ['nodes', 'notifications'], plant: (lab) => failService(lab, 'postfix') },
   'an unsupported release': {
     check: 'V04',
