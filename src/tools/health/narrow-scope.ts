@@ -26,6 +26,11 @@ function concernsGuest(result: CheckFinding, { vmid, node }: Guest, areas: reado
   return isInFocus(finding.on, mayAffectBackups ? { node } : { vmid });
 }
 
+/** Whether `area=backups` alone would show a finding for this guest, such as one about the storage that its jobs write to. */
+export function concernsBackupsOf(guest: Guest, result: CheckFinding, { facts, inventory }: Examination): boolean {
+  return concernsGuest(result, guest, ['backups']) && isOnTopic(result, ['backups'], { facts, inventory, vmid: guest.vmid });
+}
+
 function concernsNode(result: CheckFinding, node: string, areas: readonly Area[]): boolean {
   const { check, finding, severity } = result;
   // All of Ceph belongs to a node's storage. Otherwise only its own daemons count, and whatever holds up its guests.

@@ -49,6 +49,18 @@ describe('a topic', () => {
   });
 
   test.each([
+    [['backups', 'storage'], 'pbs', ['S03']],
+    [['backups', 'nodes'], 'pbs', ['S03']],
+    [['backups', 'storage'], 'spare', []],
+    [['storage'], 'pbs', []],
+  ])('keeps its alarms beside another: %j of one guest, with %s full, finds %j', async (area, storage, ids) => {
+    const lab = healthyLab();
+    lab.storages.push({ storage: 'spare', type: 'nfs', content: 'images', shared: 1, total: 100 * GIB, used: GIB });
+    fill(lab, storage, 0.98);
+    expect(await problemsIn(lab, { area, vmid: 100 })).toEqual(ids);
+  });
+
+  test.each([
     ['nodes', true, ['Q02']],
     ['guests', true, ['Q02']],
     ['guests', false, []],
