@@ -46,6 +46,7 @@ describe('a topic', () => {
     lab.storages.push({ storage: 'nas', type: 'nfs', content: 'backup', shared: 1, total: 100 * GIB, used: 98 * GIB });
     expect(await problemsIn(lab, { area: ['backups'] })).toEqual(['S03']);
     expect(await problemsIn(lab, { area: ['backups'], vmid: 100 })).toEqual([]);
+    expect(await problemsIn(lab, { area: ['backups', 'storage'], vmid: 100 })).toEqual([]);
   });
 
   test.each([
@@ -110,6 +111,16 @@ test.each([
   lab.addGuest(102, { row: { node } });
   lab.addTask(type, id, 30 * HOUR, 'running');
   for (const area of [['backups'], ['backups', 'tasks']]) expect(await problemsIn(lab, { area, vmid: 102 })).toEqual(ids);
+});
+
+test.each([
+  ['aptupdate', '', { area: ['guests'] }],
+  ['vzdump', 101, { area: ['tasks'], vmid: 100 }],
+])('%s %j that hangs is left out of %j', async (type, id, args) => {
+  const lab = healthyLab();
+  lab.addTask(type, id, 30 * HOUR, 'running');
+  expect(await problemsIn(lab, { area: ['tasks'] })).toEqual(['T03']);
+  expect(await problemsIn(lab, args)).toEqual([]);
 });
 
 test("the failed task of an OSD isn't that of the guest with its number", async () => {
