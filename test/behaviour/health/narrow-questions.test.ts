@@ -61,6 +61,13 @@ describe('a topic', () => {
     expect(await problemsIn(lab, { area, vmid: 100 })).toEqual(ids);
   });
 
+  test('keeps its alarms beside another if the guest is too slow to be examined', async () => {
+    const lab = healthyLab();
+    fill(lab, 'pbs', 0.98);
+    lab.takes = ({ path }) => (path.includes('/qemu/100/') ? 600_000 : 0);
+    expect(await problemsIn(lab, { area: ['backups', 'storage'], vmid: 100 })).toEqual(['S03']);
+  });
+
   test.each([
     ['nodes', true, ['Q02']],
     ['guests', true, ['Q02']],
@@ -98,6 +105,14 @@ test("a guest's health has its own failed tasks, and not another's", async () =>
     expect(await problemsIn(lab, { area, vmid: 100 })).toEqual(['T01']);
     expect(await problemsIn(lab, { area, vmid: 101 })).toEqual([]);
   }
+});
+
+test('a guest that is too slow to be examined keeps its failed tasks', async () => {
+  const lab = healthyLab();
+  lab.addTask('qmigrate', 100, HOUR, 'migration aborted');
+  lab.takes = ({ path }) => (path.includes('/qemu/100/') ? 600_000 : 0);
+  for (const area of [undefined, ['tasks', 'storage', 'backups']])
+    expect(await problemsIn(lab, { area, vmid: 100 })).toEqual(['T01']);
 });
 
 test.each([
