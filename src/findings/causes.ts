@@ -47,9 +47,11 @@ export function linksAmong(all: readonly CheckFinding[]): Lookup {
     );
 }
 
-function matchesPointer({ on, fault: findingFault, at }: Finding, { name, object, node, storage, fault, since }: Cause): boolean {
+function matchesPointer({ on, fault: findingFault, at, task }: Finding, pointer: Cause): boolean {
+  const { name, object, node, storage, fault, taskType, since } = pointer;
   return (
     (fault === undefined || findingFault === fault) &&
+    (taskType === undefined || task?.type === taskType) &&
     (since === undefined || (at !== undefined && at >= since)) &&
     (name === undefined || on.name === name) &&
     (object === undefined || on.object === object) &&
@@ -72,12 +74,13 @@ export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Recor
 }
 
 /** Returns the pointers in the `causedBy` of `from` that match the first finding. */
-export function pointersTo({ check, finding }: CheckFinding, from: CheckFinding): readonly Cause[] {
-  const vmids = vmidsOf(finding.on);
-  const isOfGuest = ({ vmid }: Cause): boolean => vmid === undefined || vmids.includes(vmid);
-  return (from.finding.causedBy ?? []).filter(
-    (cause) => cause.check === check.id && isOfGuest(cause) && matchesPointer(finding, cause),
-  );
+export function pointersTo(target: CheckFinding, from: CheckFinding): readonly Cause[] {
+  return (from.finding.causedBy ?? []).filter((pointer) => pointsTo(pointer, target));
+}
+
+export function pointsTo(pointer: Cause, { check, finding }: CheckFinding): boolean {
+  const isOfGuest = pointer.vmid === undefined || vmidsOf(finding.on).includes(pointer.vmid);
+  return pointer.check === check.id && isOfGuest && matchesPointer(finding, pointer);
 }
 
 /** A root cause and all that follows from it. Its own fields are those of its head: the most severe of these findings. */

@@ -91,6 +91,7 @@ export function nodeInName(name: string, nodes: readonly string[]): string | und
 export interface Cause extends Partial<Pick<FindingTarget, 'name' | 'object' | 'node' | 'vmid' | 'storage'>> {
   readonly check: CheckId;
   readonly fault?: string | undefined;
+  readonly taskType?: string;
   /** Matches only findings whose `at` is this time or later. */
   readonly since?: number | undefined;
   /** True if the two are sides of one problem, and neither is known to follow from the other. They still share a row. */
@@ -177,6 +178,8 @@ export interface Finding extends Advice {
    * off.
    */
   readonly fadesWith?: Fading | undefined;
+  /** Set if it is about a task: its type, such as `qmigrate`, and the guests that the task failed or hangs on. */
+  readonly task?: { readonly type: string; readonly vmids: readonly number[] } | undefined;
   /** The fault that earlier releases saved for this finding; empty if they saved none. */
   readonly formerFault?: string | undefined;
   /** Another check that may have reported this problem before, so that a report treats the two findings as one. */

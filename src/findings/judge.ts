@@ -34,8 +34,6 @@ export interface JudgeOptions {
   readonly skipped?: readonly SkippedEntry[] | undefined;
   /** All checks that an entry can name, if only some are run. */
   readonly allChecks?: readonly CheckInfo[];
-  /** Limits the findings to some objects. The others can still be causes. */
-  readonly isInFocus?: (result: CheckFinding) => boolean;
   /** The guests, nodes and storages that entries can refer to. */
   readonly clusterObjects?: ClusterObjects;
   /** The guests that are off. */
@@ -58,7 +56,6 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     unsure: unsureEntries = [],
     skipped = [],
     allChecks = checks,
-    isInFocus = () => true,
     clusterObjects = NO_OBJECTS,
     idle: stoppedGuests = new Set(),
     annotate = (_, findings) => findings,
@@ -71,7 +68,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const idsRun = new Set(checksRun.map(({ id }) => id));
   const causeFindings = causeChecks.flatMap((check) => toCheckFindings(check, runCheck(check, facts, context).findings));
   const applied = applyEntries([...allFindings, ...causeFindings], acceptances, clusterObjects, context.now);
-  const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id) && isInFocus(result);
+  const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id);
   const open = applied.open.filter(isReported);
   const causesOf = linksAmong(allFindings);
   const priorityOf = prioritiesAmong(open, stoppedGuests);

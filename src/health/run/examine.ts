@@ -29,6 +29,8 @@ export interface HealthRequest extends Partial<Focus>, Partial<Pick<HealthScope,
   readonly checks: readonly Check[];
   /** The only node to query: the one in focus, or the one that hosts the guest in focus. */
   readonly host?: string | undefined;
+  /** Facts that the caller needs, whichever checks run. */
+  readonly otherFacts?: readonly FactName[];
   /** True if the checks cover the whole cluster, so that every outage is worth mentioning. */
   readonly isAboutAll: boolean;
 }
@@ -47,13 +49,14 @@ export interface Examination extends FactReading {
 }
 
 export async function examine(call: Call, base: HealthBase, request: HealthRequest): Promise<Examination> {
-  const { checks, host, node, vmid, after, upTo, isOverview, deep = false } = request;
+  const { checks, host, node, vmid, after, upTo, isOverview, deep = false, otherFacts = [] } = request;
   const scope = { base, node: host, vmid };
   const { health } = call.session;
   // An accepted finding can name its cause, and only the cause's check shows whether that still exists.
   const causeChecks = causeChecksOf(checks, (await allEntries(health)).acceptances);
   const budget = await chooseBudget(call, { ...scope, deep }, [...checks, ...causeChecks]);
-  const factNames = new Set([...(await chooseFacts(call, checks, causeChecks)), ...factsForOutage(base.inventory, host)]);
+  const checkFacts = await chooseFacts(call, checks, causeChecks);
+  const factNames = new Set([...checkFacts, ...otherFacts, ...factsForOutage(base.inventory, host)]);
 
   const [accepted, { base: currentBase, facts, scan, reused }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
@@ -72,7 +75,7 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
 
   const unfilteredVerdict = judgeHealth(checks, facts, {
     context: checkContext(call.now(), health.thresholds),
-    focus: { node, vmid, includes: request.includes },
+    focus: { node, vmid },
     guests: inventory.guests,
     acceptances: accepted.acceptances,
     unsure: accepted.unsure,

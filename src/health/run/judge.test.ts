@@ -12,7 +12,7 @@ import { ABSENT, denied } from '../engine/define-fact.ts';
 import { summariseCheckGaps, uncheckedRows } from './check-gaps.ts';
 import { hiddenDataText } from './data-names.ts';
 import { idRanges } from './id-ranges.ts';
-import { type Focus, judgeHealth } from './judge.ts';
+import { type Focus, isInFocus, judgeHealth } from './judge.ts';
 
 const check = (id: string): Check => {
   const found = healthChecks.find((c) => c.id === id);
@@ -33,7 +33,8 @@ const judge = (
     guests,
     acceptances,
   });
-  return { ...verdict, groups: dataRows(groupsOf(verdict.findings, minimum), rowContext(guests)) };
+  const findings = verdict.findings.filter(({ finding }) => isInFocus(finding.on, { node, vmid }));
+  return { ...verdict, groups: dataRows(groupsOf(findings, minimum), rowContext(guests)) };
 };
 
 const locked = given({

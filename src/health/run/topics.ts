@@ -5,26 +5,22 @@
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
-import type { Finding } from '../../findings/finding.ts';
 import { FAULTS } from '../../logs/faults.ts';
-import { poolUnder } from '../../models/storage-map/storage-map.ts';
-import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
-import { isOnRoot } from '../../pve/storage/file-systems.ts';
-import type { Storage } from '../../pve/storage/read-storage.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import { entersGuests } from '../engine/read-guests.ts';
-import { guestOfFault } from '../tasks/guest-of-fault.ts';
+import { backupDependencies } from '../subject/backup-dependencies.ts';
+import { isAbout } from '../subject/subject.ts';
 
-/** What the call has read, and the guest that it asks about, if any. */
+/** What the call has read. */
 interface TopicScope {
   readonly facts: HealthFacts;
   readonly inventory: Inventory;
-  readonly vmid: number | undefined;
 }
 
-type Filter = (finding: Finding, scope: TopicScope) => boolean;
+type Filter = (result: CheckFinding, scope: TopicScope) => boolean;
 
 interface Loan {
   /** Single checks, or whole areas. */
@@ -61,13 +57,11 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   ],
   backups: [
     { from: ['PVE-S03', 'PVE-S08', 'PVE-S09'], only: isOnBackupStorage }, // The storage is full, filling up or unmounted
-    { ...FULL_ROOT_FILE_SYSTEM, only: isRootOfBackupTarget },
-    { from: ['PVE-N18'], only: affectsBackupTarget }, // The journal shows a read-only file system or a degraded RAID
-    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isPoolOfBackupTarget }, // The pool is faulty or full
+    { from: ['PVE-N02', 'PVE-N18'], only: isUnderBackupTarget }, // Its file system is full or read-only, or its RAID degraded
+    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isUnderBackupTarget }, // Its pool is faulty or full
     { from: ['PVE-T05'] }, // A guest's last backup logged errors
-    { from: ['PVE-T03'], only: isOnBackupTask }, // A backup runs unusually long
+    { from: ['PVE-T03', ...FAILED_TASK_CHECKS], only: isBackupTask }, // A backup hangs or failed
     { from: ['PVE-G01'], only: hasFault('backup') }, // A backup has left its lock behind
-    failedTasks('vzdump'),
     deadServices('pvescheduler'),
   ],
   updates: [{ from: ['versions'] }, failedTasks('aptupdate')],
@@ -77,15 +71,14 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: ['PVE-G20', 'PVE-G31', 'PVE-G38'] }, // A MAC or IP address is used twice
     { from: ['PVE-G21', 'PVE-G39'] }, // A bridge doesn't carry a guest's VLAN
     { from: ['PVE-G22', 'PVE-G36'] }, // A guest's bridge doesn't exist, or doesn't start at boot
-    { from: ['PVE-N18'], only: (finding) => loggedPartOf(finding) === 'network' }, // A network card hung or was lost
+    { from: ['PVE-N18'], only: (result) => loggedPartOf(result) === 'network' }, // A network card hung or was lost
     failedTasks('srvreload networking', 'reloadnetworkall'),
   ],
   guests: [
     { from: ['PVE-H01', 'PVE-H02', 'PVE-H10'] }, // HA has given up on a guest, is recovering it, or finds it stopped
-    { from: ['PVE-N18'], only: ({ on }) => on.vmid !== undefined }, // A guest crashed or was killed
+    { from: ['PVE-N18'], only: ({ finding }) => finding.on.vmid !== undefined }, // A guest crashed or was killed
     { from: ['PVE-Q02'], only: isOnNodeWithGuests }, // Their node is offline
-    { from: ['PVE-T03'], only: (finding) => finding.on.vmid !== undefined && !isOnBackupTask(finding) }, // A guest's task hangs
-    { from: FAILED_TASK_CHECKS, only: isGuestTask },
+    { from: ['PVE-T03', ...FAILED_TASK_CHECKS], only: isGuestTask }, // A guest's task hangs or failed
   ],
   nodes: [{ from: ['PVE-Q02'] }], // A node is offline
   cluster: [
@@ -114,9 +107,9 @@ export function isBorrowed({ area }: CheckInfo, areas: readonly Area[] = []): bo
 }
 
 /** Whether a finding belongs in an answer about these areas. Of a borrowed check's findings, only alarms can. */
-export function isOnTopic({ check, finding, severity }: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
-  if (!isBorrowed(check, areas)) return true;
-  return severity !== 'info' && loansOf(check, areas).some(({ only }) => only?.(finding, scope) ?? true);
+export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
+  if (!isBorrowed(result.check, areas)) return true;
+  return result.severity !== 'info' && loansOf(result.check, areas).some(({ only }) => only?.(result, scope) ?? true);
 }
 
 /** Takes the optional data that comes from guest agents out of a borrowed check. It isn't worth disturbing the guests for. */
@@ -138,67 +131,45 @@ function deadServices(...names: readonly string[]): Loan {
   return { from: ['PVE-N08', 'PVE-N09'], only: hasFault(...names) };
 }
 
-/** Picks the findings whose fault, such as `vzdump 100`, begins with one of these names. */
+/** Picks the findings whose fault, such as `aptupdate`, begins with one of these names. */
 function hasFault(...names: readonly string[]): Filter {
-  return ({ fault = '' }) => names.some((name) => fault.startsWith(name));
+  return ({ finding: { fault = '' } }) => names.some((name) => fault.startsWith(name));
 }
 
-/** Picks the failed tasks of a guest, such as `qmigrate 100`. Its backups are a topic of their own. */
-function isGuestTask({ fault = '' }: Finding): boolean {
-  return !fault.startsWith('vzdump') && guestOfFault(fault) !== undefined;
+function isBackupTask({ finding }: CheckFinding): boolean {
+  return isTaskType(finding.task, 'backup');
 }
 
-/** Whether a finding says that a backup runs unusually long. A node runs one at a time, so that holds up all its others. */
-export function isHangingBackup({ check, finding }: CheckFinding): boolean {
-  return check.id === 'PVE-T03' && isOnBackupTask(finding);
-}
-
-function isOnBackupTask({ on }: Finding): boolean {
-  return on.name.startsWith('vzdump');
+/** A guest's backups are a topic of their own. */
+function isGuestTask(result: CheckFinding): boolean {
+  const { vmids = [] } = result.finding.task ?? {};
+  return vmids.length > 0 && !isBackupTask(result);
 }
 
 /** Returns the part of the node that a fault from the journal concerns. */
-function loggedPartOf({ reason }: Finding): string | undefined {
-  return Object.entries(FAULTS).find(([kind]) => kind === reason)?.[1].part;
+function loggedPartOf({ finding }: CheckFinding): string | undefined {
+  return Object.entries(FAULTS).find(([kind]) => kind === finding.reason)?.[1].part;
 }
 
-function isLoggedDiskFault(finding: Finding): boolean {
-  return finding.stake === 'data' || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(finding) ?? '');
+function isLoggedDiskFault(result: CheckFinding): boolean {
+  return result.finding.stake === 'data' || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(result) ?? '');
 }
 
-function isOnThinPool({ on }: Finding, { inventory }: TopicScope): boolean {
+function isOnThinPool({ finding: { on } }: CheckFinding, { inventory }: TopicScope): boolean {
   return inventory.storages.some(({ storage, plugin }) => storage === on.storage && plugin === 'lvmthin');
 }
 
-function isOnNodeWithGuests({ on }: Finding, { inventory }: TopicScope): boolean {
+function isOnNodeWithGuests({ finding: { on } }: CheckFinding, { inventory }: TopicScope): boolean {
   return inventory.guests.some(({ node, template }) => node === on.node && !template);
 }
 
-/** For one guest, only the targets of its jobs count. Otherwise any storage that takes backups does: a script may write there. */
-function isOnBackupStorage({ on }: Finding, scope: TopicScope): boolean {
-  const storages = scope.vmid === undefined ? scope.inventory.storages : backupTargetsOn(on.node, scope);
-  return storages.some(({ storage, content }) => storage === on.storage && content.includes('backup'));
+/** Any storage that takes backups counts, even if no job uses it: a script may write there. */
+function isOnBackupStorage({ finding: { on } }: CheckFinding, { inventory }: TopicScope): boolean {
+  return inventory.storages.some(({ storage, content }) => storage === on.storage && content.includes('backup'));
 }
 
-function affectsBackupTarget({ on }: Finding, scope: TopicScope): boolean {
-  return backupTargetsOn(on.node, scope).some(({ storage }) => on.storages?.includes(storage));
-}
-
-function isRootOfBackupTarget({ on }: Finding, scope: TopicScope): boolean {
-  return backupTargetsOn(on.node, scope).some((target) => isOnRoot(target, scope.inventory.nodes));
-}
-
-function isPoolOfBackupTarget({ on: { node, object } }: Finding, scope: TopicScope): boolean {
-  const map = scope.facts.storageMap.data;
-  if (map === undefined || node === undefined) return false;
-  const targets = backupTargetsOn(node, scope).map(({ storage }) => storage);
-  const definitions = map.definitions.filter(({ storage }) => targets.includes(storage));
-  return definitions.some((definition) => poolUnder(map, node, definition)?.name === object);
-}
-
-/** Returns the storages to which jobs back up the guests in question: those on this node, or else on any. */
-function backupTargetsOn(node: string | undefined, { facts, inventory, vmid }: TopicScope): readonly Storage[] {
-  const guests = inventory.guests.filter((guest) => vmid === undefined || guest.vmid === vmid);
-  const storages = (facts.storages.data ?? []).filter(({ nodes }) => node === undefined || nodes.includes(node));
-  return storages.filter((storage) => jobsWritingTo(storage, facts.jobs.data ?? [], guests).length > 0);
+function isUnderBackupTarget(result: CheckFinding, { facts, inventory }: TopicScope): boolean {
+  const { node = '' } = result.finding.on;
+  const guests = inventory.guests.filter((guest) => guest.node === node);
+  return backupDependencies({ node, withoutNode: true }, guests, { facts, inventory }).some((part) => isAbout(result, part));
 }

@@ -13,6 +13,7 @@
  * - `isPressing`: the fault justifies further reads for this subject
  */
 
+import { pointsTo } from '../../findings/causes.ts';
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
@@ -24,6 +25,7 @@ import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { SuspectedCause } from '../engine/when.ts';
+import { hangingBackup } from '../tasks/checks.ts';
 
 export interface Subject {
   /** For a task or a storage, these are all that is examined. */
@@ -158,11 +160,18 @@ export function concerns(
   { guest, isNode = false, directDependencies }: Subject,
   dependencies: readonly Dependency[],
 ): boolean {
-  const { on } = checkFinding.finding;
+  const { on, task } = checkFinding.finding;
+  if (guest !== undefined && task !== undefined) return isTaskAlarmOf(guest, checkFinding);
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
   if (isNode && (on.node !== undefined || on.nodes !== undefined)) return appliesToNode(on, directDependencies.node);
   if (isNode && on.runsOn === directDependencies.node) return true;
   return dependencies.some((dependency) => isAbout(checkFinding, dependency));
+}
+
+/** A failed task is filed under its node, but concerns only its own guests. A backup that hangs holds up all others on its node. */
+function isTaskAlarmOf({ vmid, node }: Guest, checkFinding: CheckFinding): boolean {
+  if (checkFinding.severity === 'info') return false;
+  return checkFinding.finding.task?.vmids.includes(vmid) === true || pointsTo(hangingBackup(node), checkFinding);
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */

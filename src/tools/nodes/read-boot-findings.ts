@@ -8,6 +8,7 @@ import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { hidesProblem, isReportedElsewhere, summariseCheckGaps } from '../../health/run/check-gaps.ts';
 import { hiddenDataText, missingDataNames } from '../../health/run/data-names.ts';
 import { examine } from '../../health/run/examine.ts';
+import { isInFocus } from '../../health/run/judge.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -18,7 +19,8 @@ const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
 /** Runs the health checks for problems that strike when a node boots. Accepted findings count too, as they strike anyway. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const verdicts = await runBootChecks(call, node);
-  const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
+  const allFindings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
+  const findings = allFindings.filter(({ finding }) => isInFocus(finding.on, { node }));
   const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
   const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
   const bootChecks = { findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) };

@@ -114,7 +114,7 @@ async function readHang(call: Call, inventory: Inventory, guest: Guest, from: nu
   const base = { ...(await readHealthBase(call)), inventory };
   const { verdict, facts } = await examine(call, base, { checks: HANG_CHECKS, vmid, host: node, deep: true, isAboutAll: false });
   const checkGaps = toAnswerGaps(verdict.checkGaps, NO_GAPS);
-  const found = verdict.findings.find(({ severity }) => severity !== 'info');
+  const found = verdict.findings.find(({ severity, finding }) => severity !== 'info' && finding.on.vmid === vmid);
   if (found === undefined) return withGaps(undefined, checkGaps);
   const { storages } = directDependenciesOf(guest, facts.details.data?.get(vmid)?.config);
   const since = await attempt({ node, vmid }, () => readLastActiveTime(call, guest, from, inventory));

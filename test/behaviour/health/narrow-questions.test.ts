@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
-import { failStart, fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
+import { FAULTS, failStart, fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
 import { askCeph } from '../../support/ceph-cluster.ts';
 import { HOUR, type HomeLab } from '../../support/home-lab.ts';
 import { headlineOf, linesOf, sublineOf } from '../../support/read-answer.ts';
@@ -53,7 +53,7 @@ describe('a topic', () => {
     [['backups', 'storage'], 'pbs', ['S03']],
     [['backups', 'nodes'], 'pbs', ['S03']],
     [['backups', 'storage'], 'spare', []],
-    [['storage'], 'pbs', []],
+    [['storage'], 'pbs', ['S03']],
   ])('keeps its alarms beside another: %j of one guest, with %s full, finds %j', async (area, storage, ids) => {
     const lab = healthyLab();
     lab.storages.push({ storage: 'spare', type: 'nfs', content: 'images', shared: 1, total: 100 * GIB, used: GIB });
@@ -125,12 +125,49 @@ test.each([
   lab.nodes.push('pve2');
   lab.addGuest(102, { row: { node } });
   lab.addTask(type, id, 30 * HOUR, 'running');
-  for (const area of [['backups'], ['backups', 'tasks']]) expect(await problemsIn(lab, { area, vmid: 102 })).toEqual(ids);
+  for (const area of [undefined, ['backups'], ['tasks']]) expect(await problemsIn(lab, { area, vmid: 102 })).toEqual(ids);
+});
+
+test("one guest's hanging backup is the cause of another's that couldn't get the lock", async () => {
+  const lab = healthyLab();
+  lab.addTask('vzdump', 101, 9 * HOUR, 'running');
+  lab.addTask('vzdump', 100, HOUR, "can't acquire lock '/var/run/vzdump.lock' - got timeout");
+  lab.health.thresholds = { 'task-hours': 8 };
+  expect(await problemsIn(lab, { area: ['tasks'] })).toEqual(['T03']);
+});
+
+test('a run that failed alike on several guests concerns each of them', async () => {
+  const lab = healthyLab();
+  lab.addGuest(102);
+  lab.addTask('vzdump', '', HOUR, 'job errors');
+  const log = [
+    'INFO: starting new backup job: vzdump 100 101 --storage local',
+    ...[100, 101].flatMap((id) => [
+      `INFO: Starting Backup of VM ${id} (qemu)`,
+      `ERROR: Backup of VM ${id} failed - no space left`,
+    ]),
+    'TASK ERROR: job errors',
+  ];
+  lab.responses['/nodes/{node}/tasks/{upid}/log'] = log.map((t, n) => ({ n: n + 1, t }));
+  expect(await problemsIn(lab, { vmid: 101 })).toEqual(['T01']);
+  expect(await problemsIn(lab, { vmid: 102 })).toEqual([]);
+});
+
+test("a named check covers a guest's backup target, even if it needs no job itself", async () => {
+  const lab = healthyLab();
+  fill(lab, 'pbs', 0.98);
+  expect(await problemsIn(lab, { check: ['S03'], vmid: 100 })).toEqual(['S03']);
+});
+
+test("a guest's replication depends on its node's scheduler", async () => {
+  const lab = healthyLab();
+  FAULTS['a dead scheduler'].plant(lab);
+  expect(await problemsIn(lab, { area: ['replication'], vmid: 100 })).toEqual(['N08']);
 });
 
 test.each([
   ['aptupdate', '', { area: ['guests'] }],
-  ['vzdump', 101, { area: ['tasks'], vmid: 100 }],
+  ['vzmigrate', 101, { area: ['tasks'], vmid: 100 }],
 ])('%s %j that hangs is left out of %j', async (type, id, args) => {
   const lab = healthyLab();
   lab.addTask(type, id, 30 * HOUR, 'running');
