@@ -60,7 +60,13 @@ export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSe
     return healthChecks.filter((c) => named.includes(c));
   }
   if (area.length > 0) return healthChecks.filter((c) => runsForTopics(c, area, vmid));
-  return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest' || c.area === 'tasks');
+  return vmid === undefined ? healthChecks : healthChecks.filter((c) => runsForGuest(c, vmid));
+}
+
+/** get_guest examines what a guest rests on. That leaves out storages that are filling up, and those that it is backed up to. */
+function runsForGuest(check: Check, vmid: number): boolean {
+  const { about, area } = check;
+  return about === 'guest' || area === 'tasks' || (area === 'storage' && runsForTopics(check, ['backups'], vmid));
 }
 
 /** Like `knownCheckOf`, but throws for a check that only a report can run. */

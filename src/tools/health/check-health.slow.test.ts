@@ -466,6 +466,9 @@ describe('filters', () => {
         "PVE-D03 critical": [
           "pve1 tank",
         ],
+        "PVE-S03 critical": [
+          "nas-backup",
+        ],
       }
     `);
   });

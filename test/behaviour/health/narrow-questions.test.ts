@@ -98,6 +98,24 @@ describe('a topic', () => {
   });
 });
 
+test.each([
+  ['a full backup server', ['S03']],
+  ['an unmounted backup disk', ['S09']],
+  ['a storage that fills fast', ['S08']],
+])("a guest's health has %s", async (fault, ids) => {
+  const lab = healthyLab();
+  FAULTS[fault].plant(lab);
+  expect(await problemsIn(lab, { vmid: 100 })).toEqual(ids);
+});
+
+test("a guest's health ignores the alarms and gaps of storages that it doesn't use", async () => {
+  const lab = healthyLab();
+  const before = await lab.ask('check_health', { vmid: 100 });
+  lab.storages.push({ storage: 'nas', type: 'nfs', content: 'backup', shared: 1, total: 100 * GIB, used: 98 * GIB });
+  lab.fails = ({ path }) => (path.endsWith('/nas/rrddata') ? { status: 500, reason: 'RRD error' } : undefined);
+  expect((await lab.ask('check_health', { vmid: 100 })).text).toBe(before.text);
+});
+
 test("a guest's health has its own failed tasks, and not another's", async () => {
   const lab = healthyLab();
   lab.addTask('vzdump', 100, HOUR, 'job errors');
