@@ -10,6 +10,7 @@ import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
+import type { FactDefinition } from '../engine/define-fact.ts';
 import { entersGuests } from '../engine/read-guests.ts';
 import { backupDependencies } from '../subject/backup-dependencies.ts';
 import { isAbout } from '../subject/subject.ts';
@@ -112,9 +113,14 @@ export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: T
   return result.severity !== 'info' && loansOf(result.check, areas).some(({ only }) => only?.(result, scope) ?? true);
 }
 
-/** Takes the optional data that comes from guest agents out of a borrowed check. It isn't worth disturbing the guests for. */
-export function withoutAgents(check: Check): Check {
-  const uses = check.uses.filter((name) => !entersGuests(factDefinitionOf(name)));
+/**
+ * Takes the optional data that asks guest agents or wakes disks out of a borrowed check, because it isn't worth that. The
+ * topic of storage reads SMART anyway.
+ */
+export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []): Check {
+  const sparesDisks = !areas.includes('storage');
+  const disturbs = (fact: FactDefinition<unknown>): boolean => entersGuests(fact) || (sparesDisks && fact.disturbs === 'disks');
+  const uses = check.uses.filter((name) => !disturbs(factDefinitionOf(name)));
   return uses.length === check.uses.length ? check : { ...check, uses };
 }
 

@@ -24,6 +24,21 @@ describe('a topic', () => {
     expect(sent.some(({ path }) => path.includes('/agent/'))).toBe(asks);
   });
 
+  test.each([
+    [{ area: ['backups'] }, false],
+    [{ area: ['backups'], vmid: 100 }, false],
+    [{ vmid: 100 }, false],
+    [{ area: ['storage'] }, true],
+    [{ area: ['disks'] }, true],
+  ])('reads the SMART of hard disks only if it is about disks: %j', async (args, wakes) => {
+    const lab = healthyLab();
+    lab.disks[0].type = 'hdd';
+    FAULTS['backups on a degraded pool'].plant(lab);
+    const { sent } = await lab.ask('check_health', args);
+    const readsSmart = ({ path, query }) => path.endsWith('/disks/smart') || (path.endsWith('/disks/list') && !query.skipsmart);
+    expect(sent.some(readsSmart)).toBe(wakes);
+  });
+
   test("has a guest's full disk only if that guest is asked about", async () => {
     const lab = healthyLab();
     lab.addGuest(102, { type: 'lxc', row: { disk: 7.9 * GIB } });
