@@ -1,7 +1,7 @@
 /** Words what couldn't be read, for answers, the page and the report's message. Callers only choose what is worth naming. */
 
 import type { Product } from '../api/product.ts';
-import type { Hidden, ReadProblem, Where } from '../api/reading.ts';
+import { type Hidden, type ReadProblem, USAGE_HISTORY, type Where } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import { counted, inSentence } from './units.ts';
 
@@ -56,12 +56,13 @@ export function unreadText(problems: readonly ReadProblem[]): string {
 }
 
 /**
- * Whether to call the whole place unread. Any failure does for a storage or datastore; a node, guest or server must be
- * unreachable.
+ * Whether to call the whole place unread. For a storage or datastore, any failure does but that of its history. A node, guest
+ * or server must be unreachable.
  */
-function affectsWholePlace({ where, kind }: ReadProblem): boolean {
+export function affectsWholePlace({ where, kind, about }: ReadProblem): boolean {
   const field = narrowestField(where);
-  return field === 'storage' || field === 'datastore' || (field !== undefined && kind === 'unreachable');
+  if (field === 'storage' || field === 'datastore') return about?.join() !== USAGE_HISTORY;
+  return field !== undefined && kind === 'unreachable';
 }
 
 /** Names the kinds of data, and their places if these are all of one type: `disks and services on pve1`. */

@@ -20,6 +20,9 @@ export interface Where {
   readonly datastore?: string;
 }
 
+/** The `about` of a failed read of metrics. They are kept apart from what they measure, so that itself may be fine. */
+export const USAGE_HISTORY = 'the usage history';
+
 /** Something that could not be read, so it is missing from the data. */
 export interface ReadProblem {
   readonly where: Where;

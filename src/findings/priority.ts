@@ -28,8 +28,11 @@ const REACH = {
 /** Outages rank from here by their reach: after all data at stake (up to 191), and before any copy (from 200). */
 const OUTAGE_PRIORITY = 192;
 
-/** One guest's part in a problem of the whole cluster ranks after all of that guest's own faults. */
-const CLUSTER_PART_PRIORITY = 100 * (STAKES.length + 1);
+/**
+ * In an answer about one guest, a missing safeguard that it shares with others ranks after all of its own faults: the cluster has
+ * no backup job, say, or the jobs' storage is full.
+ */
+export const SHARED_RISK_PRIORITY = 100 * (STAKES.length + 1);
 
 /** Compares checks by the worst that they can find. */
 export function bySeverity(a: CheckInfo, b: CheckInfo): number {
@@ -66,7 +69,7 @@ export function prioritiesAmong(
     const stake = result.finding.stake ?? result.check.stake;
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
-    if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return CLUSTER_PART_PRIORITY;
+    if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;
     const reach = reachOf(result);
     const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
     const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);

@@ -78,7 +78,14 @@ export function broadCalls(role: RecordedRole): Calls {
   return {
     ...firstCalls(role),
     ...backups,
-    check_health: [...backups.check_health, { deep: true, severity: 'info' }],
+    check_health: [
+      ...backups.check_health,
+      { deep: true, severity: 'info' },
+      ...few,
+      ...each(few.slice(0, 1), { area: ['backups'] }),
+      ...node,
+      ...each(node, { area: ['storage'] }),
+    ],
     check_capacity: [{}, ...node, { memory: '4G', disk: '400M' }],
     search_inventory: [{ query: 'vlan 30' }, { query: 'cpu=host' }, { depends_on: `storage:${storages.at(-1)?.storage}` }],
     list_pools: [{}],

@@ -9,7 +9,7 @@ import { requestsPerGuest } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { HealthScope } from '../engine/define-fact.ts';
 import { isPerGuestFact } from '../engine/read-facts.ts';
-import { runsForTopics } from './topics.ts';
+import { runsForTopics, withoutDisturbingReads } from './topics.ts';
 
 /** The check_health arguments that select what to check. */
 export interface CheckSelection {
@@ -60,14 +60,15 @@ export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSe
     return healthChecks.filter((c) => named.includes(c));
   }
   if (area.length > 0) return healthChecks.filter((c) => runsForTopics(c, area, vmid));
-  return vmid === undefined ? healthChecks : healthChecks.filter((c) => runsForGuest(c, vmid));
+  return vmid === undefined ? healthChecks : [...GUEST_CHECKS, ...BACKUP_TARGET_CHECKS];
 }
 
-/** get_guest examines what a guest rests on. That leaves out storages that are filling up, and those that it is backed up to. */
-function runsForGuest(check: Check, vmid: number): boolean {
-  const { about, area } = check;
-  return about === 'guest' || area === 'tasks' || (area === 'storage' && runsForTopics(check, ['backups'], vmid));
-}
+const GUEST_CHECKS = healthChecks.filter(({ about, area }) => about === 'guest' || area === 'tasks');
+
+/** The checks of the storages that backups go to, and of their pools. get_guest examines only those that hold a guest's disks. */
+const BACKUP_TARGET_CHECKS = healthChecks
+  .filter((check) => (check.area === 'storage' || check.area === 'disks') && runsForTopics(check, ['backups'], undefined))
+  .map((check) => withoutDisturbingReads(check));
 
 /** Like `knownCheckOf`, but throws for a check that only a report can run. */
 export function checkOf(typedId: string): Check {

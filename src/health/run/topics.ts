@@ -35,14 +35,13 @@ interface Loan {
 const FAILED_TASK_CHECKS: readonly CheckId[] = ['PVE-T01', 'PVE-T04'];
 const FULL_ROOT_FILE_SYSTEM: Loan = { from: ['PVE-N02'] };
 const LOGGED_DISK_FAULTS: Loan = { from: ['PVE-N18'], only: isLoggedDiskFault };
-const FULL_GUEST_DISKS: Loan = { from: ['PVE-G03', 'PVE-G28'], needsGuest: true };
 const HANGING_DISKS: Loan = { from: ['PVE-N19'], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
 
 const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   storage: [
     { from: ['disks', 'ceph'] },
     { from: ['PVE-G24', 'PVE-G29'] }, // A guest's disk is on an unusable storage, or is missing
-    FULL_GUEST_DISKS,
+    { from: ['PVE-G03', 'PVE-G28'] },
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
@@ -51,7 +50,8 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: ['PVE-S05', 'PVE-S06'] }, // A thin pool or its metadata is nearly full
     { from: ['PVE-S03'], only: isOnThinPool }, // So is a thin pool that is a storage
     { from: ['PVE-S09'] }, // A disk isn't mounted
-    FULL_GUEST_DISKS,
+    { from: ['PVE-G03'] },
+    { from: ['PVE-G28'], needsGuest: true }, // It would ask every VM's agent, which no check of disks does
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
@@ -177,5 +177,5 @@ function isOnBackupStorage({ finding: { on } }: CheckFinding, { inventory }: Top
 function isUnderBackupTarget(result: CheckFinding, { facts, inventory }: TopicScope): boolean {
   const { node = '' } = result.finding.on;
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  return backupDependencies({ node, withoutNode: true }, guests, { facts, inventory }).some((part) => isAbout(result, part));
+  return backupDependencies(node, guests, { facts, inventory }).some((part) => isAbout(result, part));
 }

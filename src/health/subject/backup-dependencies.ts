@@ -1,18 +1,24 @@
 import { type Dependency, traceDependencies } from '../../models/dependencies/dependencies.ts';
-import type { DirectDependencies } from '../../models/dependencies/direct-dependencies.ts';
 import { jobsWritingTo } from '../../pve/backups/job-coverage.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
-import type { HealthFacts } from '../all-facts.ts';
+import type { FactName, HealthFacts } from '../all-facts.ts';
 
-/** Returns what the backups of a node's guests rest on: the storages that their jobs write to, the pools under those, and the node. */
+/** The facts that say where guests are backed up to. A check that can find a faulty pool reads the pools itself. */
+export const BACKUP_TARGET_FACTS: readonly FactName[] = ['jobs', 'storages', 'definitions'];
+
+/** Returns the storages that the jobs of these guests write to from this node, and the pools under them. */
 export function backupDependencies(
-  place: Pick<DirectDependencies, 'node' | 'withoutNode'>,
+  node: string,
   guests: readonly Guest[],
   { facts, inventory }: { readonly facts: HealthFacts; readonly inventory: Inventory },
 ): readonly Dependency[] {
-  const targets =
-    facts.storages.data?.filter((storage) => jobsWritingTo(storage, facts.jobs.data ?? [], guests).length > 0) ?? [];
-  const { definitions = [], zfsPools, volumeGroups } = facts.storageMap.data ?? {};
-  const layout = { inventory, definitions, zfs: zfsPools?.get(place.node), groups: volumeGroups?.get(place.node) };
-  return traceDependencies({ ...place, storages: targets.map(({ storage }) => storage) }, layout);
+  const jobs = facts.jobs.data ?? [];
+  const targets = (facts.storages.data ?? []).filter((storage) => jobsWritingTo(storage, jobs, guests).length > 0);
+  const layout = {
+    inventory,
+    definitions: facts.definitions.data ?? [],
+    zfs: facts.zfsPools.data?.get(node),
+    groups: facts.volumeGroups.data?.get(node),
+  };
+  return traceDependencies({ node, storages: targets.map(({ storage }) => storage), withoutNode: true }, layout);
 }

@@ -1,9 +1,11 @@
+import { USAGE_HISTORY } from '../../api/reading.ts';
+
 /** Names an endpoint's data in messages such as "Couldn't read backup jobs". The first pattern that matches the path counts. */
 export const dataNames: readonly (readonly [RegExp, string])[] = [
   [/\/ceph\//, "Ceph's state"],
   [/\/firewall\//, 'the firewall'],
   [/\/agent\//, "the guest agent's data"],
-  [/\/rrddata$/, 'the usage history'],
+  [/\/rrddata$/, USAGE_HISTORY],
   [/\/replication/, 'replication jobs'],
   [/\/tasks\/.*\/log$/, 'task logs'],
   [/\/tasks/, 'tasks'],

@@ -10,7 +10,11 @@ import { onlyWith, textFor } from '../../util/words/phrase.ts';
 
 type FactLabels = Readonly<Partial<Record<FactName, string>>>;
 
-const GUEST_FACT_LABELS: FactLabels = { peers: 'duplicates in other guests', placement: 'failover' };
+const GUEST_FACT_LABELS: FactLabels = {
+  peers: 'duplicates in other guests',
+  placement: 'failover',
+  fillings: 'storage forecasts',
+};
 const NODE_FACT_LABELS: FactLabels = { services: 'services', disks: 'disks' };
 
 /**
@@ -29,13 +33,10 @@ export async function readSkippedOnGuest(
   const diskPrivilege =
     guest.status === 'running' ? await attempt({}, () => call.rights.has('VM.Config.Disk', '/vms')) : NOT_ASKED;
   const skippedDisks = diskPrivilege.data === true ? ['missing disks'] : [];
-  const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...skippedDisks]);
+  const names = inSentence([...nameSkippedFacts(GUEST_FACT_LABELS, examination), ...skippedDisks, 'backup targets']);
   // `textFor` drops this suggestion if the caller lacks check_health.
   const suggestion = onlyWith('check_health', ` (see check_health vmid=${isOneOfSeveral ? '' : guest.vmid})`);
-  return mergeGaps(
-    diskPrivilege,
-    names === '' ? NO_GAPS : { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, suggestion) }] },
-  );
+  return mergeGaps(diskPrivilege, { ...NO_GAPS, expectedGaps: [{ what: names + textFor(call.missing, suggestion) }] });
 }
 
 /** Returns an expected gap for the node's data that was skipped because the guest shows no symptom. */

@@ -5,7 +5,14 @@
  */
 
 import { counted, inSentence } from '../../answer/units.ts';
-import { dataOn, hiddenSentences, namesOrCount, placeName, unreadSentence } from '../../answer/unread-words.ts';
+import {
+  affectsWholePlace,
+  dataOn,
+  hiddenSentences,
+  namesOrCount,
+  placeName,
+  unreadSentence,
+} from '../../answer/unread-words.ts';
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
@@ -117,7 +124,7 @@ function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet
 /** Names the nodes, guests and storages that weren't read at all, and then the kinds of data that are missing elsewhere. */
 function namePlacesAndData(gaps: readonly CheckGap[]): string {
   const places = nameUnreadPlaces(gaps);
-  const dataGaps = gaps.filter(({ isDown, storageProblem }) => !isDown && storageProblem === undefined);
+  const dataGaps = gaps.filter((gap) => !gap.isDown && unreadStorageOf(gap) === undefined);
   const concernsAllNodes = ({ nodes }: CheckGap): boolean => nodes === undefined;
   if (places.length > 0 || dataGaps.some(concernsAllNodes)) return joinNames([...places, ...nameMissingData(dataGaps)]);
   // Every gap is on particular nodes, so those are named too.
@@ -129,8 +136,12 @@ function nameUnreadPlaces(gaps: readonly CheckGap[]): readonly string[] {
   const downNodeGaps = gaps.filter(({ isDown }) => isDown);
   const nodes = downNodeGaps.length === 0 ? [] : [nameNodes(downNodeGaps)];
   const guests = nameMissingData(gaps.filter(countsUnreadGuests));
-  const storages = gaps.flatMap(({ storageProblem }) => placeName({ storage: storageProblem?.where.storage }) ?? []);
+  const storages = gaps.flatMap((gap) => placeName({ storage: unreadStorageOf(gap) }) ?? []);
   return [...nodes, ...guests, ...storages];
+}
+
+function unreadStorageOf({ storageProblem }: CheckGap): string | undefined {
+  return storageProblem !== undefined && affectsWholePlace(storageProblem) ? storageProblem.where.storage : undefined;
 }
 
 /** Joins the first few names. If there is none, the inventory is meant: only its gaps have no name. */

@@ -7,11 +7,13 @@ import { counted, inSentence } from '../../answer/units.ts';
 import { findingsOf, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
+import { SHARED_RISK_PRIORITY } from '../../findings/priority.ts';
 import { rankOf, SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { NONE_SEEN, sentenceOf } from '../../findings/titles.ts';
 import { journalChecks } from '../../health/journal/checks.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { quickCheckClause, quickCheckSentence } from '../common/quick-check.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
 import { NODE_OFFLINE, type Outcome, summariseUnexpectedGaps } from './gap-sentences.ts';
@@ -37,7 +39,7 @@ export interface Summary {
   readonly isAllClear: boolean;
   /** The headline: the verdict and the unexpected gaps. They stay together, however long. */
   readonly lead: string;
-  /** The worst finding, if an outage has taken its place in the headline. */
+  /** The worst finding, if something else has taken its place in the headline. */
   readonly besides?: string | undefined;
 }
 
@@ -73,11 +75,19 @@ export function summarise(outcome: Outcome, problems: Problems, question: Questi
   }
 
   const checksWithOwnSentence = hasOutage ? [QUORUM_AT_RISK, NO_QUORUM, NODE_OFFLINE] : [QUORUM_AT_RISK];
-  const worstAlarm = alarms.find(({ check }) => !checksWithOwnSentence.includes(check.id));
-  const worstText = worstAlarm && sentenceAbout(worstAlarm, question);
-  const says = sentences([...(hasOutage ? outageTexts : [worstText]), quorumRiskSentence(problems)]);
-  const besides = hasOutage && worstAlarm !== undefined ? `Also: ${worstText}` : undefined;
+  const otherAlarms = alarms.filter(({ check }) => !checksWithOwnSentence.includes(check.id));
+  const [worstAlarm] = otherAlarms;
+  const namedAlarms = unique([leadingProblem(otherAlarms), worstAlarm]);
+  const [leadingText, worseText] = namedAlarms.map((alarm) => alarm && sentenceAbout(alarm, question));
+  const says = sentences([...(hasOutage ? outageTexts : [leadingText]), quorumRiskSentence(problems)]);
+  const displacedText = hasOutage ? leadingText : worseText;
+  const besides = displacedText && `Also: ${displacedText}`;
   return { says, isAllClear: false, lead: sentences([says, readFailure, caveats]), besides };
+}
+
+/** Returns the worst problem, but prefers any alarm of the guest that was asked about to a risk that it shares with others. */
+export function leadingProblem(problems: Problems): FindingGroup<Problem> | undefined {
+  return problems.find(({ severity, priority }) => severity !== 'info' && priority < SHARED_RISK_PRIORITY) ?? problems[0];
 }
 
 function sentenceAbout({ members }: FindingGroup, { context }: Question): string {

@@ -3,24 +3,31 @@
  * on the topic, and concerns the guest or node. What concerns a guest is the same for every topic.
  */
 
-import type { CheckFinding } from '../../findings/check.ts';
+import type { Area, CheckFinding, RankedFinding } from '../../findings/check.ts';
 import { CLUSTER, onStorage } from '../../findings/finding.ts';
+import { SHARED_RISK_PRIORITY } from '../../findings/priority.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
 import { isInFocus } from '../../health/run/judge.ts';
 import type { CheckSelection } from '../../health/run/select-checks.ts';
 import { isBorrowed, isOnTopic } from '../../health/run/topics.ts';
 import { backupDependencies } from '../../health/subject/backup-dependencies.ts';
-import { concerns, hinders, isOfInfrastructure } from '../../health/subject/subject.ts';
+import { concerns, hinders, isAbout, isOfInfrastructure } from '../../health/subject/subject.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { GuestExamination } from './examine-guest.ts';
+
+/** How a finding concerns the guest or node that was asked about, if at all. */
+type Tie = 'direct' | 'through its backups' | undefined;
 
 /** Drops the findings and gaps that weren't asked about. */
 export function narrow(examination: GuestExamination, args: CheckSelection, guest: Guest | undefined): GuestExamination {
   const { area = [] } = args;
   const { verdict } = examination;
-  const concernsSubject = guest === undefined ? ofNode(args) : ofGuest(guest, examination);
-  const isShown = (result: CheckFinding): boolean => isOnTopic(result, area, examination) && concernsSubject(result);
-  const findings = verdict.findings.filter(isShown);
+  const tieOf = guest === undefined ? tiesToNode(args) : tiesToGuest(guest, examination);
+  const isShown = (result: CheckFinding): boolean => isOnTopic(result, area, examination) && tieOf(result) !== undefined;
+  const rerank = (result: RankedFinding): RankedFinding =>
+    tieOf(result) === 'direct' ? result : { ...result, priority: SHARED_RISK_PRIORITY };
+  const findings = verdict.findings.filter(isShown).map(rerank);
 
   /** A gap about storages matters only if an alarm about one of them would. Any of them can hold a guest's backups or disks. */
   function isGapKept({ check, places = [] }: CheckGap): boolean {
@@ -36,23 +43,29 @@ export function narrow(examination: GuestExamination, args: CheckSelection, gues
   return { ...examination, verdict: { ...verdict, findings, accepted: verdict.accepted.filter(isShown), checkGaps, run } };
 }
 
-/** A guest depends on its node, on what its backups are written to, and on what get_guest has traced, if that was asked. */
-function ofGuest(guest: Guest, examination: GuestExamination): (result: CheckFinding) => boolean {
+/** A guest depends on its node, on what get_guest has traced, if that was asked, and on what its backups are written to. */
+function tiesToGuest(guest: Guest, examination: GuestExamination): (result: CheckFinding) => Tie {
   const { node } = guest;
   const { dependencies: traced = [] } = examination;
-  const all = [...traced, ...backupDependencies({ node }, [guest], examination)];
+  const withNode: readonly Dependency[] = [...traced, { kind: 'node', name: node, node }];
+  const targets = backupDependencies(node, [guest], examination);
   const subject = { guest, directDependencies: { node, storages: [] } };
-  // Its node's own firewall, updates and certificates are nothing that a guest rests on.
-  return (result) => concerns(result, subject, isOfInfrastructure(result.check) ? all : traced);
+  return (result) => {
+    // Its node's own firewall, updates and certificates are nothing that a guest rests on.
+    if (!isOfInfrastructure(result.check)) return concerns(result, subject, traced) ? 'direct' : undefined;
+    if (concerns(result, subject, withNode)) return 'direct';
+    return targets.some((target) => isAbout(result, target)) ? 'through its backups' : undefined;
+  };
 }
 
-function ofNode({ node, area = [] }: CheckSelection): (result: CheckFinding) => boolean {
-  return (result) => {
-    if (node === undefined) return true;
-    const { check, finding, severity } = result;
-    // All of Ceph belongs to a node's storage. Otherwise only its own daemons count, and whatever holds up its guests.
-    if (check.area === 'ceph') return area.includes('storage') || finding.on.runsOn === node || hinders(result);
-    const isTopicAlarmOnCluster = area.length > 0 && severity !== 'info' && finding.on.name === CLUSTER.name;
-    return isTopicAlarmOnCluster || isInFocus(finding.on, { node });
-  };
+function tiesToNode({ node, area = [] }: CheckSelection): (result: CheckFinding) => Tie {
+  return (result) => (node === undefined || concernsNode(result, node, area) ? 'direct' : undefined);
+}
+
+function concernsNode(result: CheckFinding, node: string, areas: readonly Area[]): boolean {
+  const { check, finding, severity } = result;
+  // All of Ceph belongs to a node's storage. Otherwise only its own daemons count, and whatever holds up its guests.
+  if (check.area === 'ceph') return areas.includes('storage') || finding.on.runsOn === node || hinders(result);
+  const isTopicAlarmOnCluster = areas.length > 0 && severity !== 'info' && finding.on.name === CLUSTER.name;
+  return isTopicAlarmOnCluster || isInFocus(finding.on, { node });
 }

@@ -1,7 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { FAULTS, healthyLab } from '../../../test/contract/agreement/planted-faults.ts';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { tableOf } from '../../../test/support/read-answer.ts';
+import type { HomeLab } from '../../../test/support/home-lab.ts';
+import { linesOf, tableOf } from '../../../test/support/read-answer.ts';
 
 describe('list_updates, where the full list needs Sys.Modify', () => {
   let h: Harness;
@@ -103,4 +105,40 @@ test('an auditor gets the whole list from an updated node', async () => {
   const { structured } = await updated.call('list_updates', { node: 'pve2' }, { form: 'structured' });
   await updated.close();
   expect(structured?.['updates']).toContainEqual(expect.objectContaining({ package: 'openssl', origin: 'Debian' }));
+});
+
+describe('list_updates names the alarms that its packages would not show', () => {
+  const nextOf = async (lab: HomeLab, args = {}) => linesOf((await lab.ask('list_updates', args)).text, 'Next').join();
+  const withUpdate = (lab: HomeLab) => {
+    lab.responses['/nodes/{node}/apt/update'] = [{ Package: 'tzdata', Version: '2', OldVersion: '1', Origin: 'Debian' }];
+    return lab;
+  };
+  function labWith(fault: string) {
+    const lab = healthyLab();
+    FAULTS[fault].plant(lab);
+    return lab;
+  }
+
+  test('the end of support, with or without updates', async () => {
+    expect(await nextOf(labWith('an unsupported release'), { node: 'pve1' })).toContain('check=V04');
+    expect(await nextOf(withUpdate(labWith('an unsupported release')))).toContain('check=V04');
+  });
+
+  test('a missing repository, whose list it reads only if it finds no updates', async () => {
+    expect(await nextOf(labWith('no repository of Proxmox VE'))).toContain('check=U08');
+    const { sent } = await withUpdate(labWith('no repository of Proxmox VE')).ask('list_updates');
+    expect(sent.filter(({ path }) => /repositories|subscription/.test(path))).toEqual([]);
+  });
+
+  test('none for a healthy node, or if it is accepted', async () => {
+    const lab = labWith('an unsupported release');
+    lab.health.ignore.push({ id: 'PVE-V04', reason: 'known' });
+    expect([await nextOf(healthyLab()), await nextOf(lab)]).toEqual(['', '']);
+  });
+
+  test("and says if the repositories couldn't be read", async () => {
+    const lab = healthyLab();
+    lab.fails = ({ path }) => (path.endsWith('/repositories') ? { status: 500, reason: 'broken' } : undefined);
+    expect((await lab.ask('list_updates')).viewData.problems).toMatchObject([{ message: 'broken' }]);
+  });
 });

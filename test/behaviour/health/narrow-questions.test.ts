@@ -39,11 +39,24 @@ describe('a topic', () => {
     expect(sent.some(readsSmart)).toBe(wakes);
   });
 
-  test("has a guest's full disk only if that guest is asked about", async () => {
+  test.each([
+    [{ area: ['storage'] }, ['G28']],
+    [{ area: ['disks'], vmid: 102 }, ['G28']],
+    [{ area: ['disks'] }, []],
+  ])("has a VM's full file system if its agent is asked anyway, and otherwise says so: %j", async (args, ids) => {
     const lab = healthyLab();
-    lab.addGuest(102, { type: 'lxc', row: { disk: 7.9 * GIB } });
-    expect(await problemsIn(lab, { area: ['storage'], vmid: 102 })).toEqual(['G03']);
-    expect(await problemsIn(lab, { area: ['storage'] })).toEqual([]);
+    lab.addGuest(102, { fileSystems: [{ share: 0.99 }] });
+    expect(await problemsIn(lab, args)).toEqual(ids);
+    const { text, sent } = await lab.ask('check_health', args);
+    expect(sent.some(({ path }) => path.includes('/agent/'))).toBe(ids.length > 0);
+    expect(/^Not checked: .*check=G28/m.test(text)).toBe(ids.length === 0);
+  });
+
+  test('of disks skips no file system if no VM runs there', async () => {
+    const lab = healthyLab();
+    lab.nodes.push('pve2');
+    const admits = async (node: string) => (await lab.ask('check_health', { area: ['disks'], node })).text.includes('check=G28');
+    expect([await admits('pve1'), await admits('pve2')]).toEqual([true, false]);
   });
 
   test('of backups ignores the pools, gaps and accepted findings of other storages', async () => {
@@ -117,6 +130,7 @@ test.each([
   ['a full backup server', ['S03']],
   ['an unmounted backup disk', ['S09']],
   ['a storage that fills fast', ['S08']],
+  ['backups on a degraded pool', ['D03']],
 ])("a guest's health has %s", async (fault, ids) => {
   const lab = healthyLab();
   FAULTS[fault].plant(lab);
@@ -129,6 +143,60 @@ test("a guest's health ignores the alarms and gaps of storages that it doesn't u
   lab.storages.push({ storage: 'nas', type: 'nfs', content: 'backup', shared: 1, total: 100 * GIB, used: 98 * GIB });
   lab.fails = ({ path }) => (path.endsWith('/nas/rrddata') ? { status: 500, reason: 'RRD error' } : undefined);
   expect((await lab.ask('check_health', { vmid: 100 })).text).toBe(before.text);
+});
+
+test("a guest's health ignores a pool that holds neither its disks nor its backups", async () => {
+  const lab = healthyLab();
+  FAULTS['backups on a degraded pool'].plant(lab);
+  lab.jobs[0].storage = 'pbs';
+  expect(await problemsIn(lab)).toEqual(['D03']);
+  expect(await problemsIn(lab, { vmid: 100 })).toEqual([]);
+});
+
+describe("beside a full backup target, a guest's own alarm", () => {
+  async function askAbout(guest) {
+    const lab = healthyLab();
+    fill(lab, 'pbs', 0.98);
+    lab.addGuest(102, guest);
+    const { text } = await lab.ask('check_health', { vmid: 102 });
+    return { text, problems: await problemsIn(lab, { vmid: 102 }) };
+  }
+
+  test('comes first among those of its severity', async () => {
+    const { text, problems } = await askAbout({ fileSystems: [{ share: 0.99 }] });
+    expect(problems).toEqual(['G28', 'S03']);
+    expect(headlineOf(text)).toContain('102');
+  });
+
+  test('leads even if it is milder, and the target follows', async () => {
+    const { text, problems } = await askAbout({ fileSystems: [{ share: 0.91 }] });
+    expect(problems).toEqual(['S03', 'G28']);
+    expect(headlineOf(text)).toContain('102');
+    expect(sublineOf(text)).toContain('pbs');
+    expect(linesOf(text, 'Next').join()).toContain('check=G28');
+  });
+});
+
+test('a storage that holds both the disks and the backups of a guest keeps its rank', async () => {
+  const lab = healthyLab();
+  Object.assign(lab.storages[1], { type: 'nfs', shared: 1, content: 'images,backup' });
+  lab.jobs[0].storage = 'tank';
+  fill(lab, 'tank', 0.98);
+  lab.addGuest(102, { fileSystems: [{ share: 0.91 }] });
+  expect(headlineOf((await lab.ask('check_health', { vmid: 102 })).text)).toContain('tank');
+});
+
+test.each([
+  ['check_health', { vmid: 100 }],
+  ['check_health', { area: ['backups'] }],
+  ['get_cluster_overview', {}],
+  ['check_capacity', {}],
+])("%s %j names the history that it couldn't read, and not its storage", async (tool, args) => {
+  const lab = healthyLab();
+  lab.fails = ({ path }) => (path.endsWith('/pbs/rrddata') ? { status: 500, reason: 'RRD error' } : undefined);
+  const { text, viewData } = await lab.ask(tool, args);
+  expect(headlineOf(text)).toMatch(/Couldn't read (storage forecasts|the usage history)/);
+  expect(viewData.problems).toMatchObject([{ where: [{ storage: 'pbs' }] }]);
 });
 
 test("a guest's health has its own failed tasks, and not another's", async () => {
@@ -186,10 +254,12 @@ test('a run that failed alike on several guests concerns each of them', async ()
   expect(await problemsIn(lab, { vmid: 102 })).toEqual([]);
 });
 
-test("a named check covers a guest's backup target, even if it needs no job itself", async () => {
+test("a named check covers a guest's backup target and its pool, even if it needs no job itself", async () => {
   const lab = healthyLab();
-  fill(lab, 'pbs', 0.98);
-  expect(await problemsIn(lab, { check: ['S03'], vmid: 100 })).toEqual(['S03']);
+  FAULTS['backups on a degraded pool'].plant(lab);
+  fill(lab, 'dumps', 0.98);
+  lab.pools[1].alloc = 490 * GIB;
+  for (const id of ['S03', 'D04']) expect(await problemsIn(lab, { check: [id], vmid: 100 })).toEqual([id]);
 });
 
 test("a guest's replication depends on its node's scheduler", async () => {

@@ -49,11 +49,11 @@ test.each(['get_guest', 'check_health'])("%s judges a stuck VM's configuration",
   expect((await lab.ask(tool, { vmid: 102 })).text).toContain('PVE-G30');
 });
 
-test("a VM that uses up the call keeps its own and its node's findings, and the answer is marked as partial", async () => {
+test("a VM that uses up the call keeps its own findings, its pool's and its node's, and the answer is marked as partial", async () => {
   const lab = slowLab();
   slowDown(lab, /102\/(?:status|agent)/, 6_000);
   const answer = await lab.ask('check_health', { vmid: 102 });
-  expect(checksOf(answer)).toEqual(['PVE-N18', 'PVE-G30']);
+  expect(checksOf(answer)).toEqual(['PVE-D03', 'PVE-N18', 'PVE-G30']);
   expect(answer.viewData.problems).toContainEqual(expect.objectContaining({ kind: 'timeout' }));
 });
 

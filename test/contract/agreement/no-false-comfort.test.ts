@@ -19,19 +19,22 @@ test('the lab has no alarm until a fault is planted', async () => {
   expect(await alarmsOf(healthyLab())).toEqual([]);
 });
 
-describe.each(Object.entries(FAULTS))('%s', (_, { check, topics, isOfCluster, vmid, storage, plant }) => {
+describe.each(Object.entries(FAULTS))('%s', (_, fault) => {
+  const { check, topics, isOfCluster, vmid, storage, concernsGuests, skippedOnGuest, skippedOnNode, plant } = fault;
   const lab = healthyLab();
   plant(lab);
   const findAlarm = async (args = {}) => (await alarmsOf(lab, args)).find((alarm) => alarm.check === `PVE-${check}`);
 
-  /** The calls about the fault's node, guest and storage, and those that recommend that storage or write to it. */
+  /** The calls about the fault's node, guest and storage, and about whatever depends on them or recommends that storage. */
   function narrowQuestions() {
     const questions = [['get_cluster_overview', {}]];
+    if (topics.includes('updates')) questions.push(['list_updates', {}]);
     if (isOfCluster) return questions;
     if (vmid === undefined) questions.push(['get_node_status', { node: 'pve1' }], ['check_health', { node: 'pve1' }]);
     else questions.push(['get_guest', { vmid }], ['check_health', { vmid }]);
     const content = lab.storages.find((row) => row.storage === storage)?.content ?? '';
     if (content.includes('images')) questions.push(['check_capacity', { disk: '1G' }]);
+    if (concernsGuests) questions.push(['get_guest', { vmid: 100 }], ['check_health', { vmid: 100 }]);
     if (content.includes('backup'))
       questions.push(
         ['list_backup_jobs', {}],
@@ -55,13 +58,21 @@ describe.each(Object.entries(FAULTS))('%s', (_, { check, topics, isOfCluster, vm
     const { text, viewData } = await lab.ask(tool, args);
     const ids = ['findings', 'details'].flatMap((table) => rows(viewData, table).map((row) => row.id ?? row.check));
     const isNamed = ids.includes(`PVE-${check}`) || linesOf(text, 'Next').some((step) => step.includes(`check=${check}`));
-    const comforts = /no problems|fits best|fresh backup|every guest is in/i.test(headlineOf(text));
+    const comforts = /no problems|fits best|fresh backup|every guest is in|^found no updates[^.]*\.$/i.test(headlineOf(text));
     if (isNamed || !comforts) return expect(headlineOf(text)).not.toMatch(/no problems found/i);
 
-    // get_guest names what it skipped in its last line.
-    const admission =
-      tool === 'get_guest' ? /^Not checked: .*see check_health vmid=/m : /^.*quick check[\s\S]*\nNext: check_health/;
-    expect(text).toMatch(admission);
+    if (args.vmid === undefined) {
+      expect(text).toMatch(/^.*quick check[\s\S]*\nNext: check_health/);
+      return expect(await findAlarm(args)).toBeDefined();
+    }
+    // An answer about a guest names what it skipped in its last line.
+    const admission = linesOf(text, 'Not checked').join();
+    if (skippedOnNode !== undefined) {
+      expect(admission).toMatch(new RegExp(`the node's [^.;]*${skippedOnNode}`));
+      return expect(await findAlarm({ node: 'pve1' })).toBeDefined();
+    }
+    expect(tool).toBe('get_guest');
+    expect(admission).toMatch(new RegExp(`${skippedOnGuest}[^.;]* \\(see check_health vmid=`));
     expect(await findAlarm(args)).toBeDefined();
   });
 });

@@ -11,6 +11,12 @@ interface Fault {
   readonly isOfCluster?: true;
   readonly vmid?: number;
   readonly storage?: string;
+  /** Set if it isn't a guest's, but the guests or their backups depend on what is faulty. */
+  readonly concernsGuests?: true;
+  /** What an answer about a guest calls the data that shows the fault, if get_guest skips that data. */
+  readonly skippedOnGuest?: string;
+  /** The same, if `check_health vmid=` skips it too. */
+  readonly skippedOnNode?: string;
   plant(lab: HomeLab): unknown;
 }
 
@@ -65,22 +71,26 @@ export function failStart(lab: HomeLab) {
 
 const setPool = (lab: HomeLab, state) => Object.assign(lab.pools[0], state);
 const ON_DISKS = ['storage', 'disks'];
+const UNDER_GUESTS = { storage: 'tank', concernsGuests: true };
+const UNDER_BACKUPS = { concernsGuests: true, skippedOnGuest: 'backup targets' };
 
 export const FAULTS: Readonly<Record<string, Fault>> = {
   'a full root file system': {
     check: 'N02',
     topics: ['nodes', ...ON_DISKS],
     storage: 'local',
+    concernsGuests: true,
     plant: (lab) => fill(lab, 'local', 0.97),
   },
-  'a degraded pool': { check: 'D03', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { health: 'DEGRADED' }) },
-  'a suspended pool': { check: 'D03', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { health: 'SUSPENDED' }) },
-  'a full pool': { check: 'D04', topics: ON_DISKS, storage: 'tank', plant: (lab) => setPool(lab, { alloc: 880 * GIB }) },
-  'a nearly full storage': { check: 'S03', topics: ['storage'], storage: 'tank', plant: (lab) => fill(lab, 'tank', 0.9) },
+  'a degraded pool': { check: 'D03', topics: ON_DISKS, ...UNDER_GUESTS, plant: (lab) => setPool(lab, { health: 'DEGRADED' }) },
+  'a suspended pool': { check: 'D03', topics: ON_DISKS, ...UNDER_GUESTS, plant: (lab) => setPool(lab, { health: 'SUSPENDED' }) },
+  'a full pool': { check: 'D04', topics: ON_DISKS, ...UNDER_GUESTS, plant: (lab) => setPool(lab, { alloc: 880 * GIB }) },
+  'a nearly full storage': { check: 'S03', topics: ['storage'], ...UNDER_GUESTS, plant: (lab) => fill(lab, 'tank', 0.9) },
   'a storage that fills fast': {
     check: 'S08',
     topics: ['storage'],
-    storage: 'tank',
+    ...UNDER_GUESTS,
+    skippedOnGuest: 'storage forecasts',
     plant(lab) {
       fill(lab, 'tank', 0.8);
       const history = fillHistory((day) => (0.8 + 0.02 * day) * lab.storages[1].total);
@@ -89,7 +99,13 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'full thin metadata': { check: 'S05', topics: ON_DISKS, storage: 'thin', plant: (lab) => addThinPool(lab, 0.05, 0.9) },
   'a full thin pool': { check: 'S03', topics: ON_DISKS, storage: 'thin', plant: (lab) => addThinPool(lab, 0.9, 0.1) },
-  'a failing SSD': { check: 'D01', topics: ON_DISKS, plant: (lab) => Object.assign(lab.disks[0], { health: 'FAILED' }) },
+  'a failing SSD': {
+    check: 'D01',
+    topics: ON_DISKS,
+    concernsGuests: true,
+    skippedOnNode: 'disks',
+    plant: (lab) => Object.assign(lab.disks[0], { health: 'FAILED' }),
+  },
   'a hard disk with pending sectors': {
     check: 'D06',
     topics: ON_DISKS,
@@ -107,24 +123,28 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'a hanging network card': {
     check: 'N18',
     topics: ['nodes', 'network'],
+    concernsGuests: true,
     plant: (lab) => logInKernel(lab, 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:'),
   },
   'a full backup server': {
     check: 'S03',
     topics: ['storage', 'backups'],
     storage: 'pbs',
+    ...UNDER_BACKUPS,
     plant: (lab) => fill(lab, 'pbs', 0.98),
   },
   'an unmounted backup disk': {
     check: 'S09',
     topics: [...ON_DISKS, 'backups'],
     storage: 'dumps',
+    ...UNDER_BACKUPS,
     plant: (lab) => backUpToDirectory(lab, '/mnt/usb', lab.storages[0]),
   },
   'backups on a full root file system': {
     check: 'N02',
     topics: ['nodes', ...ON_DISKS, 'backups'],
     storage: 'dumps',
+    ...UNDER_BACKUPS,
     plant(lab) {
       fill(lab, 'local', 0.92);
       backUpToDirectory(lab, '/srv/dumps', lab.storages[0]);
@@ -134,6 +154,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     check: 'D03',
     topics: [...ON_DISKS, 'backups'],
     storage: 'dumps',
+    ...UNDER_BACKUPS,
     plant(lab) {
       lab.pools.push({ name: 'vault', health: 'DEGRADED', size: 500 * GIB, alloc: 50 * GIB });
       backUpToDirectory(lab, '/vault/dumps', { total: 480 * GIB, used: 50 * GIB });
@@ -143,6 +164,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     check: 'N18',
     topics: ['nodes', ...ON_DISKS, 'backups'],
     storage: 'dumps',
+    ...UNDER_BACKUPS,
     plant(lab) {
       lab.disks.push({ devpath: '/dev/sdb', type: 'ssd', serial: 'B1', size: 500 * GIB, used: 'ext4', health: 'PASSED' });
       backUpToDirectory(lab, '/mnt/pve/dumps', { total: 480 * GIB, used: 50 * GIB });
@@ -158,6 +180,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'a dead scheduler': {
     check: 'N08',
     topics: ['nodes', 'backups', 'replication'],
+    concernsGuests: true,
+    skippedOnNode: 'services',
     plant: (lab) => failService(lab, 'pvescheduler'),
   },
   'a dead cluster file system': { check: 'N08', topics: ['nodes', 'cluster'], plant: (lab) => failService(lab, 'pve-cluster') },
@@ -195,6 +219,21 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     vmid: 100,
     plant: (lab) => lab.addTask('vzdump', 100, 30 * HOUR, 'running'),
   },
+  "a container's full disk": {
+    check: 'G03',
+    topics: ['guests', ...ON_DISKS],
+    vmid: 102,
+    plant: (lab) => lab.addGuest(102, { type: 'lxc', row: { disk: 7.9 * GIB } }),
+  },
+  'no repository of Proxmox VE': {
+    check: 'U08',
+    topics: ['updates'],
+    plant(lab) {
+      const debian = { Types: ['deb'], URIs: ['http://mirror.example.com/debian'], Suites: ['trixie'], Components: ['main'] };
+      const files = [{ path: '/etc/apt/sources.list', repositories: [{ ...debian, Enabled: 1 }] }];
+      lab.responses['/nodes/{node}/apt/repositories'] = { files, errors: [], infos: [] };
+    },
+  },
   'a dead mail server': { check: 'N08', topics: ['nodes', 'notifications'], plant: (lab) => failService(lab, 'postfix') },
   'an unsupported release': {
     check: 'V04',
@@ -209,6 +248,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   'a duplicate MAC address': {
     check: 'G20',
+    skippedOnGuest: 'duplicates',
     topics: ['guests', 'network'],
     vmid: 102,
     plant: (lab) => lab.addGuest(102, { config: { net0: lab.guests[0].config.net0 } }),

@@ -11,7 +11,7 @@ it('the changelog begins with this release, and counts down by number, so that 0
 });
 
 it('each release names the commit of the one before it, down to the oldest that one can go back to', () => {
-  const sections = changelog.split(/^## /m).slice(1);
+  const sections = changelog.split(/^## (?=\d)/m).slice(1);
   const earlierReleases = sections.map((section) => /^### To go back\n\n(\S+) is commit `[0-9a-f]{8}`/m.exec(section)?.[1]);
   const end = releases.indexOf('0.3.0');
   expect(earlierReleases.slice(0, end)).toEqual(releases.slice(1, end + 1));
