@@ -76,13 +76,6 @@ function costRows(): string[] {
   });
 }
 
-/** Generates src/findings/check-ids.ts. */
-export function checkIdsModule(checks: readonly Check[]): string {
-  const ids = checks.map(({ id }) => `  | '${id}'`).sort();
-  const about = '/** The id of any check, so that the compiler notices a cause that does not exist. */';
-  return `// Written by \`npm run docs\`.\n\n${about}\nexport type CheckId =\n${ids.join('\n')};\n`;
-}
-
 /** Describes what a check needs beyond the data of the cluster and its nodes. */
 function readWith(check: Check): string {
   const facts: readonly FactName[] = check.needs;

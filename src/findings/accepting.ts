@@ -156,7 +156,7 @@ function createMatcher(
   findings: readonly CheckFinding[],
   objects: ClusterObjects,
 ): (entry: EntryTarget) => readonly CheckFinding[] {
-  const byCheck = groupBy(findings, ({ check }) => check.id);
+  const byCheck = groupBy(findings, ({ check }): string => check.id);
   const findExactly = createExactLookup(findings);
   return (entry) => {
     const exactMatches = entry.exact === true ? findExactly(entry) : undefined;

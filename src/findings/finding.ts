@@ -225,6 +225,6 @@ export interface Finding extends Advice {
   readonly severity?: Severity | undefined;
   /** Overrides the check's default for what is at risk, such as data or a service. */
   readonly stake?: Stake | undefined;
-  /** The findings that explain this one, the likeliest first, e.g. `[{ check: 'PVE-G01', vmid }]`. */
+  /** The findings that explain this one, the likeliest first, e.g. `[{ check: CHECK.staleLock, vmid }]`. */
   readonly causedBy?: readonly Cause[] | undefined;
 }

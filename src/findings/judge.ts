@@ -65,7 +65,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const outcomes = checks.map((check) => runCheck(check, facts, context));
   const allFindings = outcomes.flatMap(({ check, findings = [] }) => toCheckFindings(check, annotate(check, findings)));
   const checksRun = outcomes.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
-  const idsRun = new Set(checksRun.map(({ id }) => id));
+  const idsRun = new Set<string>(checksRun.map(({ id }) => id));
   const causeFindings = causeChecks.flatMap((check) => toCheckFindings(check, runCheck(check, facts, context).findings));
   const applied = applyEntries([...allFindings, ...causeFindings], acceptances, clusterObjects, context.now);
   const isReported = (result: CheckFinding): boolean => idsRun.has(result.check.id);

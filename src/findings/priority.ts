@@ -5,6 +5,7 @@
 
 import { causesAmong } from './causes.ts';
 import type { Area, CheckFinding, CheckInfo } from './check.ts';
+import { CHECK } from './check-ids.ts';
 import { vmidsOf } from './finding.ts';
 import { rankOf, STAKES, type Stake } from './severity.ts';
 
@@ -97,8 +98,7 @@ function stopsGuests({ check, finding, severity }: CheckFinding): boolean {
   return isOfPool && finding.stopsWrites === 'all';
 }
 
-/** A disk that is worn out, and a ZFS pool that is filling up. */
-const LOOMING_DISK_FAULTS: readonly string[] = ['PVE-D02', 'PVE-D04'];
+const LOOMING_DISK_FAULTS: readonly string[] = [CHECK.diskWornOut, CHECK.zfsPoolFillingUp];
 
 /** Whether a finding puts data at risk without damaging any yet, as a guest's stale replica does. */
 function isOnlyRisk(result: CheckFinding): boolean {

@@ -70,5 +70,5 @@ export const healthChecks: readonly Check[] = [
   ...networkChecks,
 ];
 
-/** The health checks plus PVE-N20 (data unreadable for a day), which compares two runs, so only a report can complete it. */
+/** The health checks plus `dataUnreadable`, which compares two runs, so only a report can complete it. */
 export const knownChecks: readonly CheckInfo[] = [...healthChecks, unreadCheck];

@@ -5,6 +5,7 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import type { Cause, Finding } from '../../findings/finding.ts';
 import { saysNoSpace } from '../../logs/error-line.ts';
 import type { ServerPlace } from '../../models/backup-server/copy-routes.ts';
@@ -92,7 +93,7 @@ export function findingName(server: string, on: string): string {
 
 /** Points to the full datastore, if an error says that there was no space. */
 export function causedBySpace(datastore: string, errors: readonly (string | undefined)[]): readonly ServerCause[] {
-  return errors.some(saysNoSpace) ? [{ check: 'PBS-D03', on: datastore }] : [];
+  return errors.some(saysNoSpace) ? [{ check: CHECK.datastoreFillingUp, on: datastore }] : [];
 }
 
 export function ageText(time: number, { now }: Pick<ServerCheckContext, 'now'>): string {

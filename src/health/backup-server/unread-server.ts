@@ -1,5 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import type { CheckOn } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, sameFault } from '../../findings/finding.ts';
 import type { UnreadServer } from '../../models/backup-server/read-reports.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
@@ -8,7 +9,7 @@ import type { ExpectedBackups, ServerFacts } from './check.ts';
 
 /** The one check about servers that gave no report. */
 export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>> = {
-  id: 'PBS-H05',
+  id: CHECK.pbsUnreadable,
   area: 'backups',
   about: 'cluster',
   thresholds: [],
@@ -40,8 +41,7 @@ function findingOn(
   const finding = { on: { name: server, object: '', server }, evidence, figures: errorKind, remark: REMARKS[errorKind] };
   if (errorKind === 'unauthenticated') return { ...finding, severity: 'critical' };
   if (errorKind === 'forbidden') return { ...finding, severity: 'warning' };
-  // PVE-S01 reports the same outage as an unreachable storage.
-  const causedBy = sameFault(...expected.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
+  const causedBy = sameFault(...expected.storages.map((storage) => ({ check: CHECK.storageUnreachable, storage })));
   // This is only a warning until a backup is overdue, because some servers are switched on only for the night's backups.
   if (expected.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
   const overdue = `backups of ${shortList(expected.overdue)} to it are overdue`;

@@ -1,6 +1,6 @@
 /** What can explain a problem with a backup job (values for a finding's `causedBy`), and whether a running backup may fix it. */
 
-import type { CheckId } from '../../findings/check-ids.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import type { Cause, FindingTarget } from '../../findings/finding.ts';
 import { isOnSchedule } from '../../models/backups/history/due-jobs.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -16,18 +16,15 @@ export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): read
   return checks.map((check) => ({ check, name: onJob(job).name }));
 }
 
-/**
- * Points to the findings that the storage is full (S03) or soon will be (S08), or that the root file system under it is
- * (N02).
- */
+/** Points to the findings that the storage is full or soon will be, or that the root file system under it is. */
 export function causedByFullStorage(target: Storage, nodes: readonly Node[]): readonly Cause[] {
   const { storage, shared } = target;
   const node = shared ? undefined : target.nodes[0];
   const causedBy: Cause[] = [
-    { check: 'PVE-S03', storage, node },
-    { check: 'PVE-S08', storage, node },
+    { check: CHECK.storageFull, storage, node },
+    { check: CHECK.storageSoonFull, storage, node },
   ];
-  if (isOnRoot(target, nodes)) causedBy.push({ check: 'PVE-N02', node });
+  if (isOnRoot(target, nodes)) causedBy.push({ check: CHECK.rootFileSystemFull, node });
   return causedBy;
 }
 

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
 import { errorsStillRelevant, latestRuns, recentRunsOf } from '../../models/backups/history/history.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -13,7 +14,7 @@ import { defineCheck } from '../engine/define-check.ts';
 const MAX_QUOTED_CHARS = 100;
 
 export const backupErrorsCheck = defineCheck({
-  id: 'PVE-T05',
+  id: CHECK.backupLoggedErrors,
   area: 'tasks',
   severity: 'warning',
   hasSeveralFaults: true,
@@ -29,7 +30,7 @@ export const backupErrorsCheck = defineCheck({
       return run === undefined ? [] : findingPerErrorKind(onGuest(guest), run.task, errorsStillRelevant(run, guest, now), now);
     }),
     ...latestRuns(lastRuns).flatMap(({ task, log }) => {
-      // PVE-T01 reports a run that failed, and PVE-M08 the notifications.
+      // `taskFailed` reports a run that failed, and `notificationNotSent` the notifications.
       const runErrors = (log?.errors ?? []).filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
       return hasSucceeded(task) ? findingPerErrorKind(onNode(task.node), task, runErrors, now) : [];
     }),

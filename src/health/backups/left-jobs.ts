@@ -1,4 +1,7 @@
-/** Helps PVE-B15 and PVE-B03 with guests that have dropped out of one backup job, and are still in another. */
+/**
+ * Helps `backupJobMakesNoBackups` and `backupJobDisabled` with guests that have dropped out of one backup job, and are still in
+ * another.
+ */
 
 import { formatDuration } from '../../answer/units.ts';
 import { type Finding, type FindingTarget, onObject, onStorage } from '../../findings/finding.ts';
@@ -16,7 +19,7 @@ export function lostCopiesInUse(coverage: Iterable<GuestCoverage>): readonly (Lo
     .flatMap(({ guest, lostCopies }) => lostCopies.map((copy) => ({ ...copy, guest })));
 }
 
-/** One finding for each guest that an enabled job no longer selects. PVE-B03 reports the disabled jobs. */
+/** One finding for each guest that an enabled job no longer selects. `backupJobDisabled` reports the disabled jobs. */
 export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Finding[] {
   return lostCopiesInUse(coverage)
     .filter(({ job }) => job.enabled)

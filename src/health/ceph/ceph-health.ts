@@ -1,5 +1,5 @@
 /**
- * Turns Ceph's own health checks into findings of PVE-E01: one for each part (daemon, pool or file system) that a check's
+ * Turns Ceph's own health checks into findings of `cephUnhealthy`: one for each part (daemon, pool or file system) that a check's
  * details are about, or else one for Ceph as a whole.
  *
  * The field `check` has two meanings. In a `CephCheck` it is Ceph's code, such as `OSD_DOWN`. In a `Cause` it is the id of
@@ -7,7 +7,7 @@
  */
 
 import { shortList } from '../../answer/units.ts';
-import type { CheckId } from '../../findings/check-ids.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, related } from '../../findings/finding.ts';
 import { osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
 import {
@@ -41,14 +41,14 @@ import { movesBetweenObjects } from './moving-checks.ts';
 
 /** Ceph's own checks that only restate a finding of ours, or follow from it. */
 const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
-  OSD_DOWN: 'PVE-E02', // OSDs down
-  OSD_HOST_DOWN: 'PVE-E02',
-  PG_DEGRADED: 'PVE-E02',
-  MON_DOWN: 'PVE-E05', // Monitors out of quorum
-  MGR_DOWN: 'PVE-E06', // Manager missing
-  POOL_NO_REDUNDANCY: 'PVE-E09', // Pool with too few copies
-  MON_CLOCK_SKEW: 'PVE-N11', // Clocks out of sync
-  OSDMAP_FLAGS: 'PVE-E03', // Flags set
+  OSD_DOWN: CHECK.osdsDown,
+  OSD_HOST_DOWN: CHECK.osdsDown,
+  PG_DEGRADED: CHECK.osdsDown,
+  MON_DOWN: CHECK.cephMonitorsDown,
+  MGR_DOWN: CHECK.cephManagerMissing,
+  POOL_NO_REDUNDANCY: CHECK.cephTooFewCopies,
+  MON_CLOCK_SKEW: CHECK.clocksOutOfSync,
+  OSDMAP_FLAGS: CHECK.cephFlagsSet,
 };
 /** Ceph's own checks for OSDs and pools that are full or nearly so. */
 const FULLNESS_CODE = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
@@ -136,7 +136,9 @@ function partsBehindClusterFinding(check: CephCheck, isCut: boolean): readonly C
   return isCut ? [] : daemonsIn(check);
 }
 
-/** Returns the title and advice for a code. A muted check gets none, and so keeps those of PVE-E11, which reports it. */
+/**
+ * Returns the title and advice for a code. A muted check gets none, and so keeps those of `cephChecksMuted`, which reports it.
+ */
 function adviceOf(ceph: CephInUse, check: CephCheck, lines?: readonly string[]): Partial<CodeAdvice> {
   const advice = adviceOn(ceph, check, lines) ?? {
     happened: `Ceph reports ${check.check}`,
@@ -173,7 +175,7 @@ export function scrubbingNodes(ceph: CephInUse, lines = damagedPgLines(ceph)): r
 export function oldKeyFindings(ceph: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
   const findings = checks.filter(isAboutOldKeys).flatMap((check) => cephCheckFindings(ceph, check));
   const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
-  const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
+  const causedBy = related({ check: CHECK.cephUnhealthy, fault: lead?.fault });
   return findings.map((finding) => ({
     ...finding,
     severity: 'warning',
@@ -234,7 +236,7 @@ function describePart(ceph: CephInUse, { check, summary, details }: CephCheck, p
 /** Points to the findings that explain what one of Ceph's checks says about a part or, without one, about Ceph as a whole. */
 function causesOf(ceph: CephInUse, { check: code }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
   // Scrub errors and damaged PGs are one problem.
-  if (code === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
+  if (code === 'OSD_SCRUB_ERRORS') return related({ check: CHECK.cephUnhealthy, fault: 'PG_DAMAGED' });
   if (part !== undefined) return causesForPart(ceph, code, part);
   const explainingCheck = EXPLAINED_BY[code];
   return explainingCheck === undefined ? undefined : [{ check: explainingCheck }];
@@ -242,8 +244,8 @@ function causesOf(ceph: CephInUse, { check: code }: CephCheck, part?: CheckedPar
 
 /** Points to findings about the same part or what it depends on, so that problems in different parts aren't linked. */
 function causesForPart(ceph: CephInUse, code: string, part: CheckedPart): readonly Cause[] | undefined {
-  // Ceph minds a far smaller skew than our check of the clocks (N11) can see, so a missing time service (N10) counts too.
-  if (code === 'MON_CLOCK_SKEW') return [{ check: 'PVE-N10', node: part.name }, { check: 'PVE-N11' }];
+  // Ceph minds a far smaller skew than our check of the clocks can see, so a missing time service counts too.
+  if (code === 'MON_CLOCK_SKEW') return [{ check: CHECK.noTimeSync, node: part.name }, { check: CHECK.clocksOutOfSync }];
   if (code === 'PG_DEGRADED') return [...relatedCodeOn(part, 'PG_AVAILABILITY'), ...downOsdCauses(ceph, part.name)];
   if (part.kind === 'fs') return relatedCodeOn(part, 'MDS_ALL_DOWN');
 
@@ -256,15 +258,15 @@ function causesForPart(ceph: CephInUse, code: string, part: CheckedPart): readon
 
 /** Points to the finding for another of Ceph's codes on the same part, as another side of the same problem. */
 function relatedCodeOn(part: CephPart, code: string): readonly Cause[] {
-  return related<Cause>({ check: 'PVE-E01', name: cephPartName(part), fault: code });
+  return related<Cause>({ check: CHECK.cephUnhealthy, name: cephPartName(part), fault: code });
 }
 
 /** Points to the findings that a pool's OSDs are down. If its OSDs aren't known, any OSD counts. */
 function downOsdCauses(ceph: CephInUse, poolName: string): readonly Cause[] {
   const pool = ceph.pools?.find(({ name }) => name === poolName);
   const osds = pool && osdsUnder(ceph, pool);
-  if (osds === undefined) return [{ check: 'PVE-E02' }];
-  return osds.filter(({ up }) => up === false).map(({ id }) => ({ check: 'PVE-E02', fault: `osd.${id}` }));
+  if (osds === undefined) return [{ check: CHECK.osdsDown }];
+  return osds.filter(({ up }) => up === false).map(({ id }) => ({ check: CHECK.osdsDown, fault: `osd.${id}` }));
 }
 
 /** Points to Ceph's own reports that a pool or its OSDs, depending on `kind`, are full. Without a pool, all are meant. */
@@ -275,10 +277,10 @@ export function cephFullnessCauses(ceph: CephInUse, poolName: string | undefined
   );
   return reported.flatMap((check): readonly Cause[] => {
     const { parts } = affectedCephParts(check, ceph.pools);
-    if (parts.length === 0) return [{ check: 'PVE-E01', fault: check.check }];
+    if (parts.length === 0) return [{ check: CHECK.cephUnhealthy, fault: check.check }];
     const relevantParts = parts.filter(
       (part) => !isAboutQuota(part) && (pool === undefined || poolMayDependOn(ceph, pool, part)),
     );
-    return relevantParts.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
+    return relevantParts.map(({ lines }) => ({ check: CHECK.cephUnhealthy, fault: faultOf(check, lines[0]) }));
   });
 }

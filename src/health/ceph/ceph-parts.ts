@@ -1,6 +1,7 @@
 /** Ties Ceph's findings to its parts (daemons, pools and file systems), and to the storages and guests that depend on those. */
 
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
 import { hasExternalMonitors, storagesOnOwnCeph } from '../../models/storage/ceph-storages.ts';
 import { describeLoad } from '../../models/storage-map/map-text.ts';
@@ -81,8 +82,8 @@ export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: 
 }
 
 /**
- * Points to what can keep a storage on Ceph from answering: silent monitors (E12), the pause flag (E03), or some of Ceph's
- * own checks (E01). Empty for an external Ceph.
+ * Points to what can keep a storage on Ceph from answering: silent monitors, the pause flag, or some of Ceph's own checks. Empty
+ * for an external Ceph.
  */
 export function cephCauses(storage: string, definitions: FactData['definitions'] = []): readonly Cause[] {
   const definition = definitions.find((candidate) => candidate.storage === storage);
@@ -90,10 +91,10 @@ export function cephCauses(storage: string, definitions: FactData['definitions']
   const faults =
     definition.ceph.kind === 'cephfs' ? ['PG_AVAILABILITY', 'MDS_ALL_DOWN', 'MDS_LAGGY', 'FS_DEGRADED'] : ['PG_AVAILABILITY'];
   const healthCauses = faults.flatMap((fault): readonly Cause[] => [
-    { check: 'PVE-E01', fault, storage },
-    { check: 'PVE-E01', fault, name: CEPH.name },
+    { check: CHECK.cephUnhealthy, fault, storage },
+    { check: CHECK.cephUnhealthy, fault, name: CEPH.name },
   ]);
-  return [{ check: 'PVE-E12' }, { check: 'PVE-E03', fault: 'pause' }, ...healthCauses];
+  return [{ check: CHECK.cephNotAnswering }, { check: CHECK.cephFlagsSet, fault: 'pause' }, ...healthCauses];
 }
 
 /** Describes a pool's CRUSH rule if it has fewer working hosts (or other failure domains) than the pool has copies. */

@@ -7,6 +7,7 @@
  * - *Names* are aliases and IP sets. `namesOf` takes the datacenter's, and then a guest's own, if those apply.
  */
 
+import { CHECK } from '../../findings/check-ids.ts';
 import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject, related } from '../../findings/finding.ts';
 import { allHaveSecondFactor } from '../../models/access/access-findings.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from '../../models/firewall/names.ts';
@@ -30,7 +31,7 @@ import { hasFirewallOn, judgeGuestFirewalls, undecidedByUnknownRules } from './f
 
 export const exposureChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-F08',
+    id: CHECK.managementPortsOpen,
     area: 'firewall',
     about: 'node',
     severity: 'warning',
@@ -55,7 +56,7 @@ export const exposureChecks: readonly Check[] = [
     },
   }),
   defineCheck({
-    id: 'PVE-F12',
+    id: CHECK.guestPortExposed,
     area: 'firewall',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -171,8 +172,8 @@ function nodeExposureFindings(
     const [port] = faultOpenings[0].ports;
     const next = node && suggestCall('explain_firewall_path', `node=${node} source=any port=${port} names the rule that decides`);
     if (faultOpenings.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
-    // Under the policy ACCEPT (PVE-F07), these ports are the least of what is open.
-    return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: 'PVE-F07' }) };
+    // Under the policy ACCEPT, these ports are the least of what is open.
+    return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: CHECK.datacenterFirewallAllowsAll }) };
   });
 }
 

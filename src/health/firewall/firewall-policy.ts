@@ -8,6 +8,7 @@
  */
 
 import { boolOf } from '../../api/lenient.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { CLUSTER, onGuest } from '../../findings/finding.ts';
 import { dropsAnyPort, type PolicyUse, useOfAcceptPolicy } from '../../models/firewall/accept-policy.ts';
 import { namesOf, UNREAD_NAMES } from '../../models/firewall/names.ts';
@@ -22,7 +23,7 @@ import { judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.t
 
 export const policyChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-F06',
+    id: CHECK.guestFirewallAllowsAll,
     area: 'firewall',
     severity: 'warning',
     what: 'Guest firewall allows all inbound traffic',
@@ -54,7 +55,7 @@ export const policyChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-F07',
+    id: CHECK.datacenterFirewallAllowsAll,
     area: 'firewall',
     about: 'cluster',
     severity: 'warning',

@@ -1,4 +1,5 @@
 import { shortList } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, onGuest, related } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
@@ -39,7 +40,7 @@ const MAX_GUESTS_NAMED = 8;
 /** Checks for things that two guests can't both have. They usually come from a restore or a copied configuration. */
 export const guestConflictChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-G20',
+    id: CHECK.duplicateMacAddress,
     area: 'guests',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -63,7 +64,7 @@ export const guestConflictChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-G31',
+    id: CHECK.duplicateIpAddress,
     area: 'guests',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -82,7 +83,7 @@ export const guestConflictChecks: readonly Check[] = [
           const users = findDuplicates(allUsers, (user) => networkOf(user, wiring)).flatMap(([, sharers]) => sharers);
           if (users.length === 0) return [];
           const sameMac: readonly Cause[] = findDuplicates(users, ({ nic }) => nic.mac).map(([name]) => ({
-            check: 'PVE-G20',
+            check: CHECK.duplicateMacAddress,
             name,
           }));
           return conflictFindings(address, users, {
@@ -93,7 +94,7 @@ export const guestConflictChecks: readonly Check[] = [
         }),
   }),
   defineCheck({
-    id: 'PVE-G38',
+    id: CHECK.guestHasNodeAddress,
     area: 'guests',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -121,7 +122,7 @@ export const guestConflictChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-G32',
+    id: CHECK.diskInSeveralGuests,
     area: 'guests',
     severity: 'critical',
     hasSeveralFaults: true,

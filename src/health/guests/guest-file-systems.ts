@@ -3,6 +3,7 @@
 import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { CheckContext } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
@@ -27,7 +28,7 @@ const GROW_ROOT: Change = {
 
 export const guestFileSystemChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-G03',
+    id: CHECK.containerDiskFillingUp,
     area: 'guests',
     severity: 'critical',
     comesAndGoes: true,
@@ -48,8 +49,7 @@ export const guestFileSystemChecks: readonly Check[] = [
         const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
         const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), context)].join(', ');
         if (limitingStorage === undefined) return [{ on, ...verdict, evidence, change: GROW_ROOT }];
-        // PVE-S03 reports that the storage is full.
-        const causedBy = [{ check: 'PVE-S03', storage: limitingStorage.storage, node: guest.node }] as const;
+        const causedBy = [{ check: CHECK.storageFull, storage: limitingStorage.storage, node: guest.node }];
         return [
           {
             on,
@@ -61,7 +61,7 @@ export const guestFileSystemChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-G28',
+    id: CHECK.vmFileSystemFillingUp,
     area: 'guests',
     severity: 'critical',
     hasSeveralFaults: true,

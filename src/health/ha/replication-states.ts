@@ -1,6 +1,7 @@
 /** What to do about a replication job, by its error, and about a guest whose node has died. */
 
 import { overSsh } from '../../findings/advice.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import type { Cause, Finding, StateAdvice } from '../../findings/finding.ts';
 import { FREE_ZFS_SPACE, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { NO_SPACE } from '../../logs/error-line.ts';
@@ -64,7 +65,7 @@ export function failureAdvice(
   return {
     remark: `the source node has no room for the snapshot, so ${isThin ? FREE_ZFS_SPACE : RELEASE_RESERVATION}; ${RETRIED}`,
     command: 'ssh <node> zfs list -o space',
-    causedBy: fullStorages.map(({ storage }): Cause => ({ check: 'PVE-S03', storage, node: source })),
+    causedBy: fullStorages.map(({ storage }): Cause => ({ check: CHECK.storageFull, storage, node: source })),
   };
 }
 

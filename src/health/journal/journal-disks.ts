@@ -1,5 +1,5 @@
 /**
- * Turns the errors of disks and file systems in a journal into findings of PVE-N18. There are two difficulties:
+ * Turns the errors of disks and file systems in a journal into findings of `faultInJournal`. There are two difficulties:
  * - A USB stick that is pulled logs the same lines as a disk that dies.
  * - One failure is logged at several layers: the port, the disk, and the volumes and pools on it.
  *
@@ -8,6 +8,7 @@
  */
 
 import { inSentence } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, type FindingTarget, onNode, onPart, related } from '../../findings/finding.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { FAULTS, isOfFileSystem, withoutPartition } from '../../logs/faults.ts';
@@ -104,8 +105,7 @@ function judgeDisk(errors: DeviceErrors, nodeErrors: NodeErrors): Finding {
 
 function baseDiskFinding(node: string, errors: DeviceErrors, now: number): Finding {
   const { name } = onPart(node, `/dev/${errors.device}`);
-  // The findings about the disk's SMART values.
-  const causedBy = related<Cause>({ check: 'PVE-D01', name }, { check: 'PVE-D06', name });
+  const causedBy = related<Cause>({ check: CHECK.diskFailing, name }, { check: CHECK.diskHasErrors, name });
   return { on: targetOf(node, errors), fault: 'errors', stake: 'data', reason: 'disk', causedBy, ...describeErrors(errors, now) };
 }
 
@@ -151,7 +151,7 @@ function judgeOtherDevice(
 
   const earlierDisks = failingDisks.filter((disk) => disk.errors.first <= errors.first);
   const causedBy = related(
-    ...earlierDisks.map(({ finding }): Cause => ({ check: 'PVE-N18', name: finding.on.name })),
+    ...earlierDisks.map(({ finding }): Cause => ({ check: CHECK.faultInJournal, name: finding.on.name })),
     ...thinPoolFaults.filter(({ first }) => first <= errors.first).map((pool): Cause => thinPoolCause(node, pool)),
   );
   const finding: Finding = {
@@ -168,14 +168,17 @@ function judgeOtherDevice(
 }
 
 /**
- * Points to the findings about a volume group (D13) or ZFS pool that had errors together with a disk that has vanished. Only
- * the timing ties them: a pool can't point to a disk that is no longer listed.
+ * Points to the findings about a volume group or ZFS pool that had errors together with a disk that has vanished. Only the
+ * timing ties them: a pool can't point to a disk that is no longer listed.
  */
 function poolCauses(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
-  if (device.startsWith('dm-')) return related<Cause>({ check: 'PVE-D13', node });
+  if (device.startsWith('dm-')) return related<Cause>({ check: CHECK.volumeGroupLostDisk, node });
   const { name } = onPart(node, device);
-  // The ZFS pool is unhealthy, has a faulty device, or has data errors.
-  return related<Cause>({ check: 'PVE-D03', name }, { check: 'PVE-D10', name }, { check: 'PVE-D09', name });
+  return related<Cause>(
+    { check: CHECK.zfsPoolUnhealthy, name },
+    { check: CHECK.zfsDeviceFaults, name },
+    { check: CHECK.zfsDataErrors, name },
+  );
 }
 
 /**
@@ -208,7 +211,7 @@ function findRelatedState({ device, faults }: DeviceErrors, states: readonly Sta
 function linkToState(finding: Finding, state: StateFinding | undefined): Finding {
   if (state === undefined) return finding;
   const { on, fault, why, remark, command } = state.finding;
-  const causedBy = [...related<Cause>({ check: 'PVE-N18', name: on.name, fault }), ...(finding.causedBy ?? [])];
+  const causedBy = [...related<Cause>({ check: CHECK.faultInJournal, name: on.name, fault }), ...(finding.causedBy ?? [])];
   return { ...finding, why, remark, command, causedBy };
 }
 
@@ -218,8 +221,8 @@ export function faultKey({ kind, device }: Pick<Fault, 'kind' | 'device'>): stri
 }
 
 function thinPoolCause(node: string, pool: Fault): Cause {
-  if (pool.device !== undefined) return { check: 'PVE-N18', name: onPart(node, `thin pool ${pool.device}`).name };
-  return { check: 'PVE-N18', node, fault: faultKey(pool) };
+  if (pool.device !== undefined) return { check: CHECK.faultInJournal, name: onPart(node, `thin pool ${pool.device}`).name };
+  return { check: CHECK.faultInJournal, node, fault: faultKey(pool) };
 }
 
 function isInUse({ type, use }: Disk): boolean {

@@ -4,6 +4,7 @@
  */
 
 import { formatDuration, inSentence } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, type FindingTarget, onPart, related } from '../../findings/finding.ts';
 import type { Watch } from '../../findings/health-run.ts';
 import type { Fault } from '../../logs/digest.ts';
@@ -129,8 +130,7 @@ function judgeThinPool(base: Finding, { node, map }: NodeContext): Finding {
     (definition) => definition.plugin === 'lvmthin' && isOnNode(definition, node),
   );
   const storages = thinStorages.map(({ storage }) => storage);
-  // The pool's metadata (S05) or its data is full.
-  const causedBy = related<Cause>({ check: 'PVE-S05', node }, ...fullThinPools(node, map));
+  const causedBy = related<Cause>({ check: CHECK.thinMetadataFull, node }, ...fullThinPools(node, map));
   const finding = { ...base, causedBy };
   if (storages.length !== 1) return withPossibleStorages(finding, storages);
   return addEvidence({ ...finding, on: { ...finding.on, storages } }, `holds storage ${storages[0]}`);
@@ -139,7 +139,7 @@ function judgeThinPool(base: Finding, { node, map }: NodeContext): Finding {
 /** Points to the findings that any of the node's thin storages is full. The kernel names a thin pool only by its number. */
 export function fullThinPools(node: string, map: StorageMap | undefined): readonly Cause[] {
   const thinStorages = (map?.definitions ?? []).filter(({ plugin }) => plugin === 'lvmthin');
-  return related(...thinStorages.map(({ storage }): Cause => ({ check: 'PVE-S03', node, storage })));
+  return related(...thinStorages.map(({ storage }): Cause => ({ check: CHECK.storageFull, node, storage })));
 }
 
 function isFaulty(history: DeviceHistory): history is FaultyDevice {

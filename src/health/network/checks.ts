@@ -1,4 +1,5 @@
 import { counted, shortList } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, onNode, onObject, onPart } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
@@ -21,7 +22,7 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 /** Node network and SDN checks. */
 export const networkChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-W01',
+    id: CHECK.networkChangesPending,
     area: 'network',
     severity: 'info',
     atBoot: 'may matter',
@@ -42,7 +43,7 @@ export const networkChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-W02',
+    id: CHECK.sdnChangesPending,
     area: 'network',
     about: 'cluster',
     severity: 'info',
@@ -58,7 +59,7 @@ export const networkChecks: readonly Check[] = [
     judge: ({ sdn }) => [...pendingSdnFindings(sdn.zones, 'zone'), ...pendingSdnFindings(sdn.vnets, 'VNet')],
   }),
   defineCheck({
-    id: 'PVE-W03',
+    id: CHECK.sdnZoneError,
     area: 'network',
     severity: 'warning',
     what: 'SDN zone error on a node',
@@ -75,7 +76,7 @@ export const networkChecks: readonly Check[] = [
         })),
   }),
   defineCheck({
-    id: 'PVE-W04',
+    id: CHECK.interfaceDown,
     area: 'network',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -93,7 +94,7 @@ export const networkChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-W05',
+    id: CHECK.bondMemberDown,
     area: 'network',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -107,7 +108,7 @@ export const networkChecks: readonly Check[] = [
     judge: (facts) => lostNicFindings(facts, 'members'),
   }),
   defineCheck({
-    id: 'PVE-W06',
+    id: CHECK.bridgePortDown,
     area: 'network',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -121,7 +122,7 @@ export const networkChecks: readonly Check[] = [
     judge: (facts) => lostNicFindings(facts, 'ports'),
   }),
   defineCheck({
-    id: 'PVE-W07',
+    id: CHECK.severalGateways,
     area: 'network',
     severity: 'warning',
     hasSeveralFaults: true,

@@ -1,5 +1,6 @@
 import { formatDuration, isoTime } from '../../answer/units.ts';
 import type { CheckContext } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Advice, type Change, CLUSTER, type Finding, onNode } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { type Certificate, isBuiltIn } from '../../pve/maintenance/read-certificates.ts';
@@ -34,7 +35,7 @@ const RENEW_BY_ACME: Change = {
 
 export const certificateChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-C01',
+    id: CHECK.apiCertificateExpiring,
     area: 'certificates',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -62,7 +63,7 @@ export const certificateChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-C02',
+    id: CHECK.builtInCertificateExpiring,
     area: 'certificates',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -85,7 +86,7 @@ export const certificateChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-C03',
+    id: CHECK.clusterCaExpiring,
     area: 'certificates',
     about: 'cluster',
     severity: 'info',
@@ -106,7 +107,7 @@ export const certificateChecks: readonly Check[] = [
     },
   }),
   defineCheck({
-    id: 'PVE-C04',
+    id: CHECK.weakCertificateKey,
     area: 'certificates',
     severity: 'info',
     what: 'Certificate with a weak key',

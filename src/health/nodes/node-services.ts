@@ -1,6 +1,7 @@
 import { inSentence } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import type { CheckFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Finding, onNode, sameFault } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { findWaitingShutdown, type WaitingShutdown } from '../../models/nodes/waiting-shutdown.ts';
@@ -25,7 +26,7 @@ const SHUTTING_DOWN = 'shutting down';
 
 export const nodeServiceChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-N08',
+    id: CHECK.serviceFailed,
     area: 'nodes',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -46,7 +47,7 @@ export const nodeServiceChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-N09',
+    id: CHECK.coreServiceStopped,
     area: 'nodes',
     severity: 'critical',
     hasSeveralFaults: true,
@@ -72,7 +73,7 @@ export const nodeServiceChecks: readonly Check[] = [
     },
   }),
   defineCheck({
-    id: 'PVE-N10',
+    id: CHECK.noTimeSync,
     area: 'nodes',
     severity: 'warning',
     what: 'No time sync service running',
@@ -88,7 +89,7 @@ export const nodeServiceChecks: readonly Check[] = [
       [...services].flatMap(([node, list]) => (findWaitingShutdown(node, list, runningTasks) === undefined ? [] : onNode(node))),
     judge: ({ services, clocks, runningTasks }, context) =>
       [...services].flatMap(([node, list]): Finding[] => {
-        // A shutdown stops the time service too, and PVE-N09 reports that.
+        // A shutdown stops the time service too, and `coreServiceStopped` reports that.
         if (findWaitingShutdown(node, list, runningTasks) !== undefined) return [];
         if (!list.some((service) => TIME_SERVICES.has(service.service)) || syncsTime(list)) return [];
         const installed = idleTimeService(list);
@@ -97,8 +98,10 @@ export const nodeServiceChecks: readonly Check[] = [
           {
             on: onNode(node),
             evidence: `${installed.service}: ${installed.state}`,
-            // PVE-N08 reports a service that has failed.
-            causedBy: serviceVerdict(installed) === 'failed' ? [{ check: 'PVE-N08', node, fault: installed.service }] : undefined,
+            causedBy:
+              serviceVerdict(installed) === 'failed'
+                ? [{ check: CHECK.serviceFailed, node, fault: installed.service }]
+                : undefined,
             change: {
               steps: [overSsh(node, 'systemctl', 'enable', '--now', installed.service)],
               risk: 'The clock jumps if it is far off, which can disturb the cluster, Ceph and scheduled jobs',
@@ -131,7 +134,7 @@ function serviceFinding(node: string, { service }: Service): Pick<Finding, 'on' 
 
 /** Whether a finding says that its node is shutting down. */
 export function isWaitingShutdown({ check, finding }: CheckFinding): boolean {
-  return check.id === 'PVE-N09' && finding.reason === SHUTTING_DOWN;
+  return check.id === CHECK.coreServiceStopped && finding.reason === SHUTTING_DOWN;
 }
 
 /** Rewords the findings of a node's stopped services as one problem. Each stays a finding, so that a report can follow it. */
@@ -149,7 +152,7 @@ function asShutdown(findings: readonly Finding[], node: string, { vmids, waitsFo
     command: overSsh(node, 'systemctl', 'list-jobs'),
     next:
       vmids[0] === undefined ? undefined : suggestCall('get_guest', `vmid=${vmids[0]}${waitsForHa ? ' sections=migration' : ''}`),
-    causedBy: finding === lead ? undefined : sameFault({ check: 'PVE-N09', node, fault: lead?.fault }),
+    causedBy: finding === lead ? undefined : sameFault({ check: CHECK.coreServiceStopped, node, fault: lead?.fault }),
   }));
 }
 

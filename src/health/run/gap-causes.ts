@@ -2,6 +2,7 @@
 
 import type { Where } from '../../api/reading.ts';
 import type { CheckFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type FactName, factDefinitionOf } from '../all-facts.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
 
@@ -31,34 +32,34 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
   const isTimeoutOnNode = mayBeSameNode && gap.kind === 'timeout';
   const hasNoError = gap.kind === undefined;
   switch (check.id) {
-    case 'PVE-Q01': // No quorum
+    case CHECK.noQuorum:
       return isInCluster;
-    case 'PVE-Q02': // Node offline
+    case CHECK.nodeOffline:
       return mayBeSameNode && gap.isDown === true;
-    case 'PVE-N08': // Service failed
-    case 'PVE-N09': // Core service not running
+    case CHECK.serviceFailed:
+    case CHECK.coreServiceStopped:
       return mayBeSameNode && API_SERVICES.includes(fault ?? '');
-    case 'PVE-N19': // Part of a node doesn't answer
+    case CHECK.nodePartHangs:
       if (severity === 'info') return false;
       // The fact `hangs` has a gap too, because a blocked node can't be asked why its status daemon is silent.
       return isTimeoutOnNode || (hasNoError && mayBeSameNode && isGapIn('hangs', gap));
-    case 'PVE-S01': // Storage not reachable
-    case 'PVE-S02': // Shared storage unreachable from some nodes
+    case CHECK.storageUnreachable:
+    case CHECK.storagePartlyUnreachable:
       return mayBeSameNode && on.storage === storage;
-    case 'PVE-S20': // Storage doesn't answer
+    case CHECK.storageNotAnswering:
       if (storage === undefined) return isTimeoutOnNode && gap.check.area === 'storage';
       return on.storage === undefined || on.storage === storage;
-    case 'PVE-D03': // ZFS pool not healthy
+    case CHECK.zfsPoolUnhealthy:
       if (!mayBeSameNode || stopsWrites !== 'all') return false;
       return isTimeoutOnNode || storage !== undefined || isGapIn('zfsPools', gap);
-    case 'PVE-G40': // QEMU process not responding
+    case CHECK.qemuNotResponding:
       return isGapIn('liveStatus', gap);
-    case 'PVE-E12': // Ceph doesn't answer
+    case CHECK.cephNotAnswering:
       return gap.check.area === 'ceph' || (isTimeoutOnNode && gap.check.area !== 'disks');
-    case 'PBS-H05': // Backup server can't be read
+    case CHECK.pbsUnreadable:
       return on.server === server || gap.missingServerPrivilege !== undefined || (hasNoError && isGapIn('serverBackups', gap));
-    case 'PBS-D01': // Datastore can't be opened
-    case 'PBS-D02': // Datastore in maintenance
+    case CHECK.datastoreUnusable:
+    case CHECK.datastoreInMaintenance:
       return on.server === server && on.object === datastore?.split('/')[0];
     default:
       return false;

@@ -3,6 +3,7 @@ import { ApiError } from '../../api/errors.ts';
 import { fullCheckId } from '../../config/config-schema.ts';
 import { closest } from '../../config/suggest.ts';
 import { type Area, type CheckInfo, shortId } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { healthChecks, knownChecks } from '../all-checks.ts';
 import { requestsPerGuest } from '../engine/budget.ts';
@@ -34,8 +35,7 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   });
 }
 
-/** A release that is no longer supported, and the lack of any backup job. */
-const TRUE_OF_EVERY_NODE: readonly string[] = ['PVE-V04', 'PVE-B02'];
+const TRUE_OF_EVERY_NODE: readonly string[] = [CHECK.releaseUnsupported, CHECK.noBackupJob];
 
 /**
  * Returns the checks about the cluster that a call about one node runs all the same: Ceph's, which find the node's daemons,

@@ -4,7 +4,7 @@
  */
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
-import type { CheckId } from '../../findings/check-ids.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { FAULTS } from '../../logs/faults.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
@@ -32,64 +32,61 @@ interface Loan {
   readonly needsGuest?: true;
 }
 
-const FAILED_TASK_CHECKS: readonly CheckId[] = ['PVE-T01', 'PVE-T04'];
-const FULL_ROOT_FILE_SYSTEM: Loan = { from: ['PVE-N02'] };
-const LOGGED_DISK_FAULTS: Loan = { from: ['PVE-N18'], only: isLoggedDiskFault };
-const HANGING_DISKS: Loan = { from: ['PVE-N19'], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
+const FAILED_TASK_CHECKS: readonly CheckId[] = [CHECK.taskFailed, CHECK.taskDied];
+const FULL_ROOT_FILE_SYSTEM: Loan = { from: [CHECK.rootFileSystemFull] };
+const LOGGED_DISK_FAULTS: Loan = { from: [CHECK.faultInJournal], only: isLoggedDiskFault };
+const HANGING_DISKS: Loan = { from: [CHECK.nodePartHangs], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
 
 const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   storage: [
     { from: ['disks', 'ceph'] },
-    { from: ['PVE-G24', 'PVE-G29'] }, // A guest's disk is on an unusable storage, or is missing
-    { from: ['PVE-G03', 'PVE-G28'] },
+    { from: [CHECK.diskOnUnavailableStorage, CHECK.guestDiskMissing] },
+    { from: [CHECK.containerDiskFillingUp, CHECK.vmFileSystemFillingUp] },
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
   ],
   disks: [
-    { from: ['PVE-S05', 'PVE-S06'] }, // A thin pool or its metadata is nearly full
-    { from: ['PVE-S03'], only: isOnThinPool }, // So is a thin pool that is a storage
-    { from: ['PVE-S09'] }, // A disk isn't mounted
-    { from: ['PVE-G03'] },
-    { from: ['PVE-G28'], needsGuest: true }, // It would ask every VM's agent, which no check of disks does
+    { from: [CHECK.thinMetadataFull, CHECK.thinPoolFull] },
+    { from: [CHECK.storageFull], only: isOnThinPool },
+    { from: [CHECK.storageNotMounted] },
+    { from: [CHECK.containerDiskFillingUp] },
+    { from: [CHECK.vmFileSystemFillingUp], needsGuest: true }, // It would ask every VM's agent, which no check of disks does
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
   ],
   backups: [
-    { from: ['PVE-S03', 'PVE-S08', 'PVE-S09'], only: isOnBackupStorage }, // The storage is full, filling up or unmounted
-    { from: ['PVE-N02', 'PVE-N18'], only: isUnderBackupTarget }, // Its file system is full or read-only, or its RAID degraded
-    { from: ['PVE-D03', 'PVE-D04', 'PVE-D09', 'PVE-D10'], only: isUnderBackupTarget }, // Its pool is faulty or full
-    { from: ['PVE-T05'] }, // A guest's last backup logged errors
-    { from: ['PVE-T03', ...FAILED_TASK_CHECKS], only: isBackupTask }, // A backup hangs or failed
-    { from: ['PVE-G01'], only: hasFault('backup') }, // A backup has left its lock behind
+    { from: [CHECK.storageFull, CHECK.storageSoonFull, CHECK.storageNotMounted], only: isOnBackupStorage },
+    { from: [CHECK.rootFileSystemFull, CHECK.faultInJournal], only: isUnderBackupTarget },
+    {
+      from: [CHECK.zfsPoolUnhealthy, CHECK.zfsPoolFillingUp, CHECK.zfsDataErrors, CHECK.zfsDeviceFaults],
+      only: isUnderBackupTarget,
+    },
+    { from: [CHECK.backupLoggedErrors] },
+    { from: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], only: isBackupTask },
+    { from: [CHECK.staleLock], only: hasFault('backup') },
     deadServices('pvescheduler'),
   ],
   updates: [{ from: ['versions'] }, failedTasks('aptupdate')],
   network: [
-    { from: ['PVE-Q07', 'PVE-Q11', 'PVE-Q13'] }, // A corosync link is missing, has a wrong address, or is down
-    { from: ['PVE-Q12', 'PVE-N13'] }, // A node's name resolves wrongly, or it has no name server
-    { from: ['PVE-G20', 'PVE-G31', 'PVE-G38'] }, // A MAC or IP address is used twice
-    { from: ['PVE-G21', 'PVE-G39'] }, // A bridge doesn't carry a guest's VLAN
-    { from: ['PVE-G22', 'PVE-G36'] }, // A guest's bridge doesn't exist, or doesn't start at boot
-    { from: ['PVE-N18'], only: (result) => loggedPartOf(result) === 'network' }, // A network card hung or was lost
+    { from: [CHECK.nodeLacksClusterLink, CHECK.clusterLinkAddressMissing, CHECK.clusterLinkDown] },
+    { from: [CHECK.nodeNameResolvesWrongly, CHECK.noNameServer] },
+    { from: [CHECK.duplicateMacAddress, CHECK.duplicateIpAddress, CHECK.guestHasNodeAddress] },
+    { from: [CHECK.bridgeNotVlanAware, CHECK.vlanNotAllowedOnBridge] },
+    { from: [CHECK.guestBridgeMissing, CHECK.guestBridgeNotStartedAtBoot] },
+    { from: [CHECK.faultInJournal], only: (result) => loggedPartOf(result) === 'network' },
     failedTasks('srvreload networking', 'reloadnetworkall'),
   ],
   guests: [
-    { from: ['PVE-H01', 'PVE-H02', 'PVE-H10'] }, // HA has given up on a guest, is recovering it, or finds it stopped
-    { from: ['PVE-N18'], only: ({ finding }) => finding.on.vmid !== undefined }, // A guest crashed or was killed
-    { from: ['PVE-Q02'], only: isOnNodeWithGuests }, // Their node is offline
-    { from: ['PVE-T03', ...FAILED_TASK_CHECKS], only: isGuestTask }, // A guest's task hangs or failed
+    { from: [CHECK.haResourceInError, CHECK.haResourceRecovering, CHECK.haResourceStopped] },
+    { from: [CHECK.faultInJournal], only: ({ finding }) => finding.on.vmid !== undefined }, // A guest crashed or was killed
+    { from: [CHECK.nodeOffline], only: isOnNodeWithGuests },
+    { from: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], only: isGuestTask },
   ],
-  nodes: [{ from: ['PVE-Q02'] }], // A node is offline
-  cluster: [
-    { from: ['PVE-N11'] }, // The clocks differ
-    deadServices('corosync', 'pve-cluster'),
-  ],
-  ha: [
-    { from: ['PVE-G16', 'PVE-G18'] }, // Local hardware or disks tie an HA guest to its node
-    deadServices('pve-ha-crm', 'pve-ha-lrm'),
-  ],
+  nodes: [{ from: [CHECK.nodeOffline] }],
+  cluster: [{ from: [CHECK.clocksOutOfSync] }, deadServices('corosync', 'pve-cluster')],
+  ha: [{ from: [CHECK.haGuestWithLocalHardware, CHECK.haGuestWithLocalDisks] }, deadServices('pve-ha-crm', 'pve-ha-lrm')],
   replication: [deadServices('pvescheduler')],
   firewall: [deadServices('pve-firewall', 'proxmox-firewall')],
   certificates: [failedTasks('acmerenew')],
@@ -134,7 +131,7 @@ function failedTasks(...types: readonly string[]): Loan {
 }
 
 function deadServices(...names: readonly string[]): Loan {
-  return { from: ['PVE-N08', 'PVE-N09'], only: hasFault(...names) };
+  return { from: [CHECK.serviceFailed, CHECK.coreServiceStopped], only: hasFault(...names) };
 }
 
 /** Picks the findings whose fault, such as `aptupdate`, begins with one of these names. */

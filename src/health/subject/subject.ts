@@ -15,7 +15,7 @@
 
 import { pointsTo } from '../../findings/causes.ts';
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
-import type { CheckId } from '../../findings/check-ids.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { DirectDependencies } from '../../models/dependencies/direct-dependencies.ts';
@@ -55,29 +55,29 @@ const FAILOVER_CHECKS: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ n
 
 /** The checks whose findings need no further cause: a guest's full file systems and wrong settings. */
 const SELF_EVIDENT_CHECKS: ReadonlySet<string> = new Set<CheckId>([
-  'PVE-G03', // Container's root file system filling up
-  'PVE-G28', // VM's file system filling up
-  'PVE-G21', // Bridge not VLAN-aware
-  'PVE-G27', // Unsafe cache mode
-  'PVE-G36', // Bridge doesn't start at boot
-  'PVE-G39', // VLAN not allowed on the bridge
+  CHECK.containerDiskFillingUp,
+  CHECK.vmFileSystemFillingUp,
+  CHECK.bridgeNotVlanAware,
+  CHECK.unsafeCacheMode,
+  CHECK.guestBridgeNotStartedAtBoot,
+  CHECK.vlanNotAllowedOnBridge,
 ]);
 
 const OUTAGE_CHECKS: ReadonlySet<string> = new Set<CheckId>([
-  'PVE-Q01', // No quorum
-  'PVE-Q02', // Node offline
-  'PVE-N16', // No hardware virtualisation
-  'PVE-N19', // Part of a node doesn't answer
-  'PVE-E12', // Ceph doesn't answer
-  'PVE-S01', // Storage not reachable
-  'PVE-S02', // Shared storage unreachable from some nodes
-  'PVE-S09', // Storage's disk not mounted
-  'PVE-S20', // Storage doesn't answer
-  'PVE-D09', // ZFS pool has data errors
-  'PVE-D13', // Volume group has lost a disk
-  'PVE-W03', // SDN zone error
-  'PVE-W04', // Network interface down
-  'PVE-W06', // Bridge port down or missing
+  CHECK.noQuorum,
+  CHECK.nodeOffline,
+  CHECK.noHardwareVirtualisation,
+  CHECK.nodePartHangs,
+  CHECK.cephNotAnswering,
+  CHECK.storageUnreachable,
+  CHECK.storagePartlyUnreachable,
+  CHECK.storageNotMounted,
+  CHECK.storageNotAnswering,
+  CHECK.zfsDataErrors,
+  CHECK.volumeGroupLostDisk,
+  CHECK.sdnZoneError,
+  CHECK.interfaceDown,
+  CHECK.bridgePortDown,
 ]);
 
 /** The checks whose findings can concern the subject or what it rests on. */
@@ -122,8 +122,8 @@ export function hinders(checkFinding: CheckFinding): boolean {
 export function isBackground(checkFinding: CheckFinding, subject: Subject): boolean {
   if (checkFinding.check.area !== 'ceph' || hinders(checkFinding) || isOwn(checkFinding, subject)) return false;
   const isAboutStorages = subject.guest === undefined && subject.isNode !== true;
-  // PVE-E07 (Ceph filling up) does concern a storage, whose space is its pool's.
-  return !(isAboutStorages && checkFinding.check.id === 'PVE-E07');
+  // Ceph's fullness does concern a storage, whose space is its pool's.
+  return !(isAboutStorages && checkFinding.check.id === CHECK.cephFillingUp);
 }
 
 /** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
@@ -196,10 +196,9 @@ export function isAbout(
       return on.name === name && checkFinding.severity !== 'info' && area !== 'network';
     case 'storage':
       if (on.storages?.includes(name) === true) return true;
-      // PVE-N02 (root file system nearly full) also concerns the storages on that file system.
-      if (isOnRoot === true && checkFinding.check.id === 'PVE-N02') return true;
-      // PVE-S20 (storage doesn't answer) concerns every storage of a node if nothing shows which one hangs.
-      return on.storage === name || (on.storage === undefined && checkFinding.check.id === 'PVE-S20');
+      if (isOnRoot === true && checkFinding.check.id === CHECK.rootFileSystemFull) return true;
+      // If nothing shows which storage hangs, that concerns every storage of the node.
+      return on.storage === name || (on.storage === undefined && checkFinding.check.id === CHECK.storageNotAnswering);
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:

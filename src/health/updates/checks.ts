@@ -1,4 +1,5 @@
 import { counted, shortList } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, onNode, related } from '../../findings/finding.ts';
 import { coreUpdates, isDebianFix, type Repository } from '../../pve/maintenance/read-updates.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -21,7 +22,7 @@ const PVE_REPOSITORY = /\bpve(?:-enterprise|-no-subscription|-test|test)\b/;
 /** Updates, subscriptions and package sources. */
 export const updateChecks: readonly Check[] = [
   defineCheck({
-    id: 'PVE-U01',
+    id: CHECK.debianUpdatesPending,
     area: 'updates',
     severity: 'warning',
     isTransient: true,
@@ -45,7 +46,7 @@ export const updateChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-U02',
+    id: CHECK.updatesAvailable,
     area: 'updates',
     severity: 'info',
     what: 'Updates available',
@@ -56,29 +57,36 @@ export const updateChecks: readonly Check[] = [
       [...updates].flatMap(([node, list]): Finding[] => {
         if (list.length === 0) return [];
         const evidence = counted(list.length, 'package');
-        // PVE-U01 reports Debian's fixes among them.
-        return [{ on: onNode(node), evidence, change: upgradeAdvice(node), causedBy: related({ check: 'PVE-U01', node }) }];
+        return [
+          {
+            on: onNode(node),
+            evidence,
+            change: upgradeAdvice(node),
+            causedBy: related({ check: CHECK.debianUpdatesPending, node }),
+          },
+        ];
       }),
   }),
   defineCheck({
-    id: 'PVE-U03',
+    id: CHECK.proxmoxUpdatesAvailable,
     area: 'updates',
     severity: 'info',
     what: 'Proxmox package updates available',
     why: "this token can't see the full list of updates, so there may be more",
     command: 'ssh <node> apt list --upgradable',
-    agesInto: 'PVE-U02',
+    agesInto: CHECK.updatesAvailable,
     needs: ['versions'],
     uses: ['updates'],
     judge: ({ versions, updates }) =>
       [...versions].flatMap(([node, nodeVersions]) => {
-        // Skip nodes whose full update list is available, because PVE-U01 and PVE-U02 already cover them.
+        // Skip nodes whose full update list is available, because `debianUpdatesPending` and `updatesAvailable` already cover
+        // them.
         const core = updates?.has(node) === true ? [] : coreUpdates(nodeVersions).map((update) => update.name);
         return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core), change: upgradeAdvice(node) }];
       }),
   }),
   defineCheck({
-    id: 'PVE-U04',
+    id: CHECK.noSubscription,
     area: 'updates',
     severity: 'info',
     what: 'No subscription',
@@ -91,7 +99,7 @@ export const updateChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-U05',
+    id: CHECK.subscriptionInvalid,
     area: 'updates',
     severity: 'warning',
     what: 'Subscription not valid',
@@ -117,7 +125,7 @@ export const updateChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-U06',
+    id: CHECK.repositoryErrors,
     area: 'updates',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -139,7 +147,7 @@ export const updateChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-U07',
+    id: CHECK.enterpriseRepositoryUnusable,
     area: 'updates',
     severity: 'warning',
     hasSeveralFaults: true,
@@ -154,8 +162,7 @@ export const updateChecks: readonly Check[] = [
         const enterprise = enterpriseSources(apt.repositories);
         if (status === undefined || status === 'active' || status === 'unknown') return [];
         const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
-        // PVE-U05 reports a subscription that isn't valid.
-        const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
+        const causedBy: readonly Cause[] = [{ check: CHECK.subscriptionInvalid, node }];
         return [...new Set(enterprise)].map((source) => ({
           on: onNode(node),
           fault: source,
@@ -165,7 +172,7 @@ export const updateChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-U08',
+    id: CHECK.noProxmoxRepository,
     area: 'updates',
     severity: 'warning',
     what: 'No Proxmox VE package repository',
@@ -180,7 +187,7 @@ export const updateChecks: readonly Check[] = [
       }),
   }),
   defineCheck({
-    id: 'PVE-U09',
+    id: CHECK.testRepositoryInUse,
     area: 'updates',
     severity: 'info',
     what: 'Test repository in use',
@@ -195,7 +202,7 @@ export const updateChecks: readonly Check[] = [
       ),
   }),
   defineCheck({
-    id: 'PVE-U10',
+    id: CHECK.noSecurityRepository,
     area: 'updates',
     severity: 'warning',
     what: 'No Debian security repository',

@@ -3,10 +3,9 @@
  * `PVE-Q02 pve3` in `SavedRun.announcedKeys`, the list of what needn't be announced again.
  */
 
+import { CHECK } from '../../findings/check-ids.ts';
 import { objectKey, type SavedFinding } from '../../findings/health-run.ts';
 import type { SavedRun } from '../runs.ts';
-
-const NODE_OFFLINE = 'PVE-Q02';
 
 /**
  * Whether the finding is about a node that is harmlessly offline, and has been so before. Storages don't need this, because
@@ -19,12 +18,12 @@ export function isKnownAbsence(finding: SavedFinding, { announcedKeys = [] }: Sa
 /** Returns the keys to save for nodes: those that the run had saved already, and those of its harmlessly offline nodes. */
 export function listKnownAbsences({ announcedKeys = [], findings }: SavedRun): readonly string[] {
   return [
-    ...announcedKeys.filter((key) => key.startsWith(`${NODE_OFFLINE} `)),
+    ...announcedKeys.filter((key) => key.startsWith(`${CHECK.nodeOffline} `)),
     ...findings.filter(isHarmlessAbsence).map(objectKey),
   ];
 }
 
 /** An offline node is graded `info` only if it has no guests, and its vote never counts. */
 export function isHarmlessAbsence({ check, severity }: SavedFinding): boolean {
-  return check === NODE_OFFLINE && severity === 'info';
+  return check === CHECK.nodeOffline && severity === 'info';
 }

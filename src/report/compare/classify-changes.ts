@@ -3,7 +3,8 @@
  * An entry is an item in the administrator's list of accepted findings; a finding that no entry accepts is open.
  */
 
-import { type CurrentFinding, type SavedEntry, UNREAD_CHECK } from '../../findings/health-run.ts';
+import { CHECK } from '../../findings/check-ids.ts';
+import type { CurrentFinding, SavedEntry } from '../../findings/health-run.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { CarriedFinding } from '../runs.ts';
 import { isKnownAbsence } from './absences.ts';
@@ -74,7 +75,7 @@ const NO_CHANGE = undefined;
 /** Classifies a finding that the reader hasn't heard of. */
 function classifyAppeared(finding: CurrentFinding, context: Context): ChangeKind | undefined {
   if (finding.accepted === true) return isAcceptedByNewEntry(finding, context) ? 'accepted' : NO_CHANGE;
-  const isLastingGap = finding.check === UNREAD_CHECK;
+  const isLastingGap = finding.check === CHECK.dataUnreadable;
   if (isLastingGap) {
     const { announcedKeys = [] } = context.before;
     return announcedKeys.includes(unreadKey(finding)) ? 'held_back' : 'new';

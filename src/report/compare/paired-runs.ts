@@ -34,7 +34,7 @@ export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
 }
 
 export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: ComparisonContext): PairedRuns {
-  const checkById = new Map(checks.map((check) => [check.id, check]));
+  const checkById = new Map<string, CheckInfo>(checks.map((check) => [check.id, check]));
   const privilegesNeverHeld = listPrivilegesNeverHeld(before, now);
   const visibleBefore = visibilityOf(before, privilegesNeverHeld);
   const { earlier, carriedBefore } = collectEarlierFindings(before, now, visibleBefore);

@@ -3,6 +3,7 @@
 import { adviceFor } from '../../findings/advice.ts';
 import { type Problem, relationsOf } from '../../findings/causes.ts';
 import type { Area, RankedFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
@@ -21,8 +22,7 @@ export function detailsCallFor({ check, finding }: Pick<RankedFinding, 'check' |
   const { next } = adviceFor(check, finding);
   if (next !== undefined) return next;
   if (on.server !== undefined) return suggestCall('get_backup_server', 'shows its datastores and jobs.');
-  // PVE-S03: a storage is full or nearly full.
-  if (check.id === 'PVE-S03') return historyStep(on);
+  if (check.id === CHECK.storageFull) return historyStep(on);
   return STEPS[check.area]?.(on);
 }
 
@@ -84,6 +84,5 @@ export const OPTIONAL_STEPS: Partial<Record<Area, Words>> = {
 export function optionalSteps(findings: readonly RankedFinding[], dependencies: readonly Dependency[] = []): readonly Words[] {
   const checks = findings.filter(({ severity }) => severity !== 'info').map(({ check }) => check);
   if (checks.some(({ area }) => area === 'ceph') || dependencies.some(({ kind }) => kind === 'Ceph')) return [TO_CEPH];
-  // PVE-W03: an SDN zone has an error on a node.
-  return checks.some(({ id }) => id === 'PVE-W03') ? [TO_SDN] : [];
+  return checks.some(({ id }) => id === CHECK.sdnZoneError) ? [TO_SDN] : [];
 }

@@ -9,6 +9,7 @@ import type { Subject } from '../../answer/answer.ts';
 import { formatAge, formatDuration } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { deadVmChecks } from '../../health/guests/dead-vms.ts';
 import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -40,11 +41,8 @@ import { sectionSummaries } from './section-summaries.ts';
 
 /** A name can be far longer than a line. */
 const NAME_CHARS = 40;
-const STALE_LOCK = 'PVE-G01';
-const VM_HALTED = 'PVE-G02';
 /** The checks whose findings `startObstacles` decides: unusable storages, missing volumes and devices that are taken. */
-const CANNOT_START: ReadonlySet<string> = new Set(['PVE-G24', 'PVE-G29', 'PVE-G30']);
-const DOWN_DESPITE_START = 'PVE-G37';
+const CANNOT_START: ReadonlySet<string> = new Set([CHECK.diskOnUnavailableStorage, CHECK.guestDiskMissing, CHECK.vmCannotStart]);
 
 interface GuestLines extends FirstLines {
   /** The full wording of each statement in the two lines, so that notes and sections don't repeat it. */
@@ -252,9 +250,10 @@ function describeFinding(result: RankedFinding | undefined, { examination, isBri
 
 /** Whether a finding only repeats what the headline says in its own words: that the guest is halted, or is down and why. */
 function isImpliedByState({ check, finding }: RankedFinding, review: GuestReview): boolean {
-  if (check.id === DOWN_DESPITE_START) return stoppedUnexpectedly(review.lastChange) || review.startFacts?.failure !== undefined;
+  if (check.id === CHECK.guestDownDespiteStart)
+    return stoppedUnexpectedly(review.lastChange) || review.startFacts?.failure !== undefined;
   if (CANNOT_START.has(check.id)) return obstaclesOf(review).some(({ kind, key = kind }) => key === finding.fault);
-  return check.id === VM_HALTED;
+  return check.id === CHECK.vmHalted;
 }
 
 function obstaclesOf({ startFacts }: GuestReview): readonly StartObstacle[] {
@@ -337,7 +336,7 @@ function openingSentence(review: GuestReview, leading: readonly RankedFinding[] 
   if (conditionOf(review) === 'not responding') return `${guestTitle(guest)} is not responding, although shown as running`;
   // The lock is left out here if the next sentence names it, as stale or as keeping the guest from starting.
   const isLockNamed =
-    leading.some(({ check }) => check.id === STALE_LOCK) || obstaclesOf(review).some(({ kind }) => kind === 'lock');
+    leading.some(({ check }) => check.id === CHECK.staleLock) || obstaclesOf(review).some(({ kind }) => kind === 'lock');
   return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);
 }
 

@@ -4,6 +4,7 @@ import { sentences } from '../../answer/summary.ts';
 import { attempt } from '../../api/attempt.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { isWaitingShutdown } from '../../health/nodes/node-services.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
@@ -65,8 +66,6 @@ const MAX_EARLIER_FENCINGS = 3;
 
 /** With this many sentences about present problems, the risks of a future failover move from the first lines into a note. */
 const MAX_LEADING_SENTENCES = 4;
-
-const NODE_OFFLINE = 'PVE-Q02';
 
 const RECOVERY_NOTE =
   "A restart needs the guest's disks, networks and devices on the other node. That can't be checked while its own node is offline.";
@@ -292,7 +291,7 @@ function problemClauses(data: HaData, diagnosis: Diagnosis, latestFencing: reado
   // A service that is down is cause enough, and a node that is offline or shutting down is named anyway. Otherwise name the most
   // urgent fault, in its last and shortest wording.
   const isNamedShutdown = fault !== undefined && isWaitingShutdown(fault) && shuttingDown.length > 0;
-  const isCauseNamed = downServices.length > 0 || fault?.check.id === NODE_OFFLINE || isNamedShutdown;
+  const isCauseNamed = downServices.length > 0 || fault?.check.id === CHECK.nodeOffline || isNamedShutdown;
   const faultClause = examined === undefined || isCauseNamed ? [] : findingClauses(fault, examined).slice(-1);
   const dueVmids = dueRecoveries.flatMap(({ guests }) => guests.map(({ vmid }) => vmid));
   const otherResources = resources.map((row) => (dueVmids.includes(row.vmid ?? 0) ? { ...row, problem: undefined } : row));

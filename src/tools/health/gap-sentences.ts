@@ -15,6 +15,7 @@ import {
 } from '../../answer/unread-words.ts';
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
@@ -25,8 +26,6 @@ import { pve } from '../../pve/api/product.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NAMED = 2;
-const STORAGE_UNAVAILABLE = 'PVE-S01';
-export const NODE_OFFLINE = 'PVE-Q02';
 
 export interface Outcome {
   readonly verdict: HealthVerdict;
@@ -97,7 +96,7 @@ function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean,
   // A reason names its node (`pve3 is offline`), so a single reason means a single node.
   const reasons = unique(unreadGaps.map(({ why }) => String(why)));
   const isOneNodeDown = reasons.length === 1 && unreadGaps.every(({ isDown }) => isDown);
-  const saysNodeIsOffline = ({ check }: HealthVerdict['findings'][number]): boolean => check.id === NODE_OFFLINE;
+  const saysNodeIsOffline = ({ check }: HealthVerdict['findings'][number]): boolean => check.id === CHECK.nodeOffline;
   if (isOneNodeDown && !findings.some(saysNodeIsOffline)) return `${reasons[0]}, so it couldn't be checked`;
 
   if (unreadGaps.every(({ isLate }) => isLate)) {
@@ -117,7 +116,9 @@ function describeUnreadData(unreadGaps: readonly CheckGap[], isFailure: boolean,
 function findExcusedStorages({ findings, accepted }: HealthVerdict): ReadonlySet<string | undefined> {
   const excusedFindings = [...findings.filter(({ severity }) => severity === 'info'), ...accepted];
   return new Set(
-    excusedFindings.filter(({ check }) => check.id === STORAGE_UNAVAILABLE).flatMap(({ finding }) => finding.on.storage ?? []),
+    excusedFindings
+      .filter(({ check }) => check.id === CHECK.storageUnreachable)
+      .flatMap(({ finding }) => finding.on.storage ?? []),
   );
 }
 

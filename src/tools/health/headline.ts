@@ -6,6 +6,7 @@ import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { findingsOf, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { SHARED_RISK_PRIORITY } from '../../findings/priority.ts';
 import { rankOf, SEVERITIES, type Severity } from '../../findings/severity.ts';
@@ -16,10 +17,8 @@ import { type CheckSelection, namesChecks } from '../../health/run/select-checks
 import { unique } from '../../util/collections/unique.ts';
 import { quickCheckClause, quickCheckSentence } from '../common/quick-check.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
-import { NODE_OFFLINE, type Outcome, summariseUnexpectedGaps } from './gap-sentences.ts';
+import { type Outcome, summariseUnexpectedGaps } from './gap-sentences.ts';
 
-const NO_QUORUM = 'PVE-Q01';
-const QUORUM_AT_RISK = 'PVE-Q03';
 const MAX_NAMED = 3;
 
 export interface Question extends CheckSelection {
@@ -74,7 +73,9 @@ export function summarise(outcome: Outcome, problems: Problems, question: Questi
     return { says, isAllClear: !isFailure, lead: sentences([says, caveats]) };
   }
 
-  const checksWithOwnSentence = hasOutage ? [QUORUM_AT_RISK, NO_QUORUM, NODE_OFFLINE] : [QUORUM_AT_RISK];
+  const checksWithOwnSentence: readonly CheckId[] = hasOutage
+    ? [CHECK.quorumAtRisk, CHECK.noQuorum, CHECK.nodeOffline]
+    : [CHECK.quorumAtRisk];
   const otherAlarms = alarms.filter(({ check }) => !checksWithOwnSentence.includes(check.id));
   const [worstAlarm] = otherAlarms;
   const namedAlarms = unique([leadingProblem(otherAlarms), worstAlarm]);
@@ -97,8 +98,8 @@ function sentenceAbout({ members }: FindingGroup, { context }: Question): string
 
 function quorumRiskSentence(problems: Problems): string | undefined {
   const ids = new Set(problems.flatMap(({ members }) => members.flatMap(findingsOf)).map(({ check }) => check.id));
-  if (!ids.has(QUORUM_AT_RISK)) return undefined;
-  return `If ${ids.has(NODE_OFFLINE) ? 'one more' : 'a'} node fails, the cluster loses quorum`;
+  if (!ids.has(CHECK.quorumAtRisk)) return undefined;
+  return `If ${ids.has(CHECK.nodeOffline) ? 'one more' : 'a'} node fails, the cluster loses quorum`;
 }
 
 /**

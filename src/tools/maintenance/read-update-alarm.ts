@@ -1,6 +1,7 @@
 import type { Gaps, Reading } from '../../api/reading.ts';
 import { withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { type FindingGroup, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
@@ -9,13 +10,13 @@ import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import type { Call } from '../../pve/api/call.ts';
 
 /** list_updates shows what these find in its own words. */
-const SHOWN_ANYWAY: readonly string[] = ['PVE-U01', 'PVE-V03'];
+const SHOWN_ANYWAY: readonly string[] = [CHECK.debianUpdatesPending, CHECK.newerKernelNotRunning];
 
 const UPDATE_CHECKS = healthChecks.filter(
   ({ id, area, severity }) => (area === 'updates' || area === 'versions') && severity !== 'info' && !SHOWN_ANYWAY.includes(id),
 );
 /** Installing the updates that are listed doesn't end these. */
-const LASTING_CHECKS = UPDATE_CHECKS.filter(({ id }) => id === 'PVE-V04' || id === 'PVE-V06');
+const LASTING_CHECKS = UPDATE_CHECKS.filter(({ id }) => id === CHECK.releaseUnsupported || id === CHECK.upgradeUnfinished);
 
 interface UpdateQuestion {
   readonly node: string | undefined;

@@ -2,7 +2,7 @@
 
 import { counted, formatBytes, formatPercent, formatRate, shareOf, sum } from '../../answer/units.ts';
 import type { RankedFinding } from '../../findings/check.ts';
-import type { CheckId } from '../../findings/check-ids.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/inventory.ts';
 import type { DiskUse } from './read-disk-use.ts';
@@ -28,9 +28,9 @@ const RISEN_CPU_SHARE = 0.2;
 
 /** By resource, the health checks whose findings mean that the node is short of it. */
 const SHORTAGE_CHECKS = {
-  cpu: ['PVE-N03', 'PVE-N06'],
-  disks: ['PVE-N07'],
-  memory: ['PVE-N01', 'PVE-N05'],
+  cpu: [CHECK.nodeCpuHigh, CHECK.nodeLoadHigh],
+  disks: [CHECK.ioDelayHigh],
+  memory: [CHECK.nodeLowOnMemory, CHECK.swapInUse],
 } as const satisfies Record<string, readonly CheckId[]>;
 
 export function loadText({ what, guests }: Load): string {

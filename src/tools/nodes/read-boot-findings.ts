@@ -1,6 +1,7 @@
 import { inSentence } from '../../answer/units.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
@@ -13,8 +14,7 @@ import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 
-/** The checks for a ZFS pool that is unhealthy (D03) or lists damaged data (D09). */
-const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
+const POOL_CHECKS: readonly CheckId[] = [CHECK.zfsPoolUnhealthy, CHECK.zfsDataErrors];
 
 /** Runs the health checks for problems that strike when a node boots. Accepted findings count too, as they strike anyway. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {

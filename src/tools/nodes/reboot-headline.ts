@@ -5,6 +5,7 @@
 
 import { counted, inSentence } from '../../answer/units.ts';
 import type { CheckFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import { mayNotComeBack, type Reboot } from '../../models/placement/reboot.ts';
@@ -21,7 +22,6 @@ export const SET_NOOUT = 'run `ceph osd set noout`';
 export const UNSET_NOOUT = 'afterwards run `ceph osd unset noout`: until then, Ceph replaces no lost copies';
 
 const MAX_NAMED = 4;
-const ZFS_DATA_ERRORS = 'PVE-D09';
 const MANUAL_MIGRATIONS: readonly Action[] = ['migrate live', 'migrate offline'];
 
 interface Plan extends Reboot {
@@ -121,7 +121,7 @@ function listDoubts(plan: Plan): readonly string[] {
 }
 
 function describePoolFault({ check, finding }: CheckFinding): string {
-  const state = check.id === ZFS_DATA_ERRORS ? 'lists damaged data' : "isn't healthy";
+  const state = check.id === CHECK.zfsDataErrors ? 'lists damaged data' : "isn't healthy";
   return `ZFS pool ${finding.on.object} ${state}, so check your backups first`;
 }
 

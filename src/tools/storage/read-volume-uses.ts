@@ -1,6 +1,8 @@
 import { attemptReading } from '../../api/attempt.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { checkArgument } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import { createVolumeJudge, type PlacedDisk, type VolumeUse } from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
@@ -69,5 +71,6 @@ export async function readVolumeUses<V extends PlacedDisk>(
 }
 
 function tooManyGuestsGaps(isCut: boolean) {
-  return capGaps(isCut, 'orphaned disks', 'too many guests to look for orphaned disks here: check_health check=S11 does');
+  const why = `too many guests to look for orphaned disks here: check_health ${checkArgument(CHECK.orphanedDisks)} does`;
+  return capGaps(isCut, 'orphaned disks', why);
 }

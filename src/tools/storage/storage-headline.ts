@@ -4,6 +4,7 @@ import { counted, formatBytes, inSentence, shareOf, wholePercent } from '../../a
 import { visiblePrefix } from '../../api/gap-words.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
 import { STOPPED_STATES } from '../../models/storage/write-stop.ts';
@@ -72,9 +73,8 @@ function outageClauses(facts: StorageFacts): readonly string[] {
   ];
 }
 
-/** Whether a finding says that a storage is unreachable (PVE-S01), or a shared one is from some nodes (PVE-S02). */
 export function isStorageOutage({ check }: RankedFinding): boolean {
-  return check.id === 'PVE-S01' || check.id === 'PVE-S02';
+  return check.id === CHECK.storageUnreachable || check.id === CHECK.storagePartlyUnreachable;
 }
 
 /** Counts distinct names. Local storages with the same name on several nodes are one storage in the configuration. */

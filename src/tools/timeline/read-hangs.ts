@@ -5,6 +5,7 @@ import { eachGuest } from '../../api/fan-out.ts';
 import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { RankedFinding } from '../../findings/check.ts';
+import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
@@ -19,13 +20,13 @@ import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
+const HANG_CHECK_IDS: readonly CheckId[] = [CHECK.vmHalted, CHECK.qemuNotResponding, CHECK.guestOsNotResponding];
 /**
- * The checks for a halted VM (G02), an unresponsive QEMU process (G40) and an unresponsive operating system (G41). They run
- * without the storage map: it changes none of their verdicts, and listing a node's pools can block just when a VM hangs on
- * one.
+ * These checks run without the storage map: it changes none of their verdicts, and listing a node's pools can block just when a
+ * VM hangs on one.
  */
 const HANG_CHECKS = healthChecks
-  .filter(({ id }) => ['PVE-G02', 'PVE-G40', 'PVE-G41'].includes(id))
+  .filter(({ id }) => HANG_CHECK_IDS.includes(id))
   .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
 /** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
 const MAX_SUSPECTS = 8;

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { UNREAD_CHECK } from '../../../src/findings/health-run.ts';
+import { CHECK } from '../../../src/findings/check-ids.ts';
 import { rankOf } from '../../../src/findings/severity.ts';
 import { BAD_NEWS } from '../../../src/report/compare/compare-findings.ts';
 import { ReportWorld } from '../../support/report-world.ts';
@@ -120,7 +120,7 @@ async function playSpells(spells) {
 /** Unread data is announced as lost on the day before it becomes a finding. */
 function listAlarms({ news }) {
   return news.saved.findings.filter(
-    ({ check, severity, accepted }) => severity !== 'info' && !accepted && check !== UNREAD_CHECK,
+    ({ check, severity, accepted }) => severity !== 'info' && !accepted && check !== CHECK.dataUnreadable,
   );
 }
 

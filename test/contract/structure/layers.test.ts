@@ -31,7 +31,7 @@ test('imports only go down', () => {
 
 test.each([
   ['tools', /= define\w*Tool\(/, 'src/tools/'],
-  ['checks', /\bid: 'P(?:VE|BS)-[A-Z]\d\d'/, 'src/health/'],
+  ['checks', /\bid: CHECK\./, 'src/health/'],
 ])('all %s lie together', (_, definition, folder) => {
   const files = [...sources].filter(([, source]) => definition.test(source)).map(([file]) => file);
   expect(files.length).toBeGreaterThan(30);
