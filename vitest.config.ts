@@ -19,7 +19,16 @@ const ALL = ['{src,test,packages/*/src}/**/*.test.ts'];
 /** Tests of load, paging, time-outs, whole clusters and whole processes, and the simulator's own. `npm test` runs all others. */
 const SLOW = ['{src,test}/**/*.slow.test.ts', 'test/{e2e,faults,recorded}/**/*.test.ts', 'packages/*/src/**/*.test.ts'];
 
-// Without `--mode fast` or `--mode slow`, any test can be run.
+/** The slow tests that start the built program. */
+const END_TO_END = ['test/e2e/**/*.test.ts', 'test/faults/outages-over-mcp.slow.test.ts', 'test/security/process.slow.test.ts'];
+
+/** The files of each `--mode`. `end-to-end` and `in-process` share the slow tests. Without a mode, any test can be run. */
+const FILES: Readonly<Record<string, { include: string[]; exclude: string[] }>> = {
+  fast: { include: ALL, exclude: SLOW },
+  'end-to-end': { include: END_TO_END, exclude: [] },
+  'in-process': { include: SLOW, exclude: END_TO_END },
+};
+
 export default defineConfig(({ mode }) => ({
   test: {
     // Node.js imports the files itself. Vite's runner is slower to load them, and to call from one to another.
@@ -30,8 +39,7 @@ export default defineConfig(({ mode }) => ({
     // The view shows local time.
     env: { TZ: 'UTC' },
     globalSetup: 'test/support/temporary-folder.ts',
-    include: mode === 'slow' ? SLOW : ALL,
-    exclude: mode === 'fast' ? SLOW : [],
+    ...(FILES[mode] ?? { include: ALL, exclude: [] }),
     // These only end a test that hangs. Some take several minutes on a busy machine.
     testTimeout: 480_000,
     hookTimeout: 480_000,

@@ -11,26 +11,32 @@ const OF_STORAGES = ['PVE-S03', 'PVE-S08', 'PVE-S09'];
 /** get_guest tells of a failed task in its own words, and not as a finding. */
 const isFailedTask = (alarm) => /^PVE-T0[14]/.test(alarm);
 
+function alarmsIn({ findings = [] }): string[] {
+  const alarms = findings.filter(({ severity }) => severity !== 'info');
+  return [...new Set(alarms.map(({ id, severity }) => `${id} ${severity}`))].sort();
+}
+
+/** Returns a function that calls a tool for its structured output. The calls share their reads. */
+export function askSharingReads(sessions) {
+  const cached = sessions.map(withReadCache);
+  return async (tool, args) => (await runTool(toolNamed(tool), args, cached, { form: 'structured', maxChars: 1e6 })).structured;
+}
+
+/** Compares get_guest's answer with that of check_health, and returns the latter's alarms. */
+export async function compareWithHealth(ask, vmid, guestAnswer) {
+  const [ofGuest, ofHealth] = [alarmsIn(guestAnswer), alarmsIn(await ask('check_health', { vmid }))];
+  const isSkipped = (alarm) =>
+    COMPARING.some((id) => alarm.startsWith(id) && !ofGuest.some((own) => own.startsWith(id))) ||
+    OF_STORAGES.some((id) => alarm.startsWith(id) && !ofGuest.includes(alarm));
+  expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm) && !isFailedTask(alarm)));
+  if (ofHealth.some(isFailedTask)) expect.soft(guestAnswer.summary, `guest ${vmid}`).not.toMatch(/no problems/i);
+  return ofHealth;
+}
+
 export async function expectSameAlarms({ session }, vmids) {
-  const sessions = [withReadCache(session)];
-  const ask = async (tool, args) =>
-    (await runTool(toolNamed(tool), args, sessions, { form: 'structured', maxChars: 1e6 })).structured;
-  async function alarmsOf(tool, vmid) {
-    const { findings = [] } = await ask(tool, { vmid });
-    return [
-      ...new Set(findings.filter(({ severity }) => severity !== 'info').map(({ id, severity }) => `${id} ${severity}`)),
-    ].sort();
-  }
+  const ask = askSharingReads([session]);
   const all = [];
-  for (const vmid of vmids ?? (await ask('list_guests', {})).guests.map((guest) => guest.vmid)) {
-    const [ofGuest, ofHealth] = [await alarmsOf('get_guest', vmid), await alarmsOf('check_health', vmid)];
-    const isSkipped = (alarm) =>
-      COMPARING.some((id) => alarm.startsWith(id) && !ofGuest.some((own) => own.startsWith(id))) ||
-      OF_STORAGES.some((id) => alarm.startsWith(id) && !ofGuest.includes(alarm));
-    expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm) && !isFailedTask(alarm)));
-    if (ofHealth.some(isFailedTask))
-      expect.soft((await ask('get_guest', { vmid })).summary, `guest ${vmid}`).not.toMatch(/no problems/i);
-    all.push(...ofHealth);
-  }
+  for (const vmid of vmids ?? (await ask('list_guests', {})).guests.map((guest) => guest.vmid))
+    all.push(...(await compareWithHealth(ask, vmid, await ask('get_guest', { vmid }))));
   expect(all).not.toEqual([]);
 }

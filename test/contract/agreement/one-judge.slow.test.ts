@@ -18,6 +18,7 @@ import { readGuestDetails, readLiveGuest } from '../../../src/tools/guests/read-
 import { readGuestReview } from '../../../src/tools/guests/read-guest-review.ts';
 import { openOffice } from '../../recorded/office.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
+import { askSharingReads, compareWithHealth } from './guest-verdicts.ts';
 
 const CLUSTERS = {
   'the demo': () => openHarness({ frozenClock: true, backupServer: {} }),
@@ -68,29 +69,35 @@ function unknownTo(all: readonly RankedFinding[], shown: unknown) {
 async function openChecked(open: () => Promise<Pick<Harness, 'session' | 'runtime' | 'call' | 'close'>>) {
   const cluster = await open();
   onTestFinished(() => cluster.close());
-  const newCall = () =>
-    clusterCallIn(createCallContext([cluster.session, ...cluster.runtime.backupServers()], { budgetMs: 120_000 }));
+  const sessions = [cluster.session, ...cluster.runtime.backupServers()];
+  const newCall = () => clusterCallIn(createCallContext(sessions, { budgetMs: 120_000 }));
   const call = newCall();
   const request = { checks: healthChecks, deep: true, isAboutAll: true };
   const { verdict, inventory } = await examine(call, await readHealthBase(call), request);
   const ask = async (tool: string, args: Record<string, unknown>) =>
     (await cluster.call(tool, args, { form: 'structured', maxChars: 100_000 })).structured ?? {};
-  return { all: verdict.findings, inventory, newCall, ask };
+  return { all: verdict.findings, inventory, newCall, ask, sessions };
 }
 
-describe.each(Object.entries(CLUSTERS))('on %s', (_, open) => {
+describe.each(Object.entries(CLUSTERS))('on %s', (name, open) => {
   test('get_guest agrees with check_health about every guest', async () => {
-    const { all, inventory, newCall, ask } = await openChecked(open);
+    const { all, inventory, newCall, sessions } = await openChecked(open);
+    const ask = askSharingReads(sessions);
+    const isAskedPerGuest = name !== 'the demo with the journal';
+    const alarms = [];
     let compared = 0;
-    for (const { vmid } of inventory.guests.filter(({ template }) => !template)) {
+    for (const { vmid, template } of inventory.guests) {
+      const answer = await ask('get_guest', { vmid });
+      if (isAskedPerGuest) alarms.push(...(await compareWithHealth(ask, vmid, answer)));
+      if (template) continue;
       const examination = await examineGuest(newCall(), vmid);
       const found = examination.findings.map(keyOf);
       expect.soft(found.toSorted(), `guest ${vmid}`).toEqual(expectedOf(examination, all).toSorted());
-      const answer = await ask('get_guest', { vmid });
       expect.soft(answer['findings'], `the answer about ${vmid}`).toEqual(findingRows(examination.findings, examination));
       compared += found.length;
     }
     expect(compared).toBeGreaterThan(50);
+    expect(alarms.length > 0).toBe(isAskedPerGuest);
   });
 
   test('get_node_status, list_storage and get_task agree with check_health', async () => {
