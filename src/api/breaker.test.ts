@@ -31,20 +31,31 @@ test('an unresponsive node is skipped for a while, then exactly one probe is let
   clock += 4_000;
   expect(refusal(NODE)).toContain('node pve1 did not respond 4 s ago; next retry in 4 s.');
   clock += SILENCE_MS;
-  expect(String(admit(NODE)?.label)).toBe('node pve1');
-  expect(refusal(NODE)).toContain('retrying now');
+  expect(String(admit(NODE)?.target.label)).toBe('node pve1');
+  expect(refusal(NODE)).toContain('is still not responding');
   breaker.reset(NODE);
   expect(refusal(NODE)).toBeUndefined();
 });
 
 test('if a probe ends without a result, the next request becomes the probe', () => {
   breaker.trip(NODE, 'node');
-  breaker.releaseProbe(NODE);
+  breaker.endProbe(NODE, 'abandoned');
   expect(refusal(NODE), 'only a probe has something to give back').toBeDefined();
   clock += SILENCE_MS;
   admit(NODE);
-  breaker.releaseProbe(NODE);
-  expect(String(admit(NODE)?.label)).toBe('node pve1');
+  breaker.endProbe(NODE, 'abandoned');
+  expect(String(admit(NODE)?.target.label)).toBe('node pve1');
+});
+
+test.each([
+  ['silent', true],
+  ['failed fast', false],
+])('after a probe that ended as %s, requests are refused: %s', (outcome, isRefused) => {
+  breaker.trip(NODE, 'node');
+  clock += SILENCE_MS;
+  admit(NODE);
+  breaker.endProbe(NODE, outcome);
+  expect([refusal(NODE), refusal(NODE)].map((message) => message !== undefined)).toEqual([isRefused, isRefused]);
 });
 
 test('only its probe clears a component, but any response clears a node or /cluster/resources', () => {
@@ -92,5 +103,7 @@ test('the error says that other answers are not affected, except for /cluster/re
 
 function admit(route: Route) {
   breaker.throwIfTripped(route);
-  return breaker.claimProbe(route);
+  const probe = breaker.claimProbe(route);
+  probe?.releaseWaiting();
+  return probe;
 }

@@ -24,25 +24,43 @@ export interface Dependency {
 export type NodeFailure = Pick<ApiError, 'kind' | 'outage'>;
 
 /** A dependency that is marked as unresponsive. */
-export interface SilentDependency extends Dependency {
+interface SilentDependency extends Dependency {
   readonly kind: ErrorKind;
+  /** `entry` is the whole cluster or server. */
+  readonly level: Culprit;
 }
+
+type Culprit = Exclude<Blame, 'nobody'>;
+
+/** The one request per pause that tests whether a dependency has recovered. Other requests wait for it, and share its outcome. */
+export interface Probe {
+  readonly target: SilentDependency;
+  /** Ends the others' wait, because the probe has ended or is overdue. */
+  releaseWaiting(): void;
+}
+
+/**
+ * How a probe ended, if not with a recovery:
+ * - `silent`: the pause goes on
+ * - `abandoned`: its caller left, so the next request starts another probe
+ * - `failed fast`: the mark is cleared, because such a failure costs little, and each request should report its own
+ */
+export type ProbeFailure = 'silent' | 'abandoned' | 'failed fast';
 
 /** A circuit breaker that tracks unresponsive dependencies, so that later requests to them fail fast. */
 export interface Breaker {
-  /** Throws if a dependency of the request was marked as unresponsive in the last {@link SILENCE_MS}, or is being probed. */
+  /** Throws if a dependency of the request was marked as unresponsive in the last {@link SILENCE_MS}, or its probe is overdue. */
   throwIfTripped(route: Route): void;
-  /**
-   * Call this after `throwIfTripped`. If a dependency still has an older mark, returns it, and makes the request its probe: the
-   * one request that tests for a recovery, while the others keep failing fast.
-   */
-  claimProbe(route: Route): SilentDependency | undefined;
+  /** If a dependency of the request is being probed, returns a promise of the moment when that probe has ended or is overdue. */
+  awaitedProbe(route: Route): Promise<void> | undefined;
+  /** Call this after the two above. If a dependency still has an older mark, the caller must now probe the widest one. */
+  claimProbe(route: Route): Probe | undefined;
   /** Marks one of the request's dependencies as unresponsive. Passing `entry` marks all of the configured nodes. */
-  trip(route: Route, silent: Exclude<Blame, 'nobody'>, failure?: NodeFailure): void;
+  trip(route: Route, silent: Culprit, failure?: NodeFailure): void;
   /** Records that the request got a response, which clears the marks on its dependencies (but see {@link needsProbe}). */
   reset(route: Route): void;
-  /** Ends a probe that showed no recovery, so that the breaker can let another one through. */
-  releaseProbe(route: Route): void;
+  /** Ends the probe of the request's dependencies, if there is one, without a recovery. */
+  endProbe(route: Route, outcome: ProbeFailure): void;
 }
 
 /** Returns the node to which a request is relayed, if it is. */
@@ -53,15 +71,15 @@ export function relayTargetOf({ relay }: Product, { node }: Route): (Dependency 
 }
 
 /** Lists a request's dependencies, the widest first. */
-function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
+function dependenciesOf(product: Product, route: Route): readonly Omit<SilentDependency, 'kind'>[] {
   const { whole } = product.help;
   const hint = route.isVital
     ? 'Nearly every tool needs it, so repeat the call after that time.'
     : `Answers about the rest of ${whole} are not affected.`;
-  const dependencies: Dependency[] = [{ label: whole }];
+  const dependencies: Omit<SilentDependency, 'kind'>[] = [{ level: 'entry', label: whole }];
   const node = relayTargetOf(product, route);
-  if (node !== undefined) dependencies.push(node);
-  if (!canHangForever(route)) dependencies.push({ label: route.part, hint });
+  if (node !== undefined) dependencies.push({ level: 'node', ...node });
+  if (!canHangForever(route)) dependencies.push({ level: 'part', label: route.part, hint });
   return dependencies;
 }
 
@@ -77,8 +95,8 @@ function canHangForever({ blocking }: Route): boolean {
  * Whether only a probe can clear the mark. A request to a component may hang while another to the same component is answered, and
  * repeating the first would block one more worker. The exception is a vital request: without it, nearly every tool would fail.
  */
-function needsProbe(route: Route, { label }: Dependency): boolean {
-  return String(label) === String(route.part) && route.isVital !== true;
+function needsProbe(route: Route, { level }: SilentDependency): boolean {
+  return level === 'part' && route.isVital !== true;
 }
 
 /** The mark on an unresponsive dependency. Times are in epoch milliseconds. */
@@ -86,6 +104,8 @@ interface Silence {
   since: number;
   until: number;
   probing: boolean;
+  /** Set while other requests wait for the probe. */
+  awaited?: Promise<void> | undefined;
   failure: NodeFailure | undefined;
 }
 
@@ -112,16 +132,27 @@ export function createBreaker(product: Product, now: () => number): Breaker {
     throwIfTripped(route) {
       const time = now();
       for (const { dependency, mark } of silentDependenciesOf(route)) {
-        if (time < mark.until) throw trippedError(dependency, mark, time);
+        if (time < mark.until && mark.awaited === undefined) throw trippedError(dependency, mark, time);
       }
     },
+    awaitedProbe: (route) => silentDependenciesOf(route).find(({ mark }) => mark.awaited !== undefined)?.mark.awaited,
     claimProbe(route) {
-      const affected = silentDependenciesOf(route);
-      for (const { mark } of affected) {
-        mark.until = now() + SILENCE_MS;
-        mark.probing = true;
-      }
-      return affected[0]?.dependency;
+      const [widest] = silentDependenciesOf(route);
+      if (widest === undefined) return undefined;
+      const { dependency, mark } = widest;
+      mark.until = now() + SILENCE_MS;
+      mark.probing = true;
+      let release = (): void => undefined;
+      mark.awaited = new Promise((resolve) => {
+        release = resolve;
+      });
+      return {
+        target: dependency,
+        releaseWaiting() {
+          mark.awaited = undefined;
+          release();
+        },
+      };
     },
     trip(route, culprit, failure) {
       const node = relayTargetOf(product, route);
@@ -134,8 +165,12 @@ export function createBreaker(product: Product, now: () => number): Breaker {
         if (mark.probing || !needsProbe(route, dependency)) silences.delete(String(dependency.label));
       }
     },
-    releaseProbe(route) {
-      for (const { mark } of silentDependenciesOf(route)) if (mark.probing) Object.assign(mark, { probing: false, until: now() });
+    endProbe(route, outcome) {
+      for (const { dependency, mark } of silentDependenciesOf(route).filter(({ mark }) => mark.probing)) {
+        mark.probing = false;
+        if (outcome === 'abandoned') mark.until = now();
+        if (outcome === 'failed fast') silences.delete(String(dependency.label));
+      }
     },
   };
 }
@@ -143,6 +178,6 @@ export function createBreaker(product: Product, now: () => number): Breaker {
 function trippedError({ label, kind, outage, hint }: SilentDependency, mark: Silence, now: number): ApiError {
   const ago = variable('number', Math.max(1, Math.round((now - mark.since) / 1000)));
   const wait = variable('number', Math.ceil((mark.until - now) / 1000));
-  const next = mark.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
-  return new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, outage, isUnsent: true });
+  const state = mark.probing ? 'is still not responding' : phrase`did not respond ${ago} s ago; next retry in ${wait} s`;
+  return new ApiError(kind, phrase`${label} ${state}.`, { hint, outage, isUnsent: true });
 }

@@ -3,7 +3,7 @@
  *
  * 1. If it can block one of a node's three API workers, it waits for a slot. A node has two (workers/limiter.ts).
  * 2. It queues under the concurrency limits (limits.ts).
- * 3. The circuit breaker refuses it if its target has just timed out (breaker.ts).
+ * 3. The circuit breaker refuses it if its target has just timed out. After a pause, a probe decides (breaker.ts).
  * 4. It goes to an entry node, which is a node at one of the configured URLs (entry-nodes.ts).
  * 5. Its outcome updates the limits and the breaker (failure-tracker.ts).
  */
@@ -14,11 +14,11 @@ import { type KnownSecrets, knownSecrets } from '../redact/fields/known-secrets.
 import { type Clock, systemClock, waitAtMost } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { phrase } from '../util/words/phrase.ts';
-import type { Params, Query } from './allow-list.ts';
-import { createBreaker, type SilentDependency } from './breaker.ts';
+import { allowedPath, type Params, type Query } from './allow-list.ts';
+import { createBreaker, type Probe } from './breaker.ts';
 import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
-import { createFailureTracker } from './failure-tracker.ts';
+import { createFailureTracker, type TrackedRequest } from './failure-tracker.ts';
 import { createSender, type OpenSender } from './http-client.ts';
 import { createLimits, queueKeyOf } from './limits.ts';
 import type { Clearance, HostResponse, Product, Route } from './product.ts';
@@ -37,6 +37,11 @@ interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly unverifiedCaller: string | undefined;
   /** Called when the request leaves the queue; throws if it should no longer be sent. */
   throwIfRefused(): void;
+}
+
+/** A request that wasn't sent, because the circuit breaker's probe had to come first. */
+interface Postponed {
+  readonly queueAgainAfter: Promise<void> | undefined;
 }
 
 /**
@@ -111,28 +116,60 @@ export function createConnection(
   }
 
   /** Waits in the queue, consults the circuit breaker, and then sends the request with `ask`. */
-  function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
-    return limits.run(queueKeyOf(route), async () => {
-      if (request.signal.aborted) throw cancelledError();
-      request.throwIfRefused();
-      // Check the breaker after queueing, not before, because a request ahead of this one may have just timed out.
-      breaker.throwIfTripped(route);
-      // Once a tripped breaker's pause is over, the first request is a probe: it tests whether the target has recovered.
-      const probedTarget = breaker.claimProbe(route);
-      const response = sendAndTrack({ ...request, route }, ask);
-      return probedTarget === undefined ? response : awaitProbe(response, route, probedTarget);
-    });
+  async function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
+    for (;;) {
+      const outcome = await limits.run(queueKeyOf(route), () => sendOrProbe(request, route, ask));
+      if (!('queueAgainAfter' in outcome)) return outcome;
+      await outcome.queueAgainAfter;
+    }
+  }
+
+  /** Checks the breaker after queueing, not before, because a request ahead of this one may have just timed out. */
+  async function sendOrProbe(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse | Postponed> {
+    if (request.signal.aborted) throw cancelledError();
+    request.throwIfRefused();
+    breaker.throwIfTripped(route);
+    // Wait for another request's probe outside the queue, so that requests to healthy targets aren't held up.
+    const awaitedProbe = breaker.awaitedProbe(route);
+    if (awaitedProbe !== undefined) return { queueAgainAfter: awaitedProbe };
+    const probe = breaker.claimProbe(route);
+    if (probe === undefined) return sendAndTrack({ ...request, route }, ask);
+
+    // Only the request itself can test a part, such as a guest's agent.
+    const isOwnProbe = probe.target.level === 'part';
+    const probeRequest = isOwnProbe ? { ...request, route } : livenessRequest(probe, request, route);
+    const response = sendAndTrack(probeRequest, isOwnProbe ? ask : entryNodes.ask);
+    await awaitProbe(probe, response, route);
+    return isOwnProbe ? response : { queueAgainAfter: undefined };
+  }
+
+  /** Returns a request that a healthy node or server answers at once. The call's own may be slow even on a healthy one. */
+  function livenessRequest({ target }: Probe, request: SessionRequest, { node = '' }: Route): TrackedRequest {
+    const nodePath = target.level === 'node' ? product.relay?.livenessPath : undefined;
+    const path = nodePath ?? product.versionPath;
+    const params: Params = nodePath === undefined ? {} : { node };
+    return {
+      path,
+      params,
+      pathAndQuery: allowedPath(product, path, params),
+      route: product.routeOf(path, params, {}),
+      authorization: request.authorization,
+      unverifiedCaller: request.unverifiedCaller,
+      signal: new AbortController().signal,
+    };
   }
 
   /**
-   * Waits only briefly for a probe, since its target is probably still down. The probe then goes on in the background, so that
-   * even a slow response resets the circuit breaker.
+   * Waits only briefly for a probe to end, since its target is probably still down, and throws if it hasn't. The probe then goes
+   * on in the background, so that even a slow response resets the circuit breaker.
    */
-  async function awaitProbe(response: Promise<HostResponse>, route: Route, target: SilentDependency): Promise<HostResponse> {
-    const quickResponse = await waitAtMost(clock, LIMIT_MS.recovery, response);
-    if (quickResponse !== undefined) return quickResponse;
+  async function awaitProbe({ target, releaseWaiting }: Probe, response: Promise<HostResponse>, route: Route): Promise<void> {
+    const hasEnded = (await waitAtMost(clock, LIMIT_MS.recovery, Promise.allSettled([response]))) !== undefined;
+    releaseWaiting();
+    if (hasEnded) return;
     limits.countBackgroundRequest(queueKeyOf(route), response);
-    throw new ApiError(target.kind, phrase`${target.label} is still not responding.`, { outage: target.outage });
+    const isUnsent = target.level !== 'part';
+    throw new ApiError(target.kind, phrase`${target.label} is still not responding.`, { outage: target.outage, isUnsent });
   }
 
   return {

@@ -9,7 +9,7 @@ import type { Clock } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import type { Params } from './allow-list.ts';
 import type { Blame } from './blame.ts';
-import type { Breaker, NodeFailure } from './breaker.ts';
+import type { Breaker, NodeFailure, ProbeFailure } from './breaker.ts';
 import type { ApiRequest, EntryNodes, Result } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import { interpretResult } from './interpret-result.ts';
@@ -24,7 +24,7 @@ const PRESUMED_HANG_MS = LIMIT_MS.fairWait;
 /** Caps both times at a share of the configured timeout, so that they can be reached even if that is very short. */
 const MAX_TIMEOUT_SHARE = { slowFailure: 0.5, presumedHang: 0.8 };
 
-interface TrackedRequest extends ApiRequest {
+export interface TrackedRequest extends ApiRequest {
   readonly params: Params;
   /** Set if a caller supplied the token, and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
@@ -62,12 +62,16 @@ export function createFailureTracker(product: Product, breaker: Breaker, limits:
   async function sendAndTrack(request: TrackedRequest, ask: EntryNodes['ask']): Promise<HostResponse> {
     const sentAt = clock.elapsed();
     const result = await ask(request).catch((thrown: unknown) => {
-      applyVerdict(request.route, judgeAbandoned(request, clock.elapsed() - sentAt));
+      const probeFailure = request.signal.aborted ? 'abandoned' : 'silent';
+      applyVerdict(request.route, judgeAbandoned(request, clock.elapsed() - sentAt), probeFailure);
       throw thrown;
     });
     if (!(result.response instanceof Error)) lastResponseAt = clock.elapsed();
     const forCaller = interpretResult(product, request.route, result, clock.elapsed() - sentAt);
-    applyVerdict(request.route, judgeEnded({ request, sentAt, result, forCaller }));
+    const ended = { request, sentAt, result, forCaller };
+    // A refused token takes seconds too, but that is a response.
+    const probeFailure = countsAsSlow(ended) && !isTokenRefused(result) ? 'silent' : 'failed fast';
+    applyVerdict(request.route, judgeEnded(ended), probeFailure);
     if (forCaller instanceof ApiError) throw forCaller;
     return forCaller;
   }
@@ -95,15 +99,16 @@ export function createFailureTracker(product: Product, breaker: Breaker, limits:
     return clock.elapsed() - sentAt >= slowFailureMs || isNodeSilent;
   }
 
-  function applyVerdict(route: Route, { provesHealthy, throttlesNode, unresponsive, nodeFailure }: Verdict): void {
+  /** @param probeFailure what the outcome means if the request was the breaker's probe, and doesn't prove a recovery */
+  function applyVerdict(route: Route, verdict: Verdict, probeFailure: ProbeFailure): void {
+    const { provesHealthy, throttlesNode, unresponsive, nodeFailure } = verdict;
     if (provesHealthy) {
       breaker.reset(route);
       // Raise the concurrency limit to its maximum.
       limits.allowFullConcurrency(queueKeyOf(route));
       return;
     }
-    // If the breaker let this request through to test for a recovery, that test is over.
-    breaker.releaseProbe(route);
+    breaker.endProbe(route, probeFailure);
     if (unresponsive !== undefined) breaker.trip(route, unresponsive, nodeFailure);
     if (throttlesNode) limits.allowOneAtATime(queueKeyOf(route));
   }

@@ -68,7 +68,7 @@ test('a hanging node gets two requests and a check of its state, then none, then
   await sleep(10_000);
   await peakOfScan(cluster);
   await sleep(10_000);
-  expect(cluster.asked.slice(before)).toEqual([PATH, '/version', '/nodes/pve2/subscription']);
+  expect(cluster.asked.slice(before)).toEqual(['/nodes/pve2/subscription', '/version', '/nodes/pve2/subscription']);
   expect(cluster.load.peak).toBe(2);
 });
 
@@ -102,28 +102,29 @@ test('a request that is always dropped is sent only twice', async () => {
 
 test('a remembering call reuses a response until it is too old, and tells its age', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  const { at } = await withCache(call(), 60_000).get(CONFIG, GUEST);
+  const { at } = await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
   await sleep(50_000);
-  const later = withCache(call(), 60_000);
+  const later = withCache(call(), { ms: 60_000, also: 'all' });
   await later.get(CONFIG, GUEST);
-  expect({ requests: asked.length, at: later.oldestResponseAt() }).toEqual({ requests: 1, at });
+  expect({ requests: asked.length, oldData: later.freshness.oldData }).toMatchObject({ requests: 1, oldData: [{ at }] });
   await sleep(11_000);
-  await withCache(call(), 60_000).get(CONFIG, GUEST);
+  await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
   expect(asked).toHaveLength(2);
 });
 
 test('other calls read anew, and what they read replaces the remembered response', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  await withCache(call(), 60_000).get(CONFIG, GUEST);
+  await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
   await call().get(CONFIG, GUEST);
   const fresh = await call().get(CONFIG, GUEST);
-  expect(await withCache(call(), 60_000).get(CONFIG, GUEST)).toBe(fresh);
+  expect(await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST)).toBe(fresh);
   expect(asked).toHaveLength(3);
 });
 
 test('the inventory is never remembered', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  for (const pause of [0, 3_000]) await sleep(pause).then(() => withCache(call(), 60_000).get('/cluster/resources', {}));
+  for (const pause of [0, 3_000])
+    await sleep(pause).then(() => withCache(call(), { ms: 60_000, also: 'all' }).get('/cluster/resources', {}));
   expect(asked).toHaveLength(2);
 });
 
@@ -132,7 +133,8 @@ test.each([
   ['something else', 2],
 ])('after the failure "%s", two remembering calls send %i requests', async (reason, requests) => {
   const { asked, call } = clusterThat(() => ({ status: 500, reason }));
-  const ask = () => outcome(withCache(call(), 60_000).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
+  const ask = () =>
+    outcome(withCache(call(), { ms: 60_000, also: 'all' }).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
   expect(await ask()).toBe(await ask());
   expect(asked).toHaveLength(requests);
 });

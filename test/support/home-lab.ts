@@ -55,6 +55,8 @@ export class HomeLab {
   responses = {};
   /** How long a request keeps its worker, in milliseconds. */
   takes = (_job: Job): number => 0;
+  /** Whether a request is lost on its way, so that it takes no worker and gets no response. */
+  isLost = (_job: Job): boolean => false;
   /** Returns the status and reason with which a request fails, if it does. */
   fails = (_job: Job) => undefined;
 
@@ -78,8 +80,7 @@ export class HomeLab {
   }
 
   /** Starts a server with empty caches. `traffic.peak` is the most requests that the node had at once. */
-  start() {
-    const clock = createSimulatedClock(1000 * NOW);
+  start(clock = createSimulatedClock(1000 * NOW)) {
     const workersByNode = new Map(this.nodes.map((node) => [node, pLimit(3)]));
     const traffic = { sent: [], peak: 0 };
     const work = async (job: Job) => {
@@ -97,6 +98,7 @@ export class HomeLab {
         traffic.sent.push(job);
         signal.addEventListener('abort', () => reject(cancelledError()));
         const cancel = clock.after(timeoutMs, () => reject(timeoutError('timeout', timeoutMs)));
+        if (this.isLost(job)) return;
         (job.path.startsWith('/nodes/') ? workers(work, job) : work(job)).then(resolve, reject).finally(cancel);
         traffic.peak = Math.max(traffic.peak, workers.activeCount + workers.pendingCount);
       });
@@ -112,15 +114,30 @@ export class HomeLab {
     return { clock, runtime, traffic };
   }
 
+  /** Starts a server that stays up. An answer's `sent` and `ms` are those of its own call. */
+  serve(sharedClock = undefined) {
+    const { clock, runtime, traffic } = this.start(sharedClock);
+    return {
+      clock,
+      async ask(tool: string, args = {}, options = {}) {
+        const [sentBefore, began] = [traffic.sent.length, clock.elapsed()];
+        const outcome = await clock.run(
+          runTool(toolNamed(tool), args, [runtime.session()], { form: 'text', maxChars: 10_000, withViewData: true, ...options }),
+        );
+        return { ...outcome, ...traffic, sent: traffic.sent.slice(sentBefore), ms: clock.elapsed() - began };
+      },
+      pass: (seconds: number) => clock.run(new Promise((end) => clock.after(1000 * seconds, end))),
+      close: () => clock.run(runtime.close()),
+      traffic,
+    };
+  }
+
   /** Makes a new server's first call. */
   async ask(tool: string, args = {}, options = {}) {
-    const { clock, runtime, traffic } = this.start();
-    const outcome = await clock.run(
-      runTool(toolNamed(tool), args, [runtime.session()], { form: 'text', maxChars: 10_000, withViewData: true, ...options }),
-    );
-    const ms = clock.elapsed();
-    await clock.run(runtime.close());
-    return { ...outcome, ...traffic, ms };
+    const server = this.serve();
+    const answer = await server.ask(tool, args, options);
+    await server.close();
+    return { ...answer, ...server.traffic };
   }
 
   guestOf({ path }: Job) {
