@@ -13,7 +13,7 @@ import { selectHeldOpen } from './recurring.ts';
 /** How long a finding that can't be checked is remembered, in seconds. */
 const MAX_CARRIED_AGE_S = 30 * DAY;
 /** Keeps a report small enough to be read again. The most severe findings are remembered. */
-const MAX_CARRIED = 10_000;
+export const MAX_CARRIED = 10_000;
 
 export function selectFindingsToCarry(runs: PairedRuns, statusOf: StatusLookup): readonly CarriedFinding[] {
   const expiring = [...selectNotChecked(runs, statusOf), ...selectLikelyToReturn(runs, statusOf)];

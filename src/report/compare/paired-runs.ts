@@ -7,7 +7,7 @@ import { requirementText } from '../../api/requirement.ts';
 import type { CheckInfo } from '../../findings/check.ts';
 import type { SavedFinding } from '../../findings/health-run.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
-import type { CarriedFinding, CurrentRun, SavedRun } from '../runs.ts';
+import type { CarriedFinding, CurrentRun, OwedAllClear, SavedRun } from '../runs.ts';
 import { isLoggedState } from './lasting-states.ts';
 import { type EarlierRelease, type KeyOf, type Pairing, pairFindings } from './pair-findings.ts';
 import { hadPrivilege, optionalDataVisibility, type Visibility, visibilityOf, withheldDataIds } from './run-visibility.ts';
@@ -31,18 +31,20 @@ export interface PairedRuns extends Pairing, Pick<ComparisonContext, 'nodeOf'> {
   readonly earlier: readonly CarriedFinding[];
   /** The part of `earlier` that was carried over. */
   readonly carriedBefore: ReadonlySet<CarriedFinding>;
+  /** The alarms that went earlier without an all-clear. They aren't part of `earlier`, so their return is news. */
+  readonly owedBefore: readonly OwedAllClear[];
 }
 
 export function pairRuns(before: SavedRun, now: CurrentRun, { checks, nodeOf }: ComparisonContext): PairedRuns {
   const checkById = new Map<string, CheckInfo>(checks.map((check) => [check.id, check]));
   const privilegesNeverHeld = listPrivilegesNeverHeld(before, now);
   const visibleBefore = visibilityOf(before, privilegesNeverHeld);
-  const { earlier, carriedBefore } = collectEarlierFindings(before, now, visibleBefore);
+  const collected = collectEarlierFindings(before, now, visibleBefore);
   // A forecast has the same key as the finding that it predicts.
   const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
-  const pairing = pairFindings(earlier, now.findings, earlierReleaseOf(before, now), keyOf);
+  const pairing = pairFindings(collected.earlier, now.findings, earlierReleaseOf(before, now), keyOf);
   const isSameRelease = before.release === now.release;
-  return { ...pairing, before, now, isSameRelease, checkById, keyOf, nodeOf, visibleBefore, earlier, carriedBefore };
+  return { ...pairing, ...collected, before, now, isSameRelease, checkById, keyOf, nodeOf, visibleBefore };
 }
 
 /** Returns the privileges that are denied today, and that the token didn't have in the earlier run either. */
@@ -58,7 +60,7 @@ function collectEarlierFindings(
   before: SavedRun,
   now: CurrentRun,
   visibleBefore: Visibility,
-): Pick<PairedRuns, 'earlier' | 'carriedBefore'> {
+): Pick<PairedRuns, 'earlier' | 'carriedBefore' | 'owedBefore'> {
   const optionalDataBefore = optionalDataVisibility(before);
   // Earlier releases didn't save which optional data was hidden, so assume the same as today.
   const assumedWithheld = before.hiddenOptionalData === undefined ? now.hiddenOptionalData : [];
@@ -66,12 +68,12 @@ function collectEarlierFindings(
   // lost since a carried finding was seen.
   const deniedBefore = (before.missingPrivileges ?? []).map(requirementText);
   const newlyNeeded = listPrivilegesNeverHeld(before, now).filter((privilege) => !deniedBefore.includes(privilege));
-  const carriedBefore = new Set<CarriedFinding>(
-    before.carried.map((old) => ({
-      ...old,
-      despite: [...old.despite, ...newlyNeeded, ...withheldDataIds(old, assumedWithheld)],
-    })),
-  );
+  const withNewRestrictions = <F extends CarriedFinding>(old: F): F => ({
+    ...old,
+    despite: [...old.despite, ...newlyNeeded, ...withheldDataIds(old, assumedWithheld)],
+  });
+  const carriedBefore = new Set(before.carried.map(withNewRestrictions));
+  const owedBefore = (before.owedAllClears ?? []).map(withNewRestrictions);
   // A backup that is newer than a finding's `newestBackup` ends it. If a storage can no longer be listed, that time is
   // dropped below, because the finding may have come from the lost list. Only a backup made since the earlier run then ends
   // it.
@@ -86,7 +88,7 @@ function collectEarlierFindings(
     ],
     newestBackup: hasLostBackupList ? undefined : finding.newestBackup,
   }));
-  return { earlier: [...foundBefore, ...carriedBefore], carriedBefore };
+  return { earlier: [...foundBefore, ...carriedBefore], carriedBefore, owedBefore };
 }
 
 /** Whether the finding is about something that happened in a period, so that it disappears with time rather than by a repair. */

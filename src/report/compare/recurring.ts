@@ -87,14 +87,15 @@ export function holdRecurring(runs: PairedRuns, statusOf: StatusLookup): StatusL
   return (old) => {
     if (held.has(old)) return { state: 'open', why: 'recurring' };
     if (!recurring.has(old)) return statusOf(old);
-    return isTakenOver(old, runs) ? { state: 'open', why: 'taken over' } : RESOLVED;
+    const successor = findCriticalSuccessor(old, runs);
+    return successor === undefined ? RESOLVED : { state: 'open', why: 'taken over', successor };
   };
 }
 
-/** Whether a critical finding on the same object may have replaced the warning, as when a job now fails on all its guests. */
-function isTakenOver(old: CarriedFinding, { now, checkById }: PairedRuns): boolean {
+/** Finds a critical finding on the same object that may have replaced the warning, as when a job now fails on all its guests. */
+function findCriticalSuccessor(old: CarriedFinding, { now, checkById }: PairedRuns): SavedFinding | undefined {
   const areaOf = ({ check }: SavedFinding) => checkById.get(check)?.area;
-  return now.findings.some((finding) => isOpenCritical(finding) && finding.on === old.on && areaOf(finding) === areaOf(old));
+  return now.findings.find((finding) => isOpenCritical(finding) && finding.on === old.on && areaOf(finding) === areaOf(old));
 }
 
 /** Returns the findings that wait for another, so that a summary and the recurring fault that it sums up end in one message. */

@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { storyCount } from '../../support/story-count.ts';
 import { playFaultsThatComeAndGo, playMornings } from './random-mornings.ts';
 
-test.each([2, 3, 4, 5])('every lasting alarm is announced, and only once, with seed %i', (seed) =>
+test.each([2, 3, 4, 5])('every lasting alarm is announced once, and ends with a word, with seed %i', (seed) =>
   playMornings(seed, storyCount(10)),
 );
 

@@ -4,10 +4,13 @@ import fc from 'fast-check';
 import { expect } from 'vitest';
 import { CHECK } from '../../../src/findings/check-ids.ts';
 import { rankOf } from '../../../src/findings/severity.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { BAD_NEWS } from '../../../src/report/compare/compare-findings.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
 const FAILS_OFTEN = 'PVE-B17';
+const ENDINGS = ['resolved', 'no_longer_listed', 'accepted'];
+const MAX_DAYS_TO_END = 18;
 const pick = (items, number) => items[number % items.length];
 
 /** What can happen by day. Each gets a guest, and a number with which to choose anything else. */
@@ -51,6 +54,8 @@ async function play(days) {
   let away = [];
   let yesterday = listAlarms(await world.morning());
   for (const finding of yesterday) told.set(identify(finding), finding);
+  // The announced alarms whose end the owner hasn't heard of.
+  const unended = new Map(told);
 
   for (const [day, events] of days.entries()) {
     for (const [name, guest, number] of events) await EVENTS[name](world, world.guests[guest], number);
@@ -74,8 +79,37 @@ async function play(days) {
     const untold = alarms.filter((finding) => isUnchanged(finding) && !isKnown(finding, [...told.values()]));
     expect(untold.map(identify), `day ${day}: never announced`).toEqual([]);
     forgetEnded(told, report);
+    expectNoneVanished(unended, report, `day ${day}`);
     yesterday = alarms;
   }
+
+  repairAll(world);
+  // A recurring warning gets its all-clear after eight days, and a job that failed often a little later.
+  for (let day = 0; day < MAX_DAYS_TO_END && unended.size > 0; day += 1)
+    expectNoneVanished(unended, await world.morning(), `day ${day} after the repair`);
+  const stillThere = (await world.morning()).news.saved.findings.map(identify);
+  expect([...unended.keys()].filter((identity) => !stillThere.includes(identity))).toEqual([]);
+}
+
+function repairAll(world) {
+  EVENTS['fix all guests'](world);
+  world.offline = new Set();
+  for (const storage of [...world.storages, world.archive]) storage.state = 'on';
+  for (const guest of world.guests) guest.savesData = true;
+}
+
+/** An announced alarm must stay saved until a message has said that it has ended, is accepted or is no alarm any more. */
+function expectNoneVanished(unended, { isNews, comparison, news: { saved } }, when) {
+  for (const [finding, old] of comparison.earlierFindings)
+    if (unended.delete(identify(old))) unended.set(identify(finding), finding);
+  for (const { kind, finding } of isNews ? comparison.changes : []) {
+    const isEvent = healthChecks.find(({ id }) => id === finding.check)?.resolves === 'silently';
+    if (BAD_NEWS.includes(kind) && finding.severity !== 'info' && !isEvent) unended.set(identify(finding), finding);
+    if (ENDINGS.includes(kind) || (kind === 'better' && finding.severity === 'info')) unended.delete(identify(finding));
+  }
+  const remembered = [...saved.findings, ...saved.carried, ...saved.owedAllClears].map(identify);
+  const vanished = [...unended.keys()].filter((identity) => !remembered.includes(identity));
+  expect(vanished, `${when}: vanished without a word`).toEqual([]);
 }
 
 /** A return that was held in silence must be announced once it has lasted two days. */
