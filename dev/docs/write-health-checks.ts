@@ -48,7 +48,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '## What it costs',
     '',
-    'The table gives the most requests that each kind of data takes, how long responses are reused, and the value of `PROXMOX_HEALTH_SKIP` that',
+    'The table gives the most requests that each kind of data takes, how long [a broad question](limits.md#what-it-reuses) reuses it, and the value of `PROXMOX_HEALTH_SKIP` that',
     'leaves it out.',
     '',
     '| data | requests per cluster | per node | per guest | reused for | skipped by |',

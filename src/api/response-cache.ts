@@ -18,8 +18,10 @@ interface Failure {
 
 /** One token's recent responses, by path and query. */
 export interface ResponseCache {
-  /** Returns a response that is at most `maxAgeMs` old. Throws instead if that was a failure, or if the request has just been denied. */
-  find(key: string, maxAgeMs: number): ApiResponse | undefined;
+  /** Returns the response or failure, if it is at most `maxAgeMs` old. */
+  find(key: string, maxAgeMs: number): ApiResponse | Failure | undefined;
+  /** Throws if the request has just been denied. */
+  throwIfDenied(key: string): void;
   /** Returns the cached response whatever its age, and never throws. */
   last(key: string): ApiResponse | undefined;
   /** Keeps a response for `ms` milliseconds, or for as long as the one that it replaces would have been kept. */
@@ -42,13 +44,11 @@ export function createResponseCache(clock: Clock): ResponseCache {
   return {
     find(key, maxAgeMs) {
       const response = maxAgeMs > 0 ? responses.get(key) : undefined;
-      if (response !== undefined && clock.now() - response.at <= maxAgeMs) {
-        if ('error' in response) throw response.error;
-        return response;
-      }
+      return response !== undefined && clock.now() - response.at <= maxAgeMs ? response : undefined;
+    },
+    throwIfDenied(key) {
       const denial = denials.get(key);
       if (denial !== undefined) throw denial;
-      return undefined;
     },
     last(key) {
       const response = responses.peek(key);

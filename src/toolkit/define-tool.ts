@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
 import { addGapsToHeadline } from '../answer/headline-gaps.ts';
+import { withAgeNote } from '../answer/old-data.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import type { CallContext } from '../api/call.ts';
 import { deniedAsHidden } from '../api/make-gaps.ts';
@@ -138,11 +139,12 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
   return { name, title, toolset, description, searchHint, product, paged, filtersByVmid, output, schema, prepare };
 }
 
-/** Mentions unexpected gaps in the headline, and drops the suggestions of tools that this caller doesn't have. */
+/** Mentions unexpected gaps in the headline, dates old data, and drops the suggestions of tools that this caller doesn't have. */
 function finishAnswer(answer: Answer, product: Product, context: CallContext): Answer {
   const ranOutOfTime = context.remaining() < LIMIT_MS.batch;
   const gaps = deniedAsHidden(answer.gaps);
-  const { next, ...rest } = addGapsToHeadline({ ...answer, gaps }, product, ranOutOfTime);
+  const dated = withAgeNote(answer, context.freshness.oldData, context.now());
+  const { next, ...rest } = addGapsToHeadline({ ...dated, gaps }, product, ranOutOfTime);
   const missingTools = context.missing;
   const usableSteps = next?.map((step) => stepFor(missingTools, step)).filter((step) => step !== '');
   return { ...rest, next: usableSteps && [...new Set(usableSteps)], switchedOff: switchedOffNote(missingTools, next ?? []) };

@@ -5,10 +5,8 @@ import { createCallerCache } from '../../api/caller-cache.ts';
 import { type Call, withCache } from '../../pve/api/call.ts';
 import { readClusterTasks } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
-import { MINUTE } from '../../util/time/durations.ts';
-import { RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import type { ReadContext } from '../engine/define-fact.ts';
 
-export const BACKUP_LIST_CACHE_S = 2 * MINUTE;
 /** A task's end and the difference between the clocks are both known only to the second. */
 const MARGIN_S = 2;
 
@@ -31,17 +29,14 @@ function claimFirstListing(call: Call): boolean {
  *
  * Source: GET /cluster/tasks.
  */
-export async function withFreshLists({ call, base, deep }: ReadContext): Promise<Call> {
+export async function withFreshLists({ call, base }: ReadContext): Promise<Call> {
   // No list is cached yet, so none can be out of date, and the tasks needn't be read.
   if (claimFirstListing(call)) return call;
   const { data: tasks } = await attempt({}, () => readClusterTasks(call));
   // Without the tasks, any list may be out of date, so accept none from the cache.
-  if (tasks === undefined) return withCache(call, 0);
+  if (tasks === undefined) return withCache(call, { ms: 0 });
   const ends = tasks.filter((task) => isTaskType(task, 'backup', 'delete-volume', 'prune')).map(({ end = 0 }) => end);
   const clusterNow = call.now() / 1000 + base.inventory.clockAhead;
   const secondsSinceChange = clusterNow - Math.max(0, ...ends) - MARGIN_S;
-  const usualCacheSeconds = deep ? RECENT_S : BACKUP_LIST_CACHE_S;
-  // The lists from before the change have expired anyway.
-  if (secondsSinceChange >= usualCacheSeconds) return call;
-  return withCache(call, 1000 * Math.max(0, secondsSinceChange));
+  return withCache(call, { ms: 1000 * Math.max(0, secondsSinceChange) });
 }

@@ -28,7 +28,7 @@ test('a follow-up within a minute reuses the configurations and says how old the
   late = 30_000;
   const second = await sent(args);
   expect(second.paths.filter((path) => path.endsWith('/pending') && !path.includes('/200/'))).toEqual([]);
-  expect(second.answer['notes']).toContainEqual(expect.stringMatching(/^Read earlier: guest configurations.* 3\d s ago/));
+  expect(second.answer['notes']).toContainEqual(expect.stringMatching(/^Read earlier: .*guest configurations.* 3\d s ago/));
   late = 70_000;
   expect((await sent(args)).paths).toContain(CONFIG);
 });

@@ -58,13 +58,14 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
   const checkFacts = await chooseFacts(call, checks, causeChecks);
   const factNames = new Set([...checkFacts, ...otherFacts, ...factsForOutage(base.inventory, host)]);
 
-  const [accepted, { base: currentBase, facts, scan, reused }] = await Promise.all([
+  const [accepted, { base: currentBase, facts, scan }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
     readHealthFacts(deep ? { ...call, readsAll: true } : call, factNames, {
       ...scope,
       after,
       upTo,
       deep,
+      isBroad: !deep && host === undefined && node === undefined,
       isOverview,
       budget,
       judgeReplicas,
@@ -95,7 +96,6 @@ export async function examine(call: Call, base: HealthBase, request: HealthReque
     inventory,
     facts,
     scan,
-    reused,
     verdict,
     gaps,
     outages,

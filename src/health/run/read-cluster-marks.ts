@@ -8,12 +8,11 @@ import type { GuestIdentity } from '../../config/settings.ts';
 import type { ClusterFeatures } from '../../findings/accepted-cluster.ts';
 import { isOtherGuest } from '../../findings/accepting.ts';
 import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
-import { type Call, withCache } from '../../pve/api/call.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
-import { HOUR } from '../../util/time/durations.ts';
 
 const CA_FINGERPRINT_DIGITS = 16;
 const MAX_CONFIGS_READ = 3;
@@ -28,10 +27,9 @@ export async function readClusterMarks(
   inventory: Inventory,
   expectedGuests: ReadonlyMap<number, GuestIdentity> = new Map(),
 ): Promise<ClusterFeatures> {
-  const cachingCall = withCache(call, HOUR * 1000);
   const [{ identity, addresses }, guests] = await Promise.all([
-    readIdentityAndAddresses(cachingCall, inventory),
-    readGuestIdentities(cachingCall, inventory, expectedGuests),
+    readIdentityAndAddresses(call, inventory),
+    readGuestIdentities(call, inventory, expectedGuests),
   ]);
   return { identity, addresses, guests };
 }

@@ -2,7 +2,7 @@ import { rowsOf, textOf } from '../../api/lenient.ts';
 import type { Product } from '../../api/product.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
 import { dataNames } from './data-names.ts';
-import { endpoints } from './endpoints.ts';
+import { endpoints, isCostly } from './endpoints.ts';
 import { createHangGate } from './hang-gate.ts';
 import { errorFromResponse } from './http-error.ts';
 import { cutOffNode, silentNode } from './outages.ts';
@@ -23,6 +23,7 @@ export const pve: Product<typeof endpoints> = {
   toError: ({ path, params }, response, release) => errorFromResponse(path, params, response, release),
   dataNames,
   routeOf,
+  isCostly,
   /** A gate holds requests back. This one joins two: the first for a cluster without quorum, the second for likely hangs. */
   createGate(context) {
     const quorum = createQuorumGate(context.now);

@@ -266,7 +266,11 @@ describe.each(RELEASES)('%s', (_name, options) => {
   test('no page is cached, even by a call that remembers', async () => {
     await read(stream(500, 3_000, 0));
     const size = h.session.cacheSize();
-    await readJournal(withCache(createCall(h.session), 60_000), { node: 'pve1', since: 0, maxLines: 500 }, () => undefined);
+    await readJournal(
+      withCache(createCall(h.session), { ms: 60_000, also: 'all' }),
+      { node: 'pve1', since: 0, maxLines: 500 },
+      () => undefined,
+    );
     expect(h.session.cacheSize() - size).toBeLessThan(5_000);
   });
 

@@ -1,0 +1,38 @@
+/** States the age of the data that an answer has reused from earlier calls. */
+
+import type { OldData } from '../api/freshness.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
+import { MINUTE } from '../util/time/durations.ts';
+import type { Answer } from './answer.ts';
+import { formatDuration, inSentence } from './units.ts';
+
+const MAX_NAMES_PER_AGE = 3;
+
+/** @param now in epoch milliseconds */
+export function withAgeNote(answer: Answer, oldData: readonly OldData[], now: number): Answer {
+  if (oldData.length === 0) return answer;
+  const note = `Read earlier: ${describeAges(oldData, now)}.`;
+  const { notes = [], shorterVersions } = answer;
+  function* datedVersions() {
+    for (const version of shorterVersions?.() ?? []) yield { ...version, notes: [note, ...(version.notes ?? notes)] };
+  }
+  return { ...answer, notes: [note, ...notes], ...(shorterVersions && { shorterVersions: datedVersions }) };
+}
+
+/** Gives one age for the data of the last minute, and one for the rest. */
+function describeAges(oldData: readonly OldData[], now: number): string {
+  const ageOf = ({ at }: OldData): number => (now - at) / 1000;
+  const ages = [...groupBy(oldData, (data) => ageOf(data) > MINUTE).values()].map((group) => {
+    const oldest = group.reduce((age, data) => Math.max(age, ageOf(data)), 0);
+    return `${inSentence(rankNames(group), 'and', MAX_NAMES_PER_AGE)} up to ${formatDuration(oldest)} ago`;
+  });
+  return ages.join('; ');
+}
+
+/** Errors are named first, because they read as faults. Then comes the kind of data with the most responses. */
+function rankNames(oldData: readonly OldData[]): readonly string[] {
+  const errorNames = oldData.filter(({ isError }) => isError).map(({ what }) => what);
+  const largestFirst = [...groupBy(oldData, ({ what }) => what)].sort(([, a], [, b]) => b.length - a.length);
+  return unique([...errorNames, ...largestFirst.map(([what]) => what)]);
+}

@@ -1,0 +1,53 @@
+/** Suggests the call that reads anew the old data on which an alarm rests, for an owner who has just fixed it. */
+
+import type { OldData } from '../../api/freshness.ts';
+import { type RankedFinding, shortId } from '../../findings/check.ts';
+import { vmidsOf } from '../../findings/finding.ts';
+import { groupsOf } from '../../findings/groups.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { factDefinitionOf } from '../../health/all-facts.ts';
+import { RECENT_S, withSources } from '../../health/engine/define-fact.ts';
+import { hasManyGuests } from '../../health/engine/read-facts.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { suggestCall, type Words } from '../../util/words/phrase.ts';
+
+const MAX_CHECKS = 8;
+
+/** Returns the step for the worst such alarm, and for the others that the same call covers. Undefined if there is none. */
+export function rereadStep(call: Call, { verdict, base }: Examination, node?: string): Words | undefined {
+  // A call that names its checks reuses costly data for a minute.
+  const isRenewable = ({ isCostly, at }: OldData): boolean => !isCostly || call.now() - at > 1000 * RECENT_S;
+  if (call.freshness.oldData.length === 0) return undefined;
+  const byGuest = groupBy(call.freshness.oldData, ({ params }) => params['vmid']);
+  const reusesGuests = hasManyGuests({ base, node });
+
+  /** Returns the argument that a call needs besides `check=`, or undefined if no call is needed or none would help. */
+  function findScope(alarm: RankedFinding): string | undefined {
+    const candidates = [undefined, ...vmidsOf(alarm.finding.on)].flatMap((vmid) => byGuest.get(vmid) ?? []);
+    const oldData = candidates.filter((data) => restsOn(alarm, data));
+    if (oldData.length === 0 || !oldData.every(isRenewable)) return undefined;
+    // Only a question about that very guest repeats a request to its silent agent, or to one of many guests.
+    const ofGuest = oldData.find(({ params, isError }) => params['vmid'] !== undefined && (isError || reusesGuests));
+    if (ofGuest !== undefined) return ` vmid=${ofGuest.params['vmid']}`;
+    return node === undefined ? '' : ` node=${node}`;
+  }
+
+  const alarms = groupsOf(verdict.findings, 'warning').flatMap(({ members }) => members);
+  const [first] = [...groupBy(alarms, findScope)].filter(([scope]) => scope !== undefined);
+  if (first === undefined) return undefined;
+  const [scope, covered] = first;
+  const ids = unique(covered.map(({ check }) => shortId(check))).slice(0, MAX_CHECKS);
+  const those = ids.length === 1 ? 'that alarm' : 'those alarms';
+  return suggestCall('check_health', `check=${ids.join(',')}${scope} reads the data behind ${those} anew`);
+}
+
+/** Whether the data is among the main data of the alarm's check, and comes from the alarm's node if that has only one. */
+function restsOn({ check, finding: { on } }: RankedFinding, { what, params }: OldData): boolean {
+  const isOfOtherNode = on.node !== undefined && on.vmid === undefined && on.storage === undefined && on.node !== params['node'];
+  if (isOfOtherNode) return false;
+  const { needs = [], also = [] } = healthChecks.find(({ id }) => id === check.id) ?? {};
+  return [...needs, ...also].flatMap((name) => withSources(factDefinitionOf(name))).some((fact) => fact.what === what);
+}

@@ -1,0 +1,161 @@
+/** What a second question reuses, and what it says about that. asking-again.slow.test.ts plays many more changes. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { FAULTS, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import type { HomeLab } from '../../support/home-lab.ts';
+import { cursorOf, linesOf } from '../../support/read-answer.ts';
+import { playChanges } from './asking-again.ts';
+
+const MISTYPED_BRIDGE = { net0: 'virtio=BC:24:11:00:01:01,bridge=vmbr9' };
+
+function serve(lab: HomeLab) {
+  const server = lab.serve();
+  onTestFinished(server.close);
+  return server;
+}
+
+/** Asks the first question, lets time pass, and returns the answer to the second. */
+async function askAgain(lab: HomeLab, seconds: number, first, second = first) {
+  const server = serve(lab);
+  await server.ask(...first);
+  await server.pass(seconds);
+  return server.ask(...second);
+}
+
+const pathsOf = ({ sent }) => sent.map(({ path, query }) => `${path}${query.skipsmart ? '?skipsmart' : ''}`);
+const ageNoteOf = ({ text }) => linesOf(text, 'Note').find((note) => note.startsWith('Read earlier'));
+const rereadStepsOf = ({ text }) => linesOf(text, 'Next').flatMap((step) => /^(.*) reads .* anew/.exec(step)?.[1] ?? []);
+
+function labWithSilentAgents(...vmids: number[]) {
+  const lab = healthyLab();
+  for (const vmid of vmids) lab.addGuest(vmid, { agent: 'silent' });
+  return lab;
+}
+
+function largeLab() {
+  const lab = healthyLab();
+  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  lab.addGuest(102, { config: MISTYPED_BRIDGE });
+  return lab;
+}
+
+test("a running server's answers follow a pool and a role", () => playChanges(['a pool degrades', 'a role gains privileges']));
+
+describe('a narrow question', () => {
+  test.each([
+    [5, false],
+    [11, true],
+  ])('asked after %i s reads a configuration anew: %s', async (seconds, isRead) => {
+    const answer = await askAgain(healthyLab(), seconds, ['check_health', { check: ['G22'] }]);
+    expect(pathsOf(answer).includes('/nodes/pve1/qemu/100/pending')).toBe(isRead);
+    expect(ageNoteOf(answer)).toBeUndefined();
+  });
+
+  test.each([[{ deep: true }], [{ node: 'pve1' }]])('such as %j reuses only what is costly, and dates it', async (args) => {
+    const lab = healthyLab();
+    const answer = await askAgain(lab, 30, ['check_health', args]);
+    const skipped = pathsOf(await lab.ask('check_health', args)).filter((path) => !pathsOf(answer).includes(path));
+    expect(new Set(skipped.map((path) => path.split('/').at(-1)))).toEqual(new Set(['list', 'smart', 'rrddata', 'prunebackups']));
+    expect(ageNoteOf(answer)).toContain('30 s ago');
+  });
+
+  test('reuses a listing of backups, but no other listing', async () => {
+    const lab = healthyLab();
+    lab.privileges.push('VM.Backup', 'VM.Config.Disk', 'Datastore.AllocateSpace');
+    const listings = ({ sent }) =>
+      new Set(sent.filter(({ path }) => path.endsWith('/content')).map(({ query }) => query.content));
+    const question = ['check_health', { deep: true }];
+    const [first, again] = [listings(await lab.ask(...question)), listings(await askAgain(lab, 30, question))];
+    expect([...first].filter((content) => !again.has(content))).toEqual(['backup']);
+    expect(again.size).toBeGreaterThan(0);
+  });
+
+  test.each([
+    [{ check: ['G14'] }, []],
+    [{ node: 'pve1' }, []],
+    [{ vmid: 102 }, ['/nodes/pve1/qemu/102/agent/info']],
+  ])('such as %j asks a silent agent again only if its guest is the subject', async (args, pings) => {
+    const answer = await askAgain(labWithSilentAgents(102, 103), 30, ['check_health', {}], ['check_health', args]);
+    expect([...new Set(pathsOf(answer).filter((path) => /10[23]\/agent\/info/.test(path)))]).toEqual(pings);
+    expect(/^Read earlier: guest agents/.test(ageNoteOf(answer))).toBe(pings.length === 0);
+  });
+
+  test.each([
+    [{ check: ['G22'] }, false],
+    [{ check: ['G22'], vmid: 102 }, true],
+  ])('about many guests, such as %j, reads a guest anew only if that is the subject', async (args, isRead) => {
+    const answer = await askAgain(largeLab(), 30, ['check_health', { check: ['G22'] }], ['check_health', args]);
+    expect(pathsOf(answer).includes('/nodes/pve1/qemu/102/pending')).toBe(isRead);
+    expect(rereadStepsOf(answer)).toEqual(isRead ? [] : ['check_health check=G22 vmid=102']);
+  });
+
+  test("about many guests still reads the node's own data anew", async () => {
+    const answer = await askAgain(largeLab(), 30, ['check_health', { node: 'pve1' }]);
+    expect(pathsOf(answer)).toContain('/nodes/pve1/disks/lvm');
+  });
+});
+
+describe('a broad question', () => {
+  test.each([
+    [45, /\/agent\/|\/disks\/(?:smart|list|lvm)|\/content|prunebackups/],
+    [250, /102\/agent\/|\/disks\/(?:smart|list)/],
+  ])('repeated after %i s disturbs no silent agent and no disk', async (seconds, disturbing) => {
+    const lab = labWithSilentAgents(102);
+    const isDisturbing = (path: string) => disturbing.test(path);
+    expect(pathsOf(await lab.ask('get_cluster_overview')).filter(isDisturbing).length).toBeGreaterThan(2);
+    expect(pathsOf(await askAgain(lab, seconds, ['get_cluster_overview'])).filter(isDisturbing)).toEqual([]);
+  });
+
+  test.each(['check_health', 'get_cluster_overview'])('%s leads to the call that reads an old alarm anew', async (tool) => {
+    const lab = healthyLab();
+    lab.addGuest(102, { config: MISTYPED_BRIDGE });
+    lab.guests[0].fileSystems = [{ share: 0.99 }];
+    FAULTS['no name server'].plant(lab);
+    const server = serve(lab);
+    expect(rereadStepsOf(await server.ask(tool))).toEqual([]);
+    Object.assign(lab.guests[2].config, { net0: 'virtio=BC:24:11:00:01:01,bridge=vmbr0' });
+    lab.guests[0].fileSystems = [{}];
+    await server.pass(30);
+    const [step, ...others] = rereadStepsOf(await server.ask(tool));
+    const ids = step.replace('check_health check=', '').split(',');
+    expect([ids.toSorted(), others]).toEqual([['G22', 'G28'], []]);
+    expect((await server.ask('check_health', { check: ids })).viewData.verdict).toMatchObject({ all_clear: true });
+  });
+
+  test("takes a new guest's alarm for fresh, although the other guests' data is old", async () => {
+    const lab = healthyLab();
+    const server = serve(lab);
+    await server.ask('check_health');
+    lab.addGuest(102, { config: MISTYPED_BRIDGE });
+    await server.pass(30);
+    const answer = await server.ask('check_health');
+    expect([answer.text.includes('G22'), rereadStepsOf(answer)]).toEqual([true, []]);
+  });
+
+  test.each([
+    [30, []],
+    [300, ['check_health check=D01']],
+  ])('after %i s suggests reading SMART anew only if that call would', async (seconds, steps) => {
+    const lab = healthyLab();
+    FAULTS['a failing SSD'].plant(lab);
+    expect(rereadStepsOf(await askAgain(lab, seconds, ['check_health']))).toEqual(steps);
+  });
+});
+
+test.each([
+  ['list_guests', { fields: ['vmid', 'ip'] }],
+  ['list_node_disks', { node: 'pve1', health: true }],
+  ['get_node_status', { node: 'pve1' }],
+])('%s %j dates what it reuses, in structured output too', async (tool, args) => {
+  const lab = labWithSilentAgents(102);
+  FAULTS['a degraded pool'].plant(lab);
+  const { structured } = await askAgain(lab, 20, [tool, args], [tool, args, { form: 'structured' }]);
+  expect(structured.notes).toContainEqual(expect.stringMatching(/^Read earlier: .* 20 s ago/));
+});
+
+test('a later page that is served from the first says how old it is', async () => {
+  const server = serve(healthyLab());
+  const { text } = await server.ask('check_health', { limit: 1 });
+  await server.pass(120);
+  const page = await server.ask('check_health', { cursor: cursorOf(text) });
+  expect([page.sent, ageNoteOf(page)]).toEqual([[], expect.stringContaining('2 min ago')]);
+});
