@@ -7,7 +7,7 @@ import type { SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding, OwedAllClear } from '../runs.ts';
 import { MAX_CARRIED } from './carry-findings.ts';
 import { classifyGoneFindings, type FindingChange } from './classify-changes.ts';
-import { RESOLVED, type StatusLookup } from './finding-status.ts';
+import { NO_LONGER_LISTED, RESOLVED, type StatusLookup } from './finding-status.ts';
 import { pairFindings } from './pair-findings.ts';
 import { isEvent, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
 
@@ -29,17 +29,24 @@ export function settleAllClears(
   heldBack: ReadonlyMap<SavedFinding, unknown>,
 ): Settlement {
   const keyOf = ({ check, on, fault }: SavedFinding): string => runs.keyOf(check, on, fault);
-  const withSuccessor = (old: CarriedFinding): OwedAllClear => {
-    const { successor } = statusOf(old);
-    return { ...old, recurrence: undefined, successor: successor && keyOf(successor) };
+  const toOwed = (old: OwedAllClear): OwedAllClear => {
+    const { state, why, successor } = statusOf(old);
+    const heldFor = old.heldFor ?? (state === 'open' ? why : undefined);
+    return { ...old, recurrence: undefined, successor: successor && keyOf(successor), heldFor };
   };
-  // A state's end may by now be too far back in the journal. It was seen on the day that the alarm went.
-  const statusNow: StatusLookup = (old) => (statusOf(old).why === 'end not logged' ? RESOLVED : statusOf(old));
+  const statusNow = (old: OwedAllClear): ReturnType<StatusLookup> => {
+    const status = statusOf(old);
+    // The line that ended a state was seen on the day that its check passed, and may by now be too far back in the journal.
+    if (status.why === 'end not logged' && old.heldFor !== undefined) return RESOLVED;
+    // The alarm may have gone only because its backups have.
+    if (status.state === 'resolved' && old.heldFor === 'backups lost') return NO_LONGER_LISTED;
+    return status;
+  };
   const hasEnded = (old: CarriedFinding): boolean => ['resolved', 'no longer listed'].includes(statusNow(old).state);
 
   const carriedKeys = new Set(carried.map(keyOf));
   const forgotten = runs.gone.filter((old) => isAnnouncedAlarm(old, runs) && !carriedKeys.has(keyOf(old)));
-  const owed = forgotten.filter((old) => ['open', 'not checked'].includes(statusOf(old).state)).map(withSuccessor);
+  const owed = forgotten.filter((old) => ['open', 'not checked'].includes(statusOf(old).state)).map(toOwed);
 
   const openKeys = new Set([...runs.now.findings.filter(isAlarm), ...carried, ...owed].map(keyOf));
   const renamedKeys = new Map(runs.kept.map(([old, finding]) => [keyOf(old), keyOf(finding)]));
@@ -56,7 +63,7 @@ export function settleAllClears(
     if (successor !== undefined && openKeys.has(successor)) return { ...old, successor };
     if (returned !== undefined) milder.push({ kind: 'better', finding: returned, was: old.severity });
     else if (hasEnded(old)) ended.push(old);
-    else return withSuccessor(old);
+    else return toOwed(old);
     return undefined;
   }
 
