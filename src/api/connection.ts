@@ -137,18 +137,17 @@ export function createConnection(
 
     // Only the request itself can test a part, such as a guest's agent.
     const isOwnProbe = probe.target.level === 'part';
-    const probeRequest = isOwnProbe ? { ...request, route } : livenessRequest(probe, request, route);
-    const response = sendAndTrack(probeRequest, isOwnProbe ? ask : entryNodes.ask);
+    const response = isOwnProbe ? sendAndTrack({ ...request, route }, ask) : sendLivenessRequest(probe, request, route);
     await awaitProbe(probe, response, route);
     return isOwnProbe ? response : { queueAgainAfter: undefined };
   }
 
-  /** Returns a request that a healthy node or server answers at once. The call's own may be slow even on a healthy one. */
-  function livenessRequest({ target }: Probe, request: SessionRequest, { node = '' }: Route): TrackedRequest {
+  /** Sends a request that a healthy node or server answers at once. The call's own may be slow even on a healthy one. */
+  function sendLivenessRequest({ target }: Probe, request: SessionRequest, { node = '' }: Route): Promise<HostResponse> {
     const nodePath = target.level === 'node' ? product.relay?.livenessPath : undefined;
     const path = nodePath ?? product.versionPath;
     const params: Params = nodePath === undefined ? {} : { node };
-    return {
+    const livenessRequest: TrackedRequest = {
       path,
       params,
       pathAndQuery: allowedPath(product, path, params),
@@ -157,6 +156,8 @@ export function createConnection(
       unverifiedCaller: request.unverifiedCaller,
       signal: new AbortController().signal,
     };
+    // Any entry node shows that the cluster is back, and the first one may still be off.
+    return sendAndTrack(livenessRequest, target.level === 'entry' ? entryNodes.askAll : entryNodes.ask);
   }
 
   /**

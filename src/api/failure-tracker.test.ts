@@ -2,6 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { pve } from '../pve/api/product.ts';
 import { routeOf } from '../pve/api/routes.ts';
 import { createFailureTracker } from './failure-tracker.ts';
+import { TransportError } from './transport-error.ts';
 
 test.each([
   ['trips the breaker if its token is verified', undefined, 1],
@@ -17,4 +18,17 @@ test.each([
   };
   await expect(send({ route, signal: AbortSignal.abort(), unverifiedCaller }, abandon)).rejects.toThrow('abandoned');
   expect(breaker.trip).toHaveBeenCalledTimes(trips);
+});
+
+test.each([
+  ['abandoned', 10, () => Promise.reject(new Error('abandoned'))],
+  ['failed fast', 10, async () => ({ blame: 'entry', response: new TransportError('connect', 'refused') })],
+  ['silent', 30_000, async () => ({ blame: 'entry', response: new TransportError('timeout', 'no answer') })],
+])('a probe ends as %s after %i ms', async (outcome, ms, ask) => {
+  const times = [0];
+  const breaker = { trip: vi.fn(), endProbe: vi.fn() };
+  const send = createFailureTracker(pve, breaker, {}, { elapsed: () => times.pop() ?? ms }, 30_000);
+  const route = routeOf('/version', {});
+  await expect(send({ route, signal: AbortSignal.abort() }, ask)).rejects.toThrow();
+  expect(breaker.endProbe).toHaveBeenCalledExactlyOnceWith(route, outcome);
 });

@@ -26,6 +26,7 @@ const NO_CEPH = { status: 500, reason: 'binary not installed: /usr/bin/ceph-mon'
 export class HomeLab {
   /** Further nodes make it a cluster. They are alike, and only the first has tasks. */
   nodes = ['pve1'];
+  urls = ['https://127.0.0.1:8006'];
   /** Those of `nodes` that are off. */
   offlineNodes = [];
   privileges = AUDITED.map((kind) => `${kind}.Audit`);
@@ -56,7 +57,7 @@ export class HomeLab {
   /** How long a request keeps its worker, in milliseconds. */
   takes = (_job: Job): number => 0;
   /** Whether a request is lost on its way, so that it takes no worker and gets no response. */
-  isLost = (_job: Job): boolean => false;
+  isLost = (_job: Job, _url: string): boolean => false;
   /** Returns the status and reason with which a request fails, if it does. */
   fails = (_job: Job) => undefined;
 
@@ -98,13 +99,13 @@ export class HomeLab {
         traffic.sent.push(job);
         signal.addEventListener('abort', () => reject(cancelledError()));
         const cancel = clock.after(timeoutMs, () => reject(timeoutError('timeout', timeoutMs)));
-        if (this.isLost(job)) return;
+        if (this.isLost(job, url)) return;
         (job.path.startsWith('/nodes/') ? workers(work, job) : work(job)).then(resolve, reject).finally(cancel);
         traffic.peak = Math.max(traffic.peak, workers.activeCount + workers.pendingCount);
       });
     const settings = settingsFor({
       name: 'lab',
-      urls: ['https://127.0.0.1:8006'],
+      urls: this.urls,
       tokenId: 'mcp@pve!test',
       tokenSecret: new Secret('00000000-0000-4000-8000-000000000009'),
       tls: { verify: true, fingerprints: [] },

@@ -6,8 +6,7 @@ import { HOUR } from '../../support/home-lab.ts';
 import { ask, serverWithNas } from '../../support/server-with-nas.ts';
 
 /** A cluster whose requests get no response while `outage.of` matches their path. Others take a moment. */
-function serveLab() {
-  const lab = healthyLab();
+function serveLab(lab = healthyLab()) {
   lab.nodes.push('pve2');
   lab.addGuest(102, { row: { node: 'pve2' } });
   const outage = { of: /$^/, slow: /$^/ };
@@ -64,6 +63,38 @@ test("a node that is back isn't blamed because the first request to it is a slow
   await server.pass(60);
   Object.assign(outage, { of: /$^/, slow: /\/apt\// });
   expect((await server.ask('list_updates', { node: 'pve2' })).viewData.problems).toEqual([]);
+});
+
+describe('a cluster with two URLs that were both silent', () => {
+  async function failOnce() {
+    const context = serveLab(Object.assign(healthyLab(), { urls: ['https://127.0.0.1:8006', 'https://127.0.0.1:8016'] }));
+    context.outage.of = /./;
+    await context.server.ask('list_guests');
+    await context.server.pass(12 * HOUR);
+    return context;
+  }
+
+  test.each([':8006', ':8016'])('answers its first call although %s is still off', async (port) => {
+    const { lab, server } = await failOnce();
+    lab.isLost = (_, url) => url.includes(port);
+    expect((await server.ask('list_guests')).isError).toBe(false);
+  });
+
+  test('fails fast while both still are, and sends each one probe', async () => {
+    const { server } = await failOnce();
+    const { errorKind, sent, ms } = await server.ask('list_guests');
+    expect([errorKind, sent.length, ms]).toEqual(['timeout', 2, 1_000]);
+  });
+});
+
+test('a probe that has timed out leaves its target marked', async () => {
+  const { server, outage } = serveLab();
+  outage.of = /./;
+  for (let calls = 0; calls < 3; calls += 1) {
+    await server.ask('list_guests');
+    await server.pass(60);
+  }
+  expect((await server.ask('list_guests')).ms).toBe(1_000);
 });
 
 test('marks on the cluster, a node and a guest are all cleared by one call', async () => {
