@@ -20,7 +20,7 @@ function served(chars: number, ageMs = 0) {
 test('a call sends each request once, also through a copy of it', async () => {
   const call = stubCall(() => []);
   await call.get(STATUS, n1);
-  await withCache(call, { ms: 1_000, also: 'all' }).get(STATUS, n1, {});
+  await withCache(call, { ms: 1_000, oldResponses: 'all' }).get(STATUS, n1, {});
   expect(call.stats.requests).toBe(1);
   await call.get(STATUS, { node: 'n2' });
   expect(call.stats.requests).toBe(2);

@@ -63,7 +63,7 @@ test('on a backup server, a derived call stops waiting at its deadline', async (
 const STEPS: readonly ((call: Call) => Call)[] = [
   (call) => paced(call, false),
   (call) => withTimeout(call, 500),
-  (call) => withCache(call, { ms: 60_000, also: 'all' }),
+  (call) => withCache(call, { ms: 60_000, oldResponses: 'all' }),
   failingFast,
   assumingFullView,
 ];

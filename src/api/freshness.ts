@@ -35,7 +35,7 @@ export interface OldData {
 }
 
 /** What a call counts as fresh, and what else it has reused. */
-export interface Freshness {
+export interface CallFreshness {
   /** In epoch milliseconds. */
   readonly since: number;
   readonly oldData: OldData[];
@@ -46,7 +46,7 @@ export function admitCached(
   product: Product,
   { path, params, query }: Required<GateRequest>,
   cached: { readonly at: number },
-  { freshness, cachePolicy }: { readonly freshness?: Freshness | undefined; readonly cachePolicy?: CachePolicy | undefined },
+  { freshness, cachePolicy }: { readonly freshness?: CallFreshness | undefined; readonly cachePolicy?: CachePolicy | undefined },
 ): boolean {
   const { at } = cached;
   if (freshness === undefined || at >= freshness.since) return true;

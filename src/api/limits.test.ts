@@ -102,29 +102,29 @@ test('a request that is always dropped is sent only twice', async () => {
 
 test('a remembering call reuses a response until it is too old, and tells its age', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  const { at } = await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
+  const { at } = await withCache(call(), { ms: 60_000, oldResponses: 'all' }).get(CONFIG, GUEST);
   await sleep(50_000);
-  const later = withCache(call(), { ms: 60_000, also: 'all' });
+  const later = withCache(call(), { ms: 60_000, oldResponses: 'all' });
   await later.get(CONFIG, GUEST);
   expect({ requests: asked.length, oldData: later.freshness.oldData }).toMatchObject({ requests: 1, oldData: [{ at }] });
   await sleep(11_000);
-  await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
+  await withCache(call(), { ms: 60_000, oldResponses: 'all' }).get(CONFIG, GUEST);
   expect(asked).toHaveLength(2);
 });
 
 test('other calls read anew, and what they read replaces the remembered response', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST);
+  await withCache(call(), { ms: 60_000, oldResponses: 'all' }).get(CONFIG, GUEST);
   await call().get(CONFIG, GUEST);
   const fresh = await call().get(CONFIG, GUEST);
-  expect(await withCache(call(), { ms: 60_000, also: 'all' }).get(CONFIG, GUEST)).toBe(fresh);
+  expect(await withCache(call(), { ms: 60_000, oldResponses: 'all' }).get(CONFIG, GUEST)).toBe(fresh);
   expect(asked).toHaveLength(3);
 });
 
 test('the inventory is never remembered', async () => {
   const { asked, call } = clusterThat(() => ({}));
   for (const pause of [0, 3_000])
-    await sleep(pause).then(() => withCache(call(), { ms: 60_000, also: 'all' }).get('/cluster/resources', {}));
+    await sleep(pause).then(() => withCache(call(), { ms: 60_000, oldResponses: 'all' }).get('/cluster/resources', {}));
   expect(asked).toHaveLength(2);
 });
 
@@ -134,7 +134,7 @@ test.each([
 ])('after the failure "%s", two remembering calls send %i requests', async (reason, requests) => {
   const { asked, call } = clusterThat(() => ({ status: 500, reason }));
   const ask = () =>
-    outcome(withCache(call(), { ms: 60_000, also: 'all' }).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
+    outcome(withCache(call(), { ms: 60_000, oldResponses: 'all' }).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
   expect(await ask()).toBe(await ask());
   expect(asked).toHaveLength(requests);
 });

@@ -25,6 +25,7 @@ const SHORT_CACHE_MS = 2_000;
  */
 export const endpoints = {
   '/ping': { opens: 'no-datastore' },
+  // A call of any length reads the version and the time only once.
   '/version': { opens: 'no-datastore', cacheMs: 300_000 },
   '/access/permissions': { opens: 'no-datastore', cacheMs: SHORT_CACHE_MS },
   '/access/acl': { opens: 'no-datastore', cacheMs: 10_000 },

@@ -50,7 +50,7 @@ export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Pr
  */
 export function createInsideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const queuesByNode = new Map<string, LimitFunction>();
-  const cachingCall = withCache(call, { ms: CACHE_MS, what: 'guest agents', also: 'all' });
+  const cachingCall = withCache(call, { ms: CACHE_MS, what: 'guest agents', oldResponses: 'all' });
   // Drop the ping if there are other commands, because any of them shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 

@@ -267,7 +267,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
     await read(stream(500, 3_000, 0));
     const size = h.session.cacheSize();
     await readJournal(
-      withCache(createCall(h.session), { ms: 60_000, also: 'all' }),
+      withCache(createCall(h.session), { ms: 60_000, oldResponses: 'all' }),
       { node: 'pve1', since: 0, maxLines: 500 },
       () => undefined,
     );

@@ -18,8 +18,9 @@ const MAX_CHECKS = 8;
 
 /** Returns the step for the worst such alarm, and for the others that the same call covers. Undefined if there is none. */
 export function rereadStep(call: Call, { verdict, base }: Examination, node?: string): Words | undefined {
-  // A call that names its checks reuses costly data for a minute.
-  const isRenewable = ({ isCostly, at }: OldData): boolean => !isCostly || call.now() - at > 1000 * RECENT_S;
+  // A call that names its checks still reuses costly data and errors for a minute.
+  const isRenewable = ({ isCostly, isError, at }: OldData): boolean =>
+    !(isCostly || isError) || call.now() - at > 1000 * RECENT_S;
   if (call.freshness.oldData.length === 0) return undefined;
   const byGuest = groupBy(call.freshness.oldData, ({ params }) => params['vmid']);
   const reusesGuests = hasManyGuests({ base, node });
@@ -29,9 +30,9 @@ export function rereadStep(call: Call, { verdict, base }: Examination, node?: st
     const candidates = [undefined, ...vmidsOf(alarm.finding.on)].flatMap((vmid) => byGuest.get(vmid) ?? []);
     const oldData = candidates.filter((data) => restsOn(alarm, data));
     if (oldData.length === 0 || !oldData.every(isRenewable)) return undefined;
-    // Only a question about that very guest repeats a request to its silent agent, or to one of many guests.
-    const ofGuest = oldData.find(({ params, isError }) => params['vmid'] !== undefined && (isError || reusesGuests));
-    if (ofGuest !== undefined) return ` vmid=${ofGuest.params['vmid']}`;
+    // Among many guests, only a question about that very guest reads its data anew.
+    const ofGuest = oldData.find(({ params }) => params['vmid'] !== undefined);
+    if (reusesGuests && ofGuest !== undefined) return ` vmid=${ofGuest.params['vmid']}`;
     return node === undefined ? '' : ` node=${node}`;
   }
 

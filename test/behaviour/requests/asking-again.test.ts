@@ -88,6 +88,20 @@ describe('a narrow question', () => {
     expect(rereadStepsOf(answer)).toEqual(isRead ? [] : ['check_health check=G22 vmid=102']);
   });
 
+  test('about one node of many guests, in a tool of its own, reads those guests anew', async () => {
+    const lab = largeLab();
+    lab.storages[1].used = lab.storages[1].total;
+    for (const question of [
+      ['get_node_status', { node: 'pve1' }],
+      ['get_guest', { vmid: 102 }],
+      ['list_storage', {}],
+    ]) {
+      const aboutGuests = (answer) => pathsOf(answer).filter((path) => /\/(?:qemu|lxc)\/(?!.*rrddata)/.test(path));
+      const again = await askAgain(lab, 30, ['check_health', { deep: true }], question);
+      expect(aboutGuests(again).toSorted()).toEqual(aboutGuests(await lab.ask(...question)).toSorted());
+    }
+  });
+
   test("about many guests still reads the node's own data anew", async () => {
     const answer = await askAgain(largeLab(), 30, ['check_health', { node: 'pve1' }]);
     expect(pathsOf(answer)).toContain('/nodes/pve1/disks/lvm');
@@ -121,6 +135,18 @@ describe('a broad question', () => {
     expect((await server.ask('check_health', { check: ids })).viewData.verdict).toMatchObject({ all_clear: true });
   });
 
+  test("takes a node's alarm for fresh, although another node's data is old", async () => {
+    const lab = healthyLab();
+    FAULTS['full thin metadata'].plant(lab);
+    const pools = lab.responses['/nodes/{node}/disks/lvmthin'];
+    lab.responses['/nodes/{node}/disks/lvmthin'] = ({ node }) => (node === 'pve2' ? pools : []);
+    const server = serve(Object.assign(lab, { nodes: ['pve1', 'pve2'] }));
+    await server.ask('check_health', { node: 'pve1' });
+    await server.pass(30);
+    const answer = await server.ask('check_health');
+    expect([answer.text.includes('S05'), rereadStepsOf(answer).join().includes('S05')]).toEqual([true, false]);
+  });
+
   test("takes a new guest's alarm for fresh, although the other guests' data is old", async () => {
     const lab = healthyLab();
     const server = serve(lab);
@@ -152,10 +178,12 @@ test.each([
   expect(structured.notes).toContainEqual(expect.stringMatching(/^Read earlier: .* 20 s ago/));
 });
 
-test('a later page that is served from the first says how old it is', async () => {
+test('a later page that is served from the first says how old its oldest data is', async () => {
   const server = serve(healthyLab());
+  await server.ask('check_health');
+  await server.pass(180);
   const { text } = await server.ask('check_health', { limit: 1 });
   await server.pass(120);
   const page = await server.ask('check_health', { cursor: cursorOf(text) });
-  expect([page.sent, ageNoteOf(page)]).toEqual([[], expect.stringContaining('2 min ago')]);
+  expect([page.sent, ageNoteOf(page)]).toEqual([[], expect.stringContaining('5 min ago')]);
 });
