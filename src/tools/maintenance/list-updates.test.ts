@@ -120,8 +120,29 @@ describe('list_updates names the alarms that its packages would not show', () =>
   }
 
   test('the end of support, with or without updates', async () => {
-    expect(await nextOf(labWith('an unsupported release'), { node: 'pve1' })).toContain('check=V04');
+    expect(await nextOf(labWith('an unsupported release'), { node: 'pve1' })).toContain('area=updates node=pve1');
     expect(await nextOf(withUpdate(labWith('an unsupported release')))).toContain('check=V04');
+  });
+
+  test.each([
+    ['pve1', false],
+    ['pve2', true],
+  ])('the end of support of the node that was asked about, whichever node answers: %s', async (node, isUnsupported) => {
+    for (const entry of ['9.2.11', '7.4.20']) {
+      const lab = Object.assign(healthyLab(), { nodes: ['pve1', 'pve2'] });
+      lab.responses['/version'] = { version: entry };
+      lab.responses['/nodes/{node}/version'] = (job) => ({ version: job.node === 'pve2' ? '7.4.20' : '9.2.11' });
+      expect((await nextOf(lab, { node })) !== '').toBe(isUnsupported);
+      expect((await lab.ask('check_health', { area: ['updates'], node })).text.includes('V04')).toBe(isUnsupported);
+    }
+  });
+
+  test('an unfinished upgrade, even with updates', async () => {
+    const lab = withUpdate(healthyLab());
+    lab.responses['/nodes/{node}/apt/versions'] = [
+      { Package: 'pve-manager', OldVersion: '9.2.11', CurrentState: 'HalfConfigured' },
+    ];
+    expect(await nextOf(lab)).toContain('check=V06');
   });
 
   test('a missing repository, whose list it reads only if it finds no updates', async () => {
