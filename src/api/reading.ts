@@ -20,7 +20,7 @@ export interface Where {
   readonly datastore?: string;
 }
 
-/** The `about` of a failed read of metrics. They are kept apart from what they measure, so that itself may be fine. */
+/** The `about` of a failed read of metrics. Metrics are stored elsewhere, so the failure says nothing about what they measure. */
 export const USAGE_HISTORY = 'the usage history';
 
 /** Something that could not be read, so it is missing from the data. */

@@ -47,6 +47,7 @@ export const CHECK = {
   builtInCertificateExpiring: 'PVE-C02',
   clusterCaExpiring: 'PVE-C03',
   weakCertificateKey: 'PVE-C04',
+  // C05 to C09 are taken: they are the earlier ids of N11 to N15.
 
   // Disks and pools
   diskFailing: 'PVE-D01',
@@ -211,7 +212,7 @@ export const CHECK = {
   storageFull: 'PVE-S03',
   storageOnMissingNode: 'PVE-S04',
   thinMetadataFull: 'PVE-S05',
-  thinPoolFull: 'PVE-S06',
+  nonStorageThinPoolFull: 'PVE-S06',
   thinPoolOvercommitted: 'PVE-S07',
   storageSoonFull: 'PVE-S08',
   storageNotMounted: 'PVE-S09',

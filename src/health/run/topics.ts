@@ -47,7 +47,7 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     HANGING_DISKS,
   ],
   disks: [
-    { from: [CHECK.thinMetadataFull, CHECK.thinPoolFull] },
+    { from: [CHECK.thinMetadataFull, CHECK.nonStorageThinPoolFull] },
     { from: [CHECK.storageFull], only: isOnThinPool },
     { from: [CHECK.storageNotMounted] },
     { from: [CHECK.containerDiskFillingUp] },
