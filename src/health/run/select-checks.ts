@@ -66,7 +66,7 @@ export function checksMatchingArguments({ area = [], check = [], vmid }: CheckSe
 const GUEST_CHECKS = healthChecks.filter(({ about, area }) => about === 'guest' || area === 'tasks');
 
 /** The checks of the storages that backups go to, and of their pools. get_guest examines only those that hold a guest's disks. */
-const BACKUP_TARGET_CHECKS = healthChecks
+export const BACKUP_TARGET_CHECKS = healthChecks
   .filter((check) => (check.area === 'storage' || check.area === 'disks') && runsForTopics(check, ['backups'], undefined))
   .map((check) => withoutDisturbingReads(check));
 

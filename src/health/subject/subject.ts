@@ -13,7 +13,6 @@
  * - `isPressing`: the fault justifies further reads for this subject
  */
 
-import { pointsTo } from '../../findings/causes.ts';
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
@@ -25,7 +24,6 @@ import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { SuspectedCause } from '../engine/when.ts';
-import { hangingBackup } from '../tasks/checks.ts';
 
 export interface Subject {
   /** For a task or a storage, these are all that is examined. */
@@ -161,17 +159,12 @@ export function concerns(
   dependencies: readonly Dependency[],
 ): boolean {
   const { on, task } = checkFinding.finding;
-  if (guest !== undefined && task !== undefined) return isTaskAlarmOf(guest, checkFinding);
+  // A task is filed under its node, but concerns only its own guests.
+  if (guest !== undefined && task !== undefined) return checkFinding.severity !== 'info' && task.vmids.includes(guest.vmid);
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
   if (isNode && (on.node !== undefined || on.nodes !== undefined)) return appliesToNode(on, directDependencies.node);
   if (isNode && on.runsOn === directDependencies.node) return true;
   return dependencies.some((dependency) => isAbout(checkFinding, dependency));
-}
-
-/** A failed task is filed under its node, but concerns only its own guests. A backup that hangs holds up all others on its node. */
-function isTaskAlarmOf({ vmid, node }: Guest, checkFinding: CheckFinding): boolean {
-  if (checkFinding.severity === 'info') return false;
-  return checkFinding.finding.task?.vmids.includes(vmid) === true || pointsTo(hangingBackup(node), checkFinding);
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */

@@ -5,7 +5,7 @@ import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { findingsOf, type Problem } from '../../findings/causes.ts';
-import { shortId } from '../../findings/check.ts';
+import { type CheckFinding, shortId } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { SHARED_RISK_PRIORITY } from '../../findings/priority.ts';
@@ -88,7 +88,12 @@ export function summarise(outcome: Outcome, problems: Problems, question: Questi
 
 /** Returns the worst problem, but prefers any alarm of the guest that was asked about to a risk that it shares with others. */
 export function leadingProblem(problems: Problems): FindingGroup<Problem> | undefined {
-  return problems.find(({ severity, priority }) => severity !== 'info' && priority < SHARED_RISK_PRIORITY) ?? problems[0];
+  const [worst] = problems;
+  if (worst === undefined || worst.priority < SHARED_RISK_PRIORITY) return worst;
+  const isOfGuest = ({ finding }: CheckFinding): boolean => finding.on.vmid !== undefined || finding.task !== undefined;
+  const isOwnAlarm = ({ severity, priority, members }: FindingGroup<Problem>): boolean =>
+    severity !== 'info' && priority < SHARED_RISK_PRIORITY && members.flatMap(findingsOf).some(isOfGuest);
+  return problems.find(isOwnAlarm) ?? worst;
 }
 
 function sentenceAbout({ members }: FindingGroup, { context }: Question): string {

@@ -3,6 +3,7 @@
  * on the topic, and concerns the guest or node. What concerns a guest is the same for every topic.
  */
 
+import { pointsTo } from '../../findings/causes.ts';
 import type { Area, CheckFinding, RankedFinding } from '../../findings/check.ts';
 import { CLUSTER, onStorage } from '../../findings/finding.ts';
 import { SHARED_RISK_PRIORITY } from '../../findings/priority.ts';
@@ -12,7 +13,9 @@ import type { CheckSelection } from '../../health/run/select-checks.ts';
 import { isBorrowed, isOnTopic } from '../../health/run/topics.ts';
 import { backupDependencies } from '../../health/subject/backup-dependencies.ts';
 import { concerns, hinders, isAbout, isOfInfrastructure } from '../../health/subject/subject.ts';
+import { hangingBackup } from '../../health/tasks/checks.ts';
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { GuestExamination } from './examine-guest.ts';
 
@@ -29,9 +32,10 @@ export function narrow(examination: GuestExamination, args: CheckSelection, gues
     tieOf(result) === 'direct' ? result : { ...result, priority: SHARED_RISK_PRIORITY };
   const findings = verdict.findings.filter(isShown).map(rerank);
 
-  /** A gap about storages matters only if an alarm about one of them would. Any of them can hold a guest's backups or disks. */
+  /** A gap about storages matters only if an alarm about one of them would. */
   function isGapKept({ check, places = [] }: CheckGap): boolean {
     const storages = places.flatMap(({ storage }) => (storage === undefined ? [] : onStorage(storage, args.node)));
+    // A check of guests files its alarms under the guest, whichever storage holds its disks or backups.
     if (storages.length === 0 || check.about === 'guest') return true;
     return storages.some((on) => isShown({ check, severity: 'warning', finding: { on, evidence: '' } }));
   }
@@ -50,7 +54,12 @@ function tiesToGuest(guest: Guest, examination: GuestExamination): (result: Chec
   const withNode: readonly Dependency[] = [...traced, { kind: 'node', name: node, node }];
   const targets = backupDependencies(node, [guest], examination);
   const subject = { guest, directDependencies: { node, storages: [] } };
+  const jobs = examination.facts.jobs.data;
+  const isInNoJob = jobs?.every((job) => !job.enabled || jobSelects(job, guest) === false) === true;
   return (result) => {
+    // A backup that hangs holds up all others on its node.
+    const isOthersBackup = pointsTo(hangingBackup(node), result) && !concerns(result, subject, []);
+    if (isOthersBackup) return isInNoJob ? undefined : 'through its backups';
     // Its node's own firewall, updates and certificates are nothing that a guest rests on.
     if (!isOfInfrastructure(result.check)) return concerns(result, subject, traced) ? 'direct' : undefined;
     if (concerns(result, subject, withNode)) return 'direct';

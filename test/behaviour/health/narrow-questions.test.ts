@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
 import { FAULTS, failStart, fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
 import { askCeph } from '../../support/ceph-cluster.ts';
-import { HOUR, type HomeLab } from '../../support/home-lab.ts';
+import { DAY, HOUR, type HomeLab } from '../../support/home-lab.ts';
 import { headlineOf, linesOf, sublineOf } from '../../support/read-answer.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
@@ -145,6 +145,72 @@ test("a guest's health ignores the alarms and gaps of storages that it doesn't u
   expect((await lab.ask('check_health', { vmid: 100 })).text).toBe(before.text);
 });
 
+describe("a dead mount doesn't cost a guest its backup alarm", () => {
+  const isStorageState = ({ path }) => path === '/nodes/pve1/storage';
+  function labWithDeadMount() {
+    const lab = healthyLab();
+    lab.storages.push({ storage: 'nas', type: 'nfs', content: 'iso', shared: 1, total: 100 * GIB, used: 86 * GIB });
+    lab.takes = (job) => (isStorageState(job) ? 1000 * HOUR : 0);
+    lab.guests[0].backupAges = [20 * DAY];
+    return lab;
+  }
+
+  test("and isn't touched for the forecast of a storage that the guest doesn't use", async () => {
+    const { sent } = await labWithDeadMount().ask('check_health', { vmid: 100 });
+    expect(sent.filter((job) => isStorageState(job) || job.path.includes('/nas/'))).toEqual([]);
+  });
+
+  test.each(['nas', 'pbs'])('if %s is nearly full', async (storage) => {
+    const lab = labWithDeadMount();
+    fill(lab, storage, 0.86);
+    expect(await problemsIn(lab, { vmid: 100 })).toContain('B09');
+  });
+});
+
+test.each([[{ check: ['S03'] }], [{ area: ['storage'] }]])(
+  "%j for a guest says if its backup targets aren't known",
+  async (args) => {
+    const lab = healthyLab();
+    lab.fails = ({ path }) => (path === '/cluster/backup' ? { status: 500, reason: 'broken' } : undefined);
+    expect((await lab.ask('check_health', { ...args, vmid: 100 })).viewData.problems).toMatchObject([{ message: 'broken' }]);
+  },
+);
+
+test("a template's backup target is checked by name too", async () => {
+  const lab = healthyLab();
+  lab.addGuest(900, { status: 'stopped', row: { template: 1 } });
+  fill(lab, 'pbs', 0.98);
+  expect(await problemsIn(lab, { check: ['S03'], vmid: 900 })).toEqual(['S03']);
+});
+
+test("a guest's health ignores its node's updates, and a failed task that needs no action", async () => {
+  const lab = healthyLab();
+  FAULTS['no repository of Proxmox VE'].plant(lab);
+  lab.addTask('qmsnapshot', 100, 2 * HOUR, 'failed');
+  lab.addTask('qmsnapshot', 100, HOUR, 'OK');
+  const idsOf = async (args) => rows((await lab.ask('check_health', args)).viewData, 'details').map(({ check }) => check);
+  const area = ['updates', 'tasks'];
+  expect(await idsOf({ area })).toEqual(expect.arrayContaining(['PVE-U08', 'PVE-T01']));
+  expect(await idsOf({ area, vmid: 100 })).toEqual([]);
+});
+
+test("a warning about a guest's node doesn't lead before a full backup target", async () => {
+  const lab = healthyLab();
+  fill(lab, 'pbs', 0.98);
+  fill(lab, 'local', 0.88);
+  expect(headlineOf((await lab.ask('check_health', { vmid: 100 })).text)).toContain('pbs');
+});
+
+test("another's hanging backup doesn't concern a guest that is in no job", async () => {
+  const lab = healthyLab();
+  lab.addGuest(102);
+  lab.jobs[0].exclude = '102';
+  lab.addTask('vzdump', 101, 30 * HOUR, 'running');
+  expect(await problemsIn(lab, { vmid: 102 })).not.toContain('T03');
+  lab.fails = ({ path }) => (path === '/cluster/backup' ? { status: 500, reason: 'broken' } : undefined);
+  expect(await problemsIn(lab, { vmid: 102 })).toContain('T03');
+});
+
 test("a guest's health ignores a pool that holds neither its disks nor its backups", async () => {
   const lab = healthyLab();
   FAULTS['backups on a degraded pool'].plant(lab);
@@ -252,6 +318,37 @@ test('a run that failed alike on several guests concerns each of them', async ()
   lab.responses['/nodes/{node}/tasks/{upid}/log'] = log.map((t, n) => ({ n: n + 1, t }));
   expect(await problemsIn(lab, { vmid: 101 })).toEqual(['T01']);
   expect(await problemsIn(lab, { vmid: 102 })).toEqual([]);
+});
+
+test('a run that failed after its last backup concerns the guests in its log', async () => {
+  const lab = healthyLab();
+  lab.addTask('vzdump', '', HOUR, 'job errors');
+  const log = [
+    'INFO: starting new backup job: vzdump 100 --storage local',
+    'INFO: Starting Backup of VM 100 (qemu)',
+    'INFO: Finished Backup of VM 100 (00:01:00)',
+    'ERROR: hook failed',
+    'TASK ERROR: job errors',
+  ];
+  lab.responses['/nodes/{node}/tasks/{upid}/log'] = log.map((t, n) => ({ n: n + 1, t }));
+  expect([await problemsIn(lab, { vmid: 100 }), await problemsIn(lab, { vmid: 101 })]).toEqual([['T01'], []]);
+});
+
+test('two runs that begin with the same guest concern the guests of both', async () => {
+  const lab = healthyLab();
+  lab.addGuest(102);
+  lab.addTask('vzdump', '', HOUR, 'job errors');
+  lab.addTask('vzdump', '', 5 * HOUR, 'job errors');
+  const failing = (id: number) => [
+    `INFO: Starting Backup of VM ${id} (qemu)`,
+    `ERROR: Backup of VM ${id} failed - no space left`,
+  ];
+  lab.responses['/nodes/{node}/tasks/{upid}/log'] = ({ path }) => {
+    const second = decodeURIComponent(path).includes(lab.tasks[0].upid) ? 101 : 102;
+    const command = `INFO: starting new backup job: vzdump 100 ${second} --storage local`;
+    return [command, ...[100, second].flatMap(failing), 'TASK ERROR: job errors'].map((t, n) => ({ n: n + 1, t }));
+  };
+  for (const vmid of [101, 102]) expect(await problemsIn(lab, { vmid })).toEqual(['T01']);
 });
 
 test("a named check covers a guest's backup target and its pool, even if it needs no job itself", async () => {
@@ -458,3 +555,14 @@ test.each([
   expect(headlineOf(text)).toBe(headlineOf(before.text));
   expect(text).toMatch(/^Not checked: .*storages' health/m);
 });
+
+test.each([[{ vmid: 102 }], [{ area: ['updates'], node: 'pve2' }]])(
+  '%j asks an offline node for no configuration or release',
+  async (args) => {
+    const lab = Object.assign(healthyLab(), { nodes: ['pve1', 'pve2', 'pve3'], offlineNodes: ['pve2'] });
+    lab.addGuest(102, { row: { node: 'pve2', status: 'unknown' } });
+    lab.fails = ({ node }) => (node === 'pve2' ? { status: 595, reason: 'No route to host' } : undefined);
+    const { sent } = await lab.ask('check_health', args);
+    expect(sent.filter(({ path }) => /^\/nodes\/pve2\/.*(?:pending|version)$/.test(path))).toEqual([]);
+  },
+);

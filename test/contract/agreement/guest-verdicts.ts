@@ -6,8 +6,10 @@ import { toolNamed } from '../../support/tool-named.ts';
 
 /** These compare a guest with the others, so get_guest runs them only if something is wrong with it. */
 const COMPARING = ['PVE-G20', 'PVE-G23', 'PVE-G31', 'PVE-G32'];
-/** get_guest doesn't examine the storages that a guest is backed up to, and forecasts only if something is wrong. */
-const OF_STORAGES = ['PVE-S03', 'PVE-S08', 'PVE-S09'];
+/** get_guest forecasts only if something is wrong. */
+const FORECAST = 'PVE-S08';
+/** It finds these only on the storages of the guest's disks, and not on those of its backups. */
+const OF_STORAGES = ['PVE-S03', 'PVE-S09'];
 /** get_guest tells of a failed task in its own words, and not as a finding. */
 const isFailedTask = (alarm) => /^PVE-T0[14]/.test(alarm);
 
@@ -24,10 +26,18 @@ export function askSharingReads(sessions) {
 
 /** Compares get_guest's answer with that of check_health, and returns the latter's alarms. */
 export async function compareWithHealth(ask, vmid, guestAnswer) {
-  const [ofGuest, ofHealth] = [alarmsIn(guestAnswer), alarmsIn(await ask('check_health', { vmid }))];
+  const { findings = [] } = await ask('check_health', { vmid });
+  const [ofGuest, ofHealth] = [alarmsIn(guestAnswer), alarmsIn({ findings })];
+  const ownStorages = (guestAnswer.disks ?? []).map(({ storage }) => storage);
+  const isOnOwnStorage = ({ on }) =>
+    String(on)
+      .split(/[\s,]+/)
+      .some((name) => ownStorages.includes(name));
+  const ofOwnStorages = alarmsIn({ findings: findings.filter(isOnOwnStorage) });
   const isSkipped = (alarm) =>
     COMPARING.some((id) => alarm.startsWith(id) && !ofGuest.some((own) => own.startsWith(id))) ||
-    OF_STORAGES.some((id) => alarm.startsWith(id) && !ofGuest.includes(alarm));
+    (alarm.startsWith(FORECAST) && !ofGuest.includes(alarm)) ||
+    (OF_STORAGES.some((id) => alarm.startsWith(id)) && !ofGuest.includes(alarm) && !ofOwnStorages.includes(alarm));
   expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm) && !isFailedTask(alarm)));
   if (ofHealth.some(isFailedTask)) expect.soft(guestAnswer.summary, `guest ${vmid}`).not.toMatch(/no problems/i);
   return ofHealth;
