@@ -68,7 +68,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
   test('shows only the findings that were asked for, and names the filter', async () => {
     const { card } = await show('check_health', { area: 'storage' });
     const ids = await Promise.all((await card.locator('.ti b').all()).map((each) => each.getAttribute('title')));
-    expect(new Set(ids.map((id) => id?.slice(0, 5)))).toEqual(new Set(['PVE-S', 'PVE-D', 'PVE-E', 'PVE-N']));
+    expect(new Set(ids.map((id) => id?.slice(0, 5)))).toEqual(new Set(['PVE-S', 'PVE-D', 'PVE-E', 'PVE-N', 'PVE-G']));
     expect(await textsOf(card, 'header > .m b')).toEqual(['area=storage']);
   });
 
