@@ -26,8 +26,9 @@ async function roundTrips(tool: string, args: Record<string, unknown>, options: 
 test.each([
   // It also reads the cluster's status, to notice a node whose own corosync is dead.
   ['list_nodes', {}, 2, 2],
-  ['list_guests', {}, 2, 1],
-  ['search_inventory', { query: 'web-01' }, 2, 1],
+  // These read permissions, roles, the ACL and the resources anew, and a node gets three requests at a time.
+  ['list_guests', {}, 2, 2],
+  ['search_inventory', { query: 'web-01' }, 2, 2],
   ['get_guest_status', { vmid: 100 }, 2, 1],
   ['get_guest_config', { vmid: 100 }, 3, 1],
 ])('%s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
