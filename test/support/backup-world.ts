@@ -218,7 +218,7 @@ function nextRunOf({ isWeekly }, now) {
   return isWeekly ? next + ((7 - new Date(next * 1000).getUTCDay()) % 7) * DAY : next;
 }
 
-function volumeOf({ storage, name }) {
+export function volumeOf({ storage, name }) {
   return `${storage.name}:backup/${name}`;
 }
 

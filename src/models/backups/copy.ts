@@ -18,6 +18,8 @@ export interface BackupCopy {
   readonly backupCount?: number | undefined;
   /** Where it lies: a storage's id, or a place on a backup server. */
   readonly storage: string;
+  /** The volume id that `qmrestore` and `pct restore` take. Undefined if it is unknown, or no storage of the cluster leads there. */
+  readonly volid?: string | undefined;
   /** The node of a local storage. */
   readonly node?: string | undefined;
   /** True if its storage is off now, as it usually is. */
@@ -65,6 +67,11 @@ export interface BackupCopy {
 export type BackupSource = 'backup-server' | 'storage-list' | 'task-logs';
 
 export const SOURCE_DESCRIPTION = 'backup-server, storage-list, or task-logs: made, but not known to still exist';
+
+/** @param archive a file's name, or a snapshot's, such as `vm/100/2026-11-29T02:00:00Z` */
+export function backupVolid(storage: string, archive: string): string {
+  return `${storage}:backup/${archive}`;
+}
 
 export function sourceOf({ source }: BackupCopy): BackupSource {
   if (source === 'log') return 'task-logs';

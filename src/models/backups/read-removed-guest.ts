@@ -38,6 +38,8 @@ export interface RemovedGuest {
   readonly outOfReach: BackupCopy | undefined;
   /** Describes its backups that can't be relied on. */
   readonly flaws: readonly string[];
+  /** Those of the copies that are its own and usable, newest first. */
+  readonly usableCopies: readonly BackupCopy[];
   /** Those of the copies that are another guest's. */
   readonly others: readonly BackupCopy[];
   /** True if some storage's backups are known only from the logs. */
@@ -96,7 +98,8 @@ function summariseRemovedGuest(
   const copies = backups.filter((copy) => copy.vmid === vmid).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
   const createdAt = removedGuestExistedSince(history, vmid, removal);
   const ownCopies = copies.filter((copy) => belongsToRemovedGuest(copy, createdAt, removal));
-  const best = bestCopy(ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined));
+  const usableCopies = ownCopies.filter((copy) => whyUnusable(copy, history.now) === undefined);
+  const best = bestCopy(usableCopies);
   const lastKeptRun = runsThatSavedIt.find(({ time, fate }) => time >= createdAt && fate === 'kept');
   const isOutOfReach = lastKeptRun !== undefined && lastKeptRun.time > (best?.time ?? 0) && isUnreachable(lastKeptRun, places);
   const noLock = undefined;
@@ -104,6 +107,7 @@ function summariseRemovedGuest(
     name: lastKeptRun?.log?.name,
     removal,
     copies,
+    usableCopies,
     best,
     excluded: runThatMade(best, runsThatSavedIt)?.log?.excluded ?? [],
     outOfReach: isOutOfReach ? copyOfRun(lastKeptRun, lastKeptRun.storage ?? '') : undefined,

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
-import { bytes, int, namedBy, prose, table, text, time } from '../../answer/spec.ts';
+import { bytes, int, namedBy, prose, table, text, time, whole } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { isPartOfReport } from '../../api/call.ts';
@@ -36,6 +36,7 @@ import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { type ArgsOf, defineTool, type PageRequest } from '../common/define-tool.ts';
 import { type FirstLines, firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
+import { restoreColumns } from '../common/restore-columns.ts';
 import { stepToAdvice } from '../common/show-findings.ts';
 import { storageAlarmNote } from '../common/storage-alarms.ts';
 import { coverageSentences, restorabilityLines } from './coverage-headline.ts';
@@ -71,11 +72,15 @@ const output = {
       protected: int(),
       guest: text(),
       other_owner: text("its owner on the backup server, if that isn't this cluster"),
+      volid: whole(text("with vmid=, of the removed guest's newest usable backup there")),
     },
     'backups without a guest',
   ),
   log_excerpt: prose("with vmid=, of the guest's last backup if that failed"),
 };
+
+/** The output about one guest or node. Only its text has the volume ids unasked, since they would double a longer list. */
+const outputWithVolids = { ...output, guests: { ...output.guests, columns: { ...guestColumns, ...restoreColumns } } };
 
 export const checkBackupCoverage = defineTool({
   name: 'check_backup_coverage',
@@ -87,6 +92,7 @@ export const checkBackupCoverage = defineTool({
   params,
   filters: ['state', 'node', 'pool', 'vmid'],
   paged: true,
+  aboutFields: 'Columns; volid is the backup to restore',
   output,
   ifGuestElsewhere: 'follow the guest',
   async run(args, call, page) {
@@ -220,6 +226,7 @@ async function buildAnswer(
   const partialReason = `verification was read for ${snapshotBatch?.guests.length} of ${verdicts.length} guests; of the others, only the age of the newest backup is known`;
   return {
     ...(singleGuest ? restorabilityLines(singleGuest, now) : summaryLines(selection, coverageData)),
+    output: args.vmid === undefined && args.node === undefined ? undefined : outputWithVolids,
     sections: {
       guests: {
         rows: listedVerdicts.map(toRow),

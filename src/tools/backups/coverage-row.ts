@@ -11,6 +11,7 @@ import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { retentionOf } from '../../pve/backups/retention.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { restoreCells, restoreColumns } from '../common/restore-columns.ts';
 import { copyCountByDay, DAYS_ABOUT, DAYS_COPIES_ABOUT, DAYS_VERIFIED_ABOUT, statusByDay, verificationByDay } from './by-day.ts';
 import { backupProblemReason } from './problem-reason.ts';
 import { safetyColumns, safetyRow } from './safety-answer.ts';
@@ -48,6 +49,8 @@ export const guestColumns = {
   retention: extra(text()),
   issues: whole(list()),
   source: detail(text(SOURCE_DESCRIPTION)),
+  volid: detail(restoreColumns.volid),
+  backup_node: detail(restoreColumns.backup_node),
 };
 
 /**
@@ -90,6 +93,7 @@ export function guestRow(
     excluded: nonEmpty(coverage.leftOut.volumes.map(({ key }) => key)),
     retention: [...retentionRules].join('; ') || undefined,
     issues: nonEmpty(listCoverageIssues(coverage)),
+    ...restoreCells(lastBackup, guest),
     ...(coverage.safety && safetyRow(coverage.safety, lastBackup)),
     ...guest,
   };

@@ -15,6 +15,7 @@ import { lossText } from '../../models/backups/left-out.ts';
 import { type GuestBackups, type StorageBackups, summariseStorageBackups } from '../../models/backups/read-guest-backups.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
+import { restoreColumns } from '../common/restore-columns.ts';
 import { describeSafety, NO_SECOND_COPY_NOTE, type safetyColumns, safetyRow } from './safety-answer.ts';
 
 export const backupColumns = {
@@ -28,6 +29,7 @@ export const backupColumns = {
   verified: text('verification state of the newest backup'),
   verified_elsewhere: bool('that state was synced from another copy'),
   source: detail(text(SOURCE_DESCRIPTION)),
+  volid: restoreColumns.volid,
 };
 
 /** Returns a row for each storage that has backups of the guest, and for each place that they are synced to (a mirror). */
@@ -44,6 +46,7 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
       backups: place.isByLogs ? undefined : place.count,
       source: place.newest && sourceOf(place.newest),
       newest: place.newest?.time,
+      volid: place.newest?.volid,
       oldest: place.count > 1 && !place.isByLogs ? place.oldest : undefined,
       protected: place.protectedCount === 0 ? undefined : place.protectedCount,
       newest_size: place.newest?.size,

@@ -28,9 +28,10 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
     const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${gapSentence}`;
     throw new ApiError('not-found', message, { hint: suggestCall('list_guests', 'shows every guest this token can see.') });
   }
-  const { copies, isByLogs: reliesOnLogs } = guest;
+  const { copies, usableCopies, isByLogs: reliesOnLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({
     ...orphanRow({ ...group, absence: 'gone' }),
+    volid: usableCopies.find(({ storage, type }) => storage === group.storage && type === group.type)?.volid,
     // Blank the count of backups that are known only from logs, because not all logs are read.
     ...(group.newest.source === 'log' && { backups: undefined }),
   }));

@@ -126,8 +126,14 @@ describe('get_node_status', () => {
       vmid: '130',
       last_backup: expect.stringMatching(/, \d(?:\.\d)? d ago$/),
       backup_storage: 'pbs-main',
+      volid: expect.stringMatching(/^pbs-main:backup\/vm\/130\/[\dT:-]{19}Z$/),
     });
-    expect(lost[2]).toMatchObject({ vmid: '131', last_backup: '', replication: 'replication to pve1, last sync unknown' });
+    expect(lost[2]).toMatchObject({
+      vmid: '131',
+      last_backup: '',
+      volid: '',
+      replication: 'replication to pve1, last sync unknown',
+    });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     // The entry node answers for a history from its own files.
     const sent = older.demo.requests.filter(({ path }) => !path.endsWith('/rrddata'));

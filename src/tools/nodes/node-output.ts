@@ -2,6 +2,7 @@
 
 import { bool, bytes, duration, entries, int, list, percent, prose, record, table, text, time } from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
+import { restoreColumns } from '../common/restore-columns.ts';
 import { dependencyColumns, findingsTable } from '../common/show-findings.ts';
 import { rebootOutput } from './reboot-answer.ts';
 
@@ -40,6 +41,7 @@ export const nodeOutput = {
     guests: int('visible guests only'),
     running: int(),
     responds: bool("only of a node that isn't online"),
+    cpu_level: text('the highest x86-64 level that its CPU supports'),
   }),
   guests_on_node: table(
     {
@@ -51,6 +53,7 @@ export const nodeOutput = {
       backup_storage: text(),
       replication: list(),
       disks_on: list('other storages that hold its disks or copies of them'),
+      ...restoreColumns,
     },
     'guests of a node that is down, and their backups and copies elsewhere',
   ),

@@ -1,6 +1,6 @@
 /** Notes that explain the space that backups take on a storage: whose they are, and how long they are kept. */
 
-import { counted, formatBytes, shortList, sum } from '../../answer/units.ts';
+import { counted, formatBytes, inSentence, shortList, sum } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { backupJobTitle, readVisibleJobs, targetStoragesOf } from '../../pve/backups/read-jobs.ts';
@@ -9,9 +9,11 @@ import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 const MIN_BACKUPS_TO_SUMMARISE = 20;
 const MAX_AMOUNTS = 4;
+const MAX_NAMED_GUESTS = 12;
 
 /** Sums up a long list of backups, largest first: `Backups by guest: 100 has 14 (80 GiB), …`. */
 export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[] {
@@ -33,6 +35,18 @@ export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[
   const otherCount = sum(amounts.slice(MAX_AMOUNTS).map(({ guestCount }) => guestCount));
   const others = otherCount === 0 ? '' : `; the rest belong to ${counted(otherCount, 'more guest')}`;
   return [`Backups by guest: ${shown.join(', ')}${others}.`];
+}
+
+/** Counts the protected backups and names their guests, which a long list would show only on later pages. */
+export function protectedBackupsText(volumes: readonly Volume[]): string | undefined {
+  const backups = volumes.flatMap(({ backup }) => backup ?? []);
+  const protectedBackups = backups.filter((backup) => backup.protected === true);
+  if (protectedBackups.length === 0)
+    return backups.length < MIN_BACKUPS_TO_SUMMARISE ? undefined : 'None of these backups is protected.';
+  const count = counted(protectedBackups.length, 'backup is', 'backups are');
+  const vmids = unique(protectedBackups.flatMap(({ vmid }) => vmid ?? [])).toSorted((a, b) => a - b);
+  if (vmids.length === 0) return `${count} protected.`;
+  return `${count} protected, of ${vmids.length === 1 ? 'guest' : 'guests'} ${inSentence(vmids, 'and', MAX_NAMED_GUESTS)}.`;
 }
 
 /**

@@ -13,6 +13,7 @@ export const backupColumns = {
   newest_size: bytes(),
   storages: list(),
   issues: list('problems with individual backups, with their dates'),
+  protected: int(),
 };
 
 /**
@@ -40,6 +41,7 @@ export function backupsByGuest(
       newest_size: finished[0]?.size,
       storages: [...new Set(newestFirst.map(({ storage }) => storage))].sort(),
       issues: nonEmpty(flaws),
+      protected: newestFirst.filter((backup) => backup.protected === true).length || undefined,
     };
   });
   rows.sort((a, b) => (a.vmid ?? 0) - (b.vmid ?? 0));

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { DAY, HOUR, MINUTE } from '../../../src/util/time/durations.ts';
-import { BackupWorld, NODES } from '../../support/backup-world.ts';
+import { BackupWorld, NODES, volumeOf } from '../../support/backup-world.ts';
 
 /** How old a job's last backup can be. */
 const limitOf = ({ isWeekly }) => (isWeekly ? 8 * DAY : 36 * HOUR);
@@ -103,8 +103,18 @@ async function expectTrueCoverage(world, day, single) {
       const about = `${day} ${JSON.stringify([args, row])}`;
       if (good.length === 0) expect(row.state, about).not.toBe('covered');
       if (isSaved) expect(row.state, about).toBe('covered');
+      if (row.last_backup !== undefined) expect(volidsOf(world, guest), about).toContain(row.volid);
+      if (isSaved) expect(row.volid, about).toBe(volumeOf(guest.lastArchive));
     }
   }
+}
+
+/** The backups of this very guest that still exist. */
+function volidsOf(world, { vmid, identity }) {
+  return world
+    .archivesOf(vmid)
+    .filter((archive) => archive.identity === identity)
+    .map(volumeOf);
 }
 
 /** Whether the job's last run, on the guest's node if it has had one there lately, didn't select the guest. */
@@ -132,6 +142,8 @@ async function expectTrueLastBackup(world, day, { vmid, identity, lastArchive })
     left.map(({ time }) => time),
     day,
   ).toEqual(expect.arrayContaining(named));
+  const volids = orphans.flatMap(({ volid }) => volid ?? []);
+  expect(volidsOf(world, { vmid, identity }), day).toEqual(expect.arrayContaining(volids));
   if (reachable(left).includes(lastArchive) && lastArchive.identity === identity) expect(named, day).toContain(lastArchive.time);
 }
 

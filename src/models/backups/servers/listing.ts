@@ -3,6 +3,7 @@
  * guest's snapshots there. A storage is joined if it was matched to a place that a configured server has listed.
  */
 
+import { isoTime } from '../../../answer/units.ts';
 import type { Gaps } from '../../../api/reading.ts';
 import { parseUpid } from '../../../pbs/api/upid.ts';
 import type { Group } from '../../../pbs/snapshots/read-groups.ts';
@@ -11,7 +12,7 @@ import { type Copies, type CopyFinder, createCopyFinder, type KnownGroups } from
 import type { ServerPlace } from '../../backup-server/copy-routes.ts';
 import { doubtfulAmong } from '../../backup-server/damage.ts';
 import type { ServerGroup } from '../../backup-server/read-survey.ts';
-import type { BackupCopy, GuestId } from '../copy.ts';
+import { type BackupCopy, backupVolid, type GuestId } from '../copy.ts';
 import { placeKey } from './mirrors.ts';
 
 /** A namespace whose groups were all listed. */
@@ -133,6 +134,11 @@ export function groupToCopies(
   if (type === undefined || !/^\d+$/.test(group.id) || group.count === 0) return [];
   const site = siteAt(group);
   const vmid = Number(group.id);
+  const accessStorage = storageLeadingTo(listing, group, storage);
+  function volidAt(time: number | undefined): string | undefined {
+    if (accessStorage === undefined || time === undefined) return undefined;
+    return backupVolid(accessStorage, `${group.type}/${group.id}/${isoTime(time)}`);
+  }
   const snapshots = listing.snapshots.get(group);
   if (snapshots === undefined) {
     const { lastFinished: time, count: backupCount, comment: notes } = group;
@@ -140,13 +146,15 @@ export function groupToCopies(
     // Without a time, only a lone snapshot is surely unfinished. Before 4.0.17, an unfinished one hides the time of the
     // others.
     const unfinished = time === undefined && backupCount === 1;
-    return [{ source: 'group', storage, site, vmid, type, otherOwner, time, backupCount, notes, unfinished, ...unknown }];
+    const volid = volidAt(time);
+    return [{ source: 'group', storage, volid, site, vmid, type, otherOwner, time, backupCount, notes, unfinished, ...unknown }];
   }
   const { origin } = listing.copiesOf(group);
   const doubtful = doubtfulAmong(snapshots);
   return snapshots.map((snapshot) => ({
     source: 'snapshot',
     storage,
+    volid: volidAt(snapshot.time),
     site,
     vmid,
     type,
@@ -163,6 +171,12 @@ export function groupToCopies(
     isVerifiedHere: snapshot.verification && isVerifiedOn(group, origin, snapshot.verification),
     notes: snapshot.comment,
   }));
+}
+
+/** Returns the storage through which the cluster can restore from a place. The target of a sync job often has none. */
+function storageLeadingTo({ joined }: ServerListing, place: ServerPlace, preferred: string): string | undefined {
+  const storages = joined.filter(({ listed }) => placeKey(listed) === placeKey(place)).map(({ storage }) => storage);
+  return storages.includes(preferred) ? preferred : storages[0];
 }
 
 /**

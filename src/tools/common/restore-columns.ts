@@ -1,0 +1,15 @@
+/** The columns that name the backup to restore. */
+
+import { type RowOf, text, whole } from '../../answer/spec.ts';
+import type { BackupCopy } from '../../models/backups/copy.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+
+export const restoreColumns = {
+  volid: whole(text('of the newest usable backup, for qmrestore or pct restore')),
+  backup_node: text("the only node on which that volid is valid, if it isn't the guest's"),
+};
+
+export function restoreCells(backup: BackupCopy | undefined, guest: Guest): RowOf<typeof restoreColumns> {
+  const node = backup?.node ?? backup?.strandedOn;
+  return { volid: backup?.volid, backup_node: node === guest.node ? undefined : node };
+}
