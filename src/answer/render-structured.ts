@@ -84,8 +84,9 @@ type Pair = readonly [string, Value];
 
 export function rowPairs(columns: readonly NamedColumn[], row: Row, cap: number): Pair[] {
   return columns.flatMap((column) => {
-    const [name, { kind, whole }] = column;
+    const [name, { kind, whole, verbatim }] = column;
     const cell = cellOf(row, column);
+    if (verbatim === true && typeof cell === 'string') return [[name, wholeWithin(cleanText(cell), cap)] as const];
     const value = typedValue(kind, whole === true && typeof cell === 'string' ? wholeWithin(cell, cap) : cell, cap);
     return value === undefined ? [] : [[columnKey(name, kind), value] as const];
   });

@@ -107,9 +107,10 @@ function isBlank(value: unknown): boolean {
 }
 
 function cellText(row: Row, column: NamedColumn, cellMax: number, { now, row: rowMax }: Limits): string {
-  const [, { kind, long, whole, forecast }] = column;
+  const [, { kind, long, whole, verbatim, forecast }] = column;
   const value = cellOf(row, column);
   if (forecast === true && typeof value === 'number' && !isAbsent(value)) return formatForecast(value);
+  if (verbatim === true && typeof value === 'string') return wholeWithin(cleanText(value), rowMax);
   if (whole === true) {
     // This cell must never be cut. Format it with room to spare, so that one that is too long still exceeds `rowMax`, and
     // `wholeWithin` replaces it with a placeholder.

@@ -12,7 +12,7 @@ export const BASEMENT_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
     { vmid: 303, sections: ['tasks'] },
   ],
   get_guest_status: [{ vmid: 340 }, { vmid: 401 }, { vmid: 330 }, { name: 'edge-router' }],
-  get_guest_config: [{ vmid: 302 }, { vmid: 310, notes: true }, { vmid: 402 }],
+  get_guest_config: [{ vmid: 302 }, { vmid: 310, notes: true }, { vmid: 402 }, { vmid: [302, 310, 402], raw: true }],
   get_guest_network: [{ vmid: 301 }, { vmid: 401 }],
   list_snapshots: [{ vmid: 312 }, { vmid: 403 }],
   search_inventory: [

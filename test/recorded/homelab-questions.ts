@@ -20,7 +20,12 @@ export const HOMELAB_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
   ],
   get_guest: [...guests, { vmid: 200, sections: ['backups', 'agent'] }],
   get_guest_status: guests,
-  get_guest_config: [...guests, { vmid: 101, snapshot: 'before-upgrade' }, { vmid: 102, notes: true }],
+  get_guest_config: [
+    ...guests,
+    { vmid: 101, snapshot: 'before-upgrade' },
+    { vmid: 102, notes: true },
+    ...guests.map((args) => ({ ...args, raw: true })),
+  ],
   get_guest_network: [{ vmid: 100 }, { vmid: 102 }, { vmid: 104 }, { vmid: 200 }],
   list_snapshots: [{}, { vmid: 101 }, { vmid: 200 }],
   search_inventory: [

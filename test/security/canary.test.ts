@@ -94,9 +94,11 @@ describe('T13 without faults', () => {
     expect(JSON.stringify(outcome)).not.toContain(secret);
   });
 
-  it('the text says how many secrets were hidden', async () => {
+  it.each([false, true])('with raw=%s, configurations hide their secrets, and the text says how many', async (raw) => {
     const vmids = [...full.demo.world.guests.keys()];
-    const outcomes = await Promise.all(vmids.map((vmid) => full.call('get_guest_config', { vmid }, { maxChars: 40_000 })));
+    const options = { maxChars: 40_000, withViewData: true, tables: true };
+    const outcomes = await Promise.all(vmids.map((vmid) => full.call('get_guest_config', { vmid, raw, notes: true }, options)));
+    expect(full.demo.canaries.filter((secret) => JSON.stringify(outcomes).includes(secret))).toEqual([]);
     const hidden = outcomes.filter(({ text }) => text.includes('[redacted]'));
     expect(hidden.length).toBeGreaterThan(3);
     for (const { text } of hidden) expect(text).toMatch(/^Redacted: \d+ secret values? hidden/m);

@@ -104,6 +104,8 @@ export function examplesFor(world: DemoWorld): Examples {
       ...snapshots,
       ...containers.slice(0, 1).map((args) => ({ ...args, snapshot: 'not-there' })),
       ...vmids.map((args) => ({ ...args, notes: true })),
+      ...[...vmids, ...snapshots].map((args) => ({ ...args, raw: true, notes: true })),
+      { vmid: vmids.slice(0, 3).map((args) => args['vmid']), raw: true },
       ...byName,
     ],
     get_guest_status: [...vmids, ...byName],

@@ -41,7 +41,7 @@ export function defaultValues(config: GuestConfig): ReadonlyMap<string, string> 
   };
   const defaults = {
     ...{ onboot: '0', protection: '0', template: '0', memory: '512' },
-    ...(config.type === 'qemu' ? { ...vmDefaults, hotplug: 'network,disk,usb' } : { unprivileged: '0', swap: '512' }),
+    ...(config.type === 'qemu' ? { ...vmDefaults, hotplug: 'network,disk,usb' } : { unprivileged: '0', swap: '0' }),
     cpu: defaultCpuType(config),
     scsihw: defaultController(config),
   };
@@ -51,11 +51,20 @@ export function defaultValues(config: GuestConfig): ReadonlyMap<string, string> 
 }
 
 /** The resolver settings that Proxmox VE copies from the node: into a container when it starts, into a VM through cloud-init. */
-export function inheritedDnsKeys({ type, values, disks, nics }: GuestConfig): readonly ('nameserver' | 'searchdomain')[] {
-  const isConfiguredByPve =
-    type === 'lxc' ? values.get('ostype') !== 'unmanaged' : disks.some(({ kind }) => kind === 'cloud-init');
-  if (!isConfiguredByPve || nics.length === 0) return [];
+export function inheritedDnsKeys(config: GuestConfig): readonly ('nameserver' | 'searchdomain')[] {
+  const { type, values, nics } = config;
+  const isConfiguredByPve = type === 'lxc' ? values.get('ostype') !== 'unmanaged' : hasCloudInitDrive(config);
+  if (!isConfiguredByPve || nics.length === 0 || networkSnippetOf(config) !== undefined) return [];
   return (['nameserver', 'searchdomain'] as const).filter((key) => !values.has(key));
+}
+
+export function hasCloudInitDrive({ disks }: GuestConfig): boolean {
+  return disks.some(({ kind }) => kind === 'cloud-init');
+}
+
+/** The file that replaces the network configuration which Proxmox VE would give to cloud-init, name servers included. */
+function networkSnippetOf(config: GuestConfig): string | undefined {
+  return hasCloudInitDrive(config) ? propertiesOf(config.values.get('cicustom')).get('network') : undefined;
 }
 
 /**
@@ -69,7 +78,9 @@ export function defaultsOf(config: GuestConfig, node: string, dns?: NodeDns): re
   const inherited = inheritedDnsKeys(config).map((key) =>
     dns === undefined ? `${key} from ${node}` : `${key}=${nodeValues[key] || 'none'} from ${node}`,
   );
-  return [...(cpu === undefined ? [] : [`cpu=${cpu}`]), ...systemDefaults(config, node), ...inherited];
+  const snippet = networkSnippetOf(config);
+  const fromSnippet = snippet === undefined ? [] : [`addresses and DNS from ${snippet}`];
+  return [...(cpu === undefined ? [] : [`cpu=${cpu}`]), ...systemDefaults(config, node), ...inherited, ...fromSnippet];
 }
 
 /**

@@ -1,11 +1,12 @@
 import { textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/inventory.ts';
+import { hasCloudInitDrive } from './config-defaults.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
 /** Whether the guest is a VM with a cloud-init drive. */
 export function hasCloudInit(guest: Guest, config: GuestConfig): boolean {
-  return guest.type === 'qemu' && config.disks.some((disk) => disk.kind === 'cloud-init');
+  return guest.type === 'qemu' && hasCloudInitDrive(config);
 }
 
 /** Returns a note if a VM has `ipconfigN` settings but no cloud-init drive, without which they never reach it. */

@@ -27,7 +27,7 @@ describe('parsing a configuration', () => {
       cpus: undefined,
       topology: "all of the node's cores",
       memory: 512 * MIB,
-      swap: 512 * MIB,
+      swap: 0,
       unprivileged: false,
     });
   });

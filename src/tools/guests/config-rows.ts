@@ -2,13 +2,14 @@
 
 import { bool, type Cell, int, number, text } from '../../answer/spec.ts';
 import { counted, formatBytes, sum } from '../../answer/units.ts';
-import { propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
+import { boolOf, numberOf, propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
 import { defaultController, defaultCpuType, defaultsOf } from '../../pve/guests/config-defaults.ts';
-import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { compareKeys, type GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestConfig, isDiskOrNicKey, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { isRounded, losesOption } from './partly-shown.ts';
 
 /** Keys that are already in the `config` record. */
 const SUMMARY_KEYS: ReadonlySet<string> = new Set(
@@ -34,7 +35,7 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
     name: values.get('name') ?? values.get('hostname'),
     taken: timeOf(values.get('snaptime')),
     os: values.get('ostype'),
-    cpu_limit: summary.cpuLimit,
+    cpu_limit: numberOf(values.get('cpulimit')),
     cpu_type: values.get('cpu') ?? defaultCpuType(config),
     balloon_min: summary.balloonMin,
     machine: values.get('machine'),
@@ -42,8 +43,8 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
     boot: values.get('boot'),
     start_on_boot: summary.onBoot,
     startup: values.get('startup'),
-    protection: summary.protection ? true : undefined,
-    template: summary.template ? true : undefined,
+    protection: boolOf(values.get('protection')),
+    template: boolOf(values.get('template')),
     lock: values.get('lock'),
     tags: nonEmpty(tags),
     created: timeOf(propertiesOf(values.get('meta')).get('ctime')),
@@ -52,16 +53,20 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
   };
 }
 
-/** Returns the options that neither the summary nor the tables of disks and interfaces show. */
-export function otherEntries(config: GuestConfig): readonly (readonly [string, Cell])[] {
+/**
+ * Returns the settings that the summary and the tables of disks and interfaces don't show, or show only in part.
+ *
+ * @param sizes `exact` also returns the settings whose numbers they round
+ */
+export function otherEntries(config: GuestConfig, sizes: 'exact' | 'rounded'): readonly (readonly [string, Cell])[] {
   const controller = defaultController(config);
   const entries: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
   for (const [key, value] of config.values) {
-    if (SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type)) continue;
-    // Addresses from `ipconfigN` already appear in the interface's row.
-    if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
-    // The summary already shows the creation time. `rtime`, when the guest got its uid, would be mistaken for it.
-    const shown = key === 'meta' ? value.replace(/(?:^|,)[cr]time=\d+/g, '').replace(/^,/, '') : value;
+    const hasOwnPlace = SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type) || /^ipconfig\d+$/.test(key);
+    const isShownInPart = losesOption(config, key, value) || (sizes === 'exact' && isRounded(config, key, value));
+    if (hasOwnPlace && !isShownInPart) continue;
+    // The summary already shows the creation time.
+    const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;
     if (shown !== '') entries[key] = shown;
   }
   for (const { key, value } of config.rawLines) {
@@ -72,6 +77,12 @@ export function otherEntries(config: GuestConfig): readonly (readonly [string, C
     else entries[key] = [String(earlierValues), value];
   }
   return Object.entries(entries);
+}
+
+/** Returns the settings as `qm config` and `pct config` print them: by key, and then the `lxc.*` lines in their order. */
+export function settingLines({ values, rawLines }: GuestConfig): GuestConfig['rawLines'] {
+  const settings = [...values].map(([key, value]) => ({ key, value }));
+  return [...settings.sort((a, b) => compareKeys(a.key, b.key)), ...rawLines];
 }
 
 /** Columns of the interface table; `nicRow` builds the rows. */

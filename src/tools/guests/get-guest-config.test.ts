@@ -176,9 +176,10 @@ describe('get_guest_config', () => {
   });
 });
 
-test('meta keeps the uid, but no raw times', async () => {
+test('meta keeps all but the creation time, which the summary has', async () => {
   const updated = await openHarness({ release: '9.3' });
   const { text } = await updated.call('get_guest_config', { vmid: 100 });
   await updated.close();
-  expect(text).toMatch(/^meta: creation-qemu=10\.0\.2,uid=\w+$/m);
+  const options = recordOf(text, 'other')['meta'].split(',');
+  expect(options.map((option) => option.split('=')[0]).sort()).toEqual(['creation-qemu', 'rtime', 'uid']);
 });
