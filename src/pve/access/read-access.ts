@@ -93,6 +93,10 @@ export function parseAccessUsers(data: unknown) {
           groups: commaList(row['groups']).map((g) => cleanText(g)),
           /** True if the user has a legacy second factor: a TOTP seed or YubiKey id in the `keys` field. */
           legacyKeys: keys !== undefined && !keys.startsWith('x'),
+          /** True after too many wrong TOTP codes. This lock doesn't end by itself. */
+          isTotpLocked: boolOf(row['totp-locked']) ?? false,
+          /** When the lock on all second factors ends or has ended, in epoch seconds. */
+          factorsLockedUntil: timeOf(row['tfa-locked-until']),
           tokens: parseTokens(row['tokens'], user),
         },
       ];

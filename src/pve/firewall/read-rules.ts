@@ -19,6 +19,13 @@ export interface IpSet {
   readonly comment: string | undefined;
   /** CIDRs or aliases; a leading `!` marks a `nomatch` entry. Undefined if the entries couldn't be read. */
   readonly entries: readonly string[] | undefined;
+  /** The entries that have a comment. */
+  readonly commented?: readonly IpSetEntry[] | undefined;
+}
+
+interface IpSetEntry {
+  readonly entry: string;
+  readonly comment: string | undefined;
 }
 
 export interface SecurityGroup {
@@ -88,7 +95,10 @@ export async function readIpSets(call: Call, level: FirewallLevel): Promise<Read
     async ({ name }) => parseIpSetEntries((await getIpSet(call, level, name)).data),
   );
   return {
-    data: names.map((item) => ({ ...item, entries: contents.byItem.get(item) })),
+    data: names.map((item) => {
+      const entries = contents.byItem.get(item);
+      return { ...item, entries: entries?.map(({ entry }) => entry), commented: entries?.filter(({ comment }) => comment) };
+    }),
     ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_CONTENT_READS, 'IP sets')),
   };
 }
@@ -225,13 +235,14 @@ function parseNamed(
     .sort((a, b) => byText(a.name, b.name));
 }
 
-function parseIpSetEntries(data: unknown): readonly string[] {
+function parseIpSetEntries(data: unknown): readonly IpSetEntry[] {
   return listOf(data, 'IP set entries')
     .flatMap((row) => {
       const cidr = textOf(row['cidr']);
-      return cidr === undefined ? [] : [boolOf(row['nomatch']) === true ? `!${cidr}` : cidr];
+      if (cidr === undefined) return [];
+      return [{ entry: boolOf(row['nomatch']) === true ? `!${cidr}` : cidr, comment: parseComment(row['comment']) }];
     })
-    .sort(byText);
+    .sort((a, b) => byText(a.entry, b.entry));
 }
 
 function parseComment(value: unknown): string | undefined {

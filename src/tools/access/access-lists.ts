@@ -1,5 +1,5 @@
 import { bool, int, list, namedBy, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
-import { counted, isoTime } from '../../answer/units.ts';
+import { counted, isoMinute, isoTime } from '../../answer/units.ts';
 import type { Activity } from '../../models/access/last-activity.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 
@@ -24,6 +24,7 @@ export const ACCESS_TABLES = {
     tokens: int(),
     second_factors: list("enabled types; blank if they can't be read"),
     ...ACTIVITY_COLUMNS,
+    locked: text('the second factors that are locked after too many failed attempts'),
   }),
   tokens: table({
     token: text(),
@@ -46,15 +47,19 @@ export const ACCESS_TABLES = {
   ),
 } as const satisfies OutputSpec;
 
-/** Returns the requested list with its headline, or undefined if the token can't read it. */
-export function accessList(wanted: AccessList, data: AccessData, activity: Activity | undefined) {
+/**
+ * Returns the requested list with its headline, or undefined if the token can't read it.
+ *
+ * @param now seconds since the epoch
+ */
+export function accessList(wanted: AccessList, data: AccessData, activity: Activity | undefined, now: number) {
   const { users, groups, roles, acl } = data;
   switch (wanted) {
     case 'users':
       if (users === undefined) return undefined;
       return {
         headline: `Found ${counted(users.length, 'user')}.`,
-        sections: { users: sortedBy(userRows(users, data, activity), (row) => row.user) },
+        sections: { users: sortedBy(userRows(users, data, activity, now), (row) => row.user) },
       };
     case 'tokens': {
       if (users === undefined) return undefined;
@@ -100,14 +105,22 @@ export function activityNotes(activity: Activity | undefined): readonly string[]
   return [`last_active counts only tasks${since}; logging in, reading and most changes of settings leave no task.`];
 }
 
-export function userRows(users: readonly AccessUser[], { tfa }: AccessData, activity: Activity | undefined) {
+/** @param now seconds since the epoch */
+export function userRows(users: readonly AccessUser[], { tfa }: AccessData, activity: Activity | undefined, now: number) {
   return users.map((user) => ({
     ...user,
     ...activityCells(user.user, activity),
     expires: expiryCell(user.expires),
     tokens: user.tokens.length,
     second_factors: tfa === undefined ? undefined : secondFactors(user, tfa),
+    locked: lockedFactors(user, now),
   }));
+}
+
+/** Names the second factors that a user can't log in with now, such as `TOTP`. */
+export function lockedFactors({ isTotpLocked, factorsLockedUntil = 0 }: AccessUser, now: number): string | undefined {
+  if (factorsLockedUntil <= now) return isTotpLocked ? 'TOTP' : undefined;
+  return `all second factors until ${isoMinute(factorsLockedUntil)}${isTotpLocked ? ', and TOTP even after that' : ''}`;
 }
 
 function secondFactors(user: AccessUser, tfa: NonNullable<AccessData['tfa']>): readonly string[] {

@@ -87,6 +87,7 @@ export const getFirewallRules = defineTool({
     group_rules: table({ group: text(), group_comment: text(), ...ruleColumns }, 'rules of security groups'),
     aliases: table({ name: text(), cidr: text(), comment: text() }),
     ipsets: table({ name: text(), entries: list('"!" excludes it'), comment: text() }),
+    ipset_comments: table({ ipset: text(), entry: text(), comment: text() }, 'entries of IP sets that have a comment'),
     macros: table(
       { macro: text(), ports: list('protocol/port, if known'), description: text() },
       'names that rules can refer to',
@@ -152,6 +153,9 @@ async function readRelevantGroups(
 function buildAnswer({ level, label, notes }: ResolvedLevel, firewall: Firewall, sections: Sections) {
   const { options, rules, aliases, ipsets, config, groups, macros, datacenterOptions, gaps } = firewall;
   const state = stateRecord(level, options, datacenterOptions, config?.nics);
+  const commentedEntries = (ipsets ?? []).flatMap(({ name, commented = [] }) =>
+    commented.map((row) => ({ ipset: name, ...row })),
+  );
   const title = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
   return {
     ...firstLines([`The ${options === undefined ? 'state of the ' : ''}${title} is ${state.firewall}`, ruleCountText(rules)]),
@@ -162,6 +166,7 @@ function buildAnswer({ level, label, notes }: ResolvedLevel, firewall: Firewall,
       group_rules: groups?.flatMap(groupRows),
       aliases,
       ipsets,
+      ipset_comments: nonEmpty(commentedEntries),
       macros: macros?.map((entry) => ({ ...entry, ports: macroPorts(entry.macro) })),
     },
     gaps,

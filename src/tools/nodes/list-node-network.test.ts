@@ -54,6 +54,7 @@ describe('list_node_network', () => {
     expect([headlineOf(quiet.text), ...linesOf(quiet.text, 'Note')]).toMatchInlineSnapshot(`
       [
         "No changes are pending on pve2. 1 interface has a fault: ovsmgmt on pve2 (is down).",
+        "No interface sets its mtu; the default is 1500.",
       ]
     `);
   });

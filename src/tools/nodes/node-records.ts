@@ -31,6 +31,7 @@ export function statusRecord(live: NodeStatus | undefined, listedNode: Node, inv
     cpu,
     load: live.load.length === 0 ? undefined : live.load.map(String),
     cpu_model: live.cpuModel,
+    cpu_level: live.cpuLevel,
     mem: shareOf(live.memory.used, live.memory.total),
     mem_used: live.memory.used,
     memory: live.memory.total,

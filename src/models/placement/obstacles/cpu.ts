@@ -1,14 +1,12 @@
 /** Whether a node's processor can run a VM. */
 
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
-import type { NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
+import { LEVEL_FLAGS, type NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
 import type { Rule } from '../verdict.ts';
 import { cpuTypeOf, type GuestOnTarget, type ParsedGuest } from './parsed-guest.ts';
 
 /** Types that every processor of the last fifteen years runs. */
 const BASELINE_TYPE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
-/** The flag that tells whether a processor reaches a level. */
-const LEVEL_FLAGS: Readonly<Record<string, string>> = { 'x86-64-v3': 'avx2', 'x86-64-v4': 'avx512f' };
 const AMD_TYPE = /^(?:EPYC|Opteron|athlon|phenom)/;
 
 export function passesHostCpu(type: string): boolean {
@@ -87,7 +85,7 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const { source, target } = cpusOf(onTarget);
   if (target?.model === undefined) return undefined;
   if (source?.model === target.model && !onTarget.parsed.isNewCpuType) return true;
-  const levelFlag = LEVEL_FLAGS[type];
+  const levelFlag = LEVEL_FLAGS.get(type);
   if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
   if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;
   if (source === undefined || source.flags.size === 0) return undefined;
