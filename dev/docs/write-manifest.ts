@@ -85,7 +85,7 @@ const VALUES = [
     variable: 'PROXMOX_TOOLSETS',
     type: 'string',
     title: 'Toolsets',
-    description: 'default, or more: default,logs,ceph,sdn,hardware,maintenance, or all',
+    description: 'default, or more: default,logs,ceph,sdn,hardware, or all',
     required: false,
     default: 'default',
   },

@@ -23,5 +23,11 @@ test.each([
 ])('%j is rejected outright', (list, words) => {
   const { fault } = parseTools(list);
   expect(fault?.what).toContain(words);
-  expect(fault?.accepts).toContain('maintenance, pbs, default, all');
+  expect(fault?.accepts).toContain('hardware, pbs, default, all');
+});
+
+test('maintenance is on by default, and a list that names it stays valid', () => {
+  const { toolsets } = parseTools('default').value;
+  expect(toolsets).toContain('maintenance');
+  expect(parseTools('default,maintenance').value.toolsets).toEqual(toolsets);
 });

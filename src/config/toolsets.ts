@@ -16,9 +16,10 @@ export const DEFAULT_TOOLSETS = [
   'metrics',
   'ha',
   'access',
+  'maintenance',
 ] as const;
 
-export const OPT_IN_TOOLSETS = ['logs', 'ceph', 'sdn', 'hardware', 'maintenance'] as const;
+export const OPT_IN_TOOLSETS = ['logs', 'ceph', 'sdn', 'hardware'] as const;
 
 /** The tools for Proxmox Backup Server. They are on by default, but exist only if a backup server is configured. */
 export const BACKUP_SERVER_TOOLSET = 'pbs';
@@ -31,11 +32,23 @@ export type ToolsetName = (typeof TOOLSETS)[number];
 /** The toolsets that are enabled unless the settings list others. */
 export const DEFAULT_GROUP: readonly ToolsetName[] = [...DEFAULT_TOOLSETS, BACKUP_SERVER_TOOLSET];
 
-/** Group names that expand to several toolsets. */
-const GROUPS: ReadonlyMap<string, readonly ToolsetName[]> = new Map<string, readonly ToolsetName[]>([
-  ['default', DEFAULT_GROUP],
-  ['all', TOOLSETS],
-]);
+/**
+ * What `default` means in an HTTP caller's list. That list is a restriction, so it doesn't grow with the server's default,
+ * and an upgrade never widens it.
+ */
+export const CALLER_DEFAULT_GROUP: readonly ToolsetName[] = [
+  'cluster',
+  'nodes',
+  'guests',
+  'storage',
+  'backups',
+  'tasks',
+  'firewall',
+  'metrics',
+  'ha',
+  'access',
+  BACKUP_SERVER_TOOLSET,
+];
 
 /** Valid entries in a toolset list: the toolset names, plus the groups `default` and `all`. */
 export const TOOLSET_WORDS = [...TOOLSETS, 'default', 'all'] as const;
@@ -51,11 +64,18 @@ function isToolsetName(word: string): word is ToolsetName {
  * Resolves toolset and group names to distinct toolsets, in catalogue order. An unknown name or an empty list is an error, because
  * a typo must never silently enable or disable tools.
  */
-export function selectToolsets(words: readonly string[]): Parsed<readonly ToolsetName[]> {
+export function selectToolsets(
+  words: readonly string[],
+  defaultGroup: readonly ToolsetName[] = DEFAULT_GROUP,
+): Parsed<readonly ToolsetName[]> {
+  const groups = new Map([
+    ['default', defaultGroup],
+    ['all', TOOLSETS],
+  ]);
   const chosen = new Set<ToolsetName>();
   for (const written of words) {
     const word = written.trim().toLowerCase();
-    const names = GROUPS.get(word) ?? (isToolsetName(word) ? [word] : undefined);
+    const names = groups.get(word) ?? (isToolsetName(word) ? [word] : undefined);
     if (names === undefined) return { fault: sentenceProblem(unknownToolset(word), ACCEPTS) };
     for (const name of names) chosen.add(name);
   }

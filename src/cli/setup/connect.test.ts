@@ -43,7 +43,7 @@ test('tells whether the token reads the system log', async () => {
 test('sees what the cluster uses, and the toolsets for it reach the settings', async () => {
   const checked = await tryOut(demo.url, demo.token('auditor'));
   const toolsets = await offerToolsets({ confirm: async () => true }, checked, {});
-  expect(variableChangesFor(CLUSTER.product, toolsets)).toMatchObject({ PROXMOX_TOOLSETS: 'default,ceph,sdn,maintenance' });
+  expect(variableChangesFor(CLUSTER.product, toolsets)).toMatchObject({ PROXMOX_TOOLSETS: 'default,ceph,sdn' });
 });
 
 test('suggests another secret only if the token was refused', async () => {

@@ -9,11 +9,11 @@ const enter = { confirm: async (_, yes = true) => yes };
 const offered = async (cluster, saved = {}, ui = enter) => (await offerToolsets(ui, cluster, saved)).PROXMOX_TOOLSETS;
 
 test('the tools for what a cluster uses are added by default, and logs is not among them', async () => {
-  expect(await offered(OFFICE)).toBe('default,ceph,sdn,maintenance');
+  expect(await offered(OFFICE)).toBe('default,ceph,sdn');
 });
 
-test('one box is offered the tools for updates and certificates, and no others', async () => {
-  expect(await offered(ONE_BOX)).toBe('default,maintenance');
+test('one box is asked nothing', async () => {
+  expect(await offered(ONE_BOX, {}, { confirm: () => expect.unreachable() })).toBeUndefined();
 });
 
 test("nothing is offered for a cluster that couldn't be listed", async () => {
@@ -25,7 +25,8 @@ test('no means no', async () => {
 });
 
 test.each([
-  ['default,logs,ceph', 'default,logs,ceph,sdn,maintenance'],
+  ['default,logs,ceph', 'default,logs,ceph,sdn'],
+  ['default,maintenance', 'default,maintenance,ceph,sdn'],
   ['all', undefined],
   ['small', undefined],
 ])('an earlier choice of %s is kept', async (saved, after) => {

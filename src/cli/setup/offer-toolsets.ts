@@ -22,16 +22,6 @@ const OFFERS: readonly Offer[] = [
     // Every node has the zone `localnetwork` for its own bridges.
     fits: ({ networks = [] }) => networks.some(({ id }) => id !== 'localnetwork'),
   },
-  {
-    toolset: 'maintenance',
-    question: "The cluster has several nodes. Add the tools for corosync's links, package versions and certificates?",
-    fits: ({ nodes = [] }) => nodes.length > 1,
-  },
-  {
-    toolset: 'maintenance',
-    question: 'Add the tools for package updates and certificates?',
-    fits: ({ nodes = [] }) => nodes.length === 1,
-  },
 ];
 
 /**

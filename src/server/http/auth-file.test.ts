@@ -34,3 +34,14 @@ test('a date is read as in the file of accepted findings', () => {
   expect(file.byName('alice')?.expiresAt).toBe(Date.UTC(2027, 2, 26));
   expect(open([{ ...alice, expires: '01/02/2027' }])).toThrow(/callers\[0\]\.expires/);
 });
+
+test.each([
+  [['default'], false],
+  [['default', 'maintenance'], true],
+  [['all'], true],
+])('whether a caller with the toolsets %j has maintenance', (toolsets, expected) => {
+  const file = open([{ ...alice, toolsets }])();
+  const allowed = file.byName('alice').caller.toolsets;
+  file.close();
+  expect([allowed.has('access'), allowed.has('pbs'), allowed.has('maintenance')]).toEqual([true, true, expected]);
+});

@@ -10,7 +10,7 @@ import type { ValueProblem } from '../../config/parsed.ts';
 import { Problems } from '../../config/problems.ts';
 import { type NamedFile, readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import { jsonPath, unknownSetting } from '../../config/schema-issues.ts';
-import { selectToolsets, TOOLSET_WORDS } from '../../config/toolsets.ts';
+import { CALLER_DEFAULT_GROUP, selectToolsets, TOOLSET_WORDS } from '../../config/toolsets.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import type { Caller } from '../caller.ts';
 import { COMMON_CLAIMS, hasClaims, type WantedClaims } from './claims.ts';
@@ -64,7 +64,7 @@ const callerSchema = z.strictObject({
     .array(z.enum(TOOLSET_WORDS))
     .min(1)
     .optional()
-    .describe('Toolsets the caller can use; all enabled ones if omitted.'),
+    .describe('Toolsets the caller can use; all enabled ones if omitted. Here, "default" excludes maintenance.'),
   expires: z.string().max(40).optional().describe('When its tokens expire: an ISO time, or a date (at 00:00 UTC).'),
   ratePerMinute: z.number().int().min(1).max(MAX_RATE).optional(),
   maxConcurrent: z.number().int().min(1).max(MAX_CONCURRENT).optional(),
@@ -207,7 +207,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
 
     const hasUnknownCluster = (entry.clusters ?? []).some((name) => !options.clusters.includes(name));
     if (hasUnknownCluster) reject('clusters', 'names a cluster that is not configured', options.clusters.join(', '));
-    const toolsets = entry.toolsets && problems.take(fieldName('toolsets'), selectToolsets(entry.toolsets));
+    const toolsets = entry.toolsets && problems.take(fieldName('toolsets'), selectToolsets(entry.toolsets, CALLER_DEFAULT_GROUP));
     const expiresAt = entry.expires === undefined ? undefined : parseExpiryTime(asIsoDay(entry.expires));
     if (Number.isNaN(expiresAt)) reject('expires', 'is not a time', 'a date such as 2027-01-31, or an ISO time');
     return {

@@ -11,10 +11,10 @@ import { describeTool } from '../../../src/server/list-tools.ts';
 import { catalog, toolsOf } from '../../../src/tools/catalog.ts';
 
 const GOLDEN = new URL('./tools.json', import.meta.url);
-const MAX_DEFAULT_BYTES = 25_440;
+const MAX_DEFAULT_BYTES = 27_470;
 /** Size limit including the search hints, which the model doesn't see. */
-const MAX_WITH_HINTS = 29_524;
-const MAX_DEFAULT_TOOLS = 30;
+const MAX_WITH_HINTS = 32_020;
+const MAX_DEFAULT_TOOLS = 32;
 const MAX_INSTRUCTIONS = 800;
 /**
  * The first line of the server's instructions must fit in this many characters, which is as much as Codex is guaranteed to show.
@@ -42,7 +42,7 @@ describe('tools/list', () => {
     expect(text, 'meant? then UPDATE_GOLDEN=1 npx vitest run test/contract/golden').toBe(readFileSync(GOLDEN, 'utf8'));
   });
 
-  it('T27 stays small: the default set has at most 25,440 bytes and 30 tools', () => {
+  it('T27 stays small: the default set has at most 27,470 bytes and 32 tools', () => {
     const [byDefault, all] = [listOf(DEFAULT_TOOLSETS), listOf(TOOLSETS)];
     const heaviest = all
       .map((tool) => ({ name: tool.name, bytes: bytesOf([tool]) }))

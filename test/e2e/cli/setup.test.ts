@@ -175,7 +175,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     expect(readFileSync(file, 'utf8')).toContain(
       `PROXMOX_URL=${demo.url}\nPROXMOX_TOKEN_ID=${id}\nPROXMOX_TOKEN_SECRET=${secret}\nPROXMOX_TLS_FINGERPRINT=${demo.fingerprint}\n`,
     );
-    expect(readFileSync(file, 'utf8')).toContain('PROXMOX_TOOLSETS=default,ceph,sdn,maintenance\n');
+    expect(readFileSync(file, 'utf8')).toContain('PROXMOX_TOOLSETS=default,ceph,sdn\n');
     expect(readFileSync(gemini, 'utf8')).toContain('// mine');
     expect(readFileSync(gemini, 'utf8')).toContain('"~/.config/mcp-proxmox.env"');
     const backup = readdirSync(join(home, '.gemini')).find((name) => name.endsWith('.bak'));
