@@ -32,6 +32,14 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     Guests: [
       { ask: 'Which guests have passthrough or host folders?', calls: one('list_guests', { passthrough: true }) },
       { ask: 'List all guests with their address and OS.', calls: one('list_guests', { fields: ['vmid', 'name', 'ip', 'os'] }) },
+      {
+        ask: 'How much CPU and memory did each guest use in the last 30 days?',
+        calls: one('list_guests', { fields: ['vmid', 'name', 'cpus_used_30d', 'mem_used_30d'] }),
+      },
+      {
+        ask: 'What are the exact settings of this guest, for a Terraform import?',
+        calls: one('get_guest_config', { vmid: 100, raw: true }),
+      },
       { ask: 'Which VMs use the CPU type host?', calls: one('search_inventory', { query: 'cpu=host' }) },
       { ask: 'Can this guest move?', calls: one('get_guest', { vmid: 100, sections: ['migration'] }) },
       {
@@ -116,12 +124,11 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'When do the certificates expire?',
-        note: 'Needs the optional maintenance toolset.',
         calls: one('list_certificates'),
       },
       {
         ask: 'Which updates are pending?',
-        note: "Needs the optional maintenance toolset. Before 9.2.31, PVEAuditor sees only the updates of Proxmox VE's own packages.",
+        note: "Before 9.2.31, PVEAuditor sees only the updates of Proxmox VE's own packages.",
         calls: one('list_updates'),
       },
     ],

@@ -1,11 +1,12 @@
 /** The columns of list_guests that take more than the inventory: what each needs, and what its cell says. */
 
-import { bytes, type Cell, type Column, extra, list, text } from '../../answer/spec.ts';
+import { bytes, type Cell, type Column, extra, list, number, text } from '../../answer/spec.ts';
 import { formatBytes, isoTime } from '../../answer/units.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
 import { SOURCE_DESCRIPTION } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { LastChange } from '../../models/guests/power-change.ts';
+import type { MonthlyUse } from '../../models/metrics/monthly-use.ts';
 import { isSetting } from '../../models/placement/obstacles/known-settings.ts';
 import { defaultCpuType, defaultValues } from '../../pve/guests/config-defaults.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
@@ -39,9 +40,10 @@ export interface GuestFacts {
   /** The state of its firewall, as get_guest words it. */
   readonly firewall?: string | undefined;
   readonly lastChange?: LastChange | undefined;
+  readonly monthlyUse?: MonthlyUse | undefined;
 }
 
-export type Need = 'config' | 'snapshots' | 'backups' | 'vnets' | 'firewall' | 'lastChange' | InsidePart;
+export type Need = 'config' | 'snapshots' | 'backups' | 'vnets' | 'firewall' | 'lastChange' | 'monthlyUse' | InsidePart;
 
 export interface ReadColumn {
   readonly column: Column;
@@ -118,6 +120,16 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
     cell: ({ backups }) => backups?.state ?? UNKNOWN,
   },
   backup_source: { column: text(SOURCE_DESCRIPTION), needs: ['backups'], cell: ({ backups }) => backups?.source ?? UNKNOWN },
+  cpus_used_30d: {
+    column: number('busy CPUs, averaged over 30 days; blank if unknown'),
+    needs: ['monthlyUse'],
+    cell: ({ monthlyUse }) => monthlyUse?.cpus,
+  },
+  mem_used_30d: {
+    column: bytes('averaged over 30 days; blank if unknown'),
+    needs: ['monthlyUse'],
+    cell: ({ monthlyUse }) => monthlyUse?.memory,
+  },
 };
 
 export const readColumns = Object.fromEntries(Object.entries(READ_COLUMNS).map(([name, { column }]) => [name, extra(column)]));

@@ -1,0 +1,56 @@
+/**
+ * What a guest used on average in the last 30 days. Every guest's use is divided by the same 30 days, so that the averages
+ * of several guests can be added up.
+ */
+
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+
+export const MONTH = 30 * DAY;
+
+export interface MonthlyUse {
+  /** The number of busy CPUs. */
+  readonly cpus: number;
+  /** In bytes. */
+  readonly memory: number;
+}
+
+/**
+ * Returns undefined if Proxmox VE has recorded no history of the guest. Times are in seconds since the epoch.
+ *
+ * @param createdAt earlier points belong to another guest that had the VMID; 0 if unknown
+ */
+export function averageMonthlyUse(
+  guest: Guest,
+  points: readonly Point[],
+  createdAt: number,
+  now: number,
+): MonthlyUse | undefined {
+  if (!isRecorded(guest, points)) return undefined;
+  const start = Math.max(createdAt, now - MONTH);
+  const ownIntervals = intervalsOf(points).filter(({ to }) => to > start);
+  let cpuSeconds = 0;
+  let byteSeconds = 0;
+  for (const interval of ownIntervals) {
+    const end = interval === ownIntervals.at(-1) ? endOfNewest(interval, now) : interval.to;
+    const seconds = Math.max(0, Math.min(end, now) - Math.max(interval.from, start));
+    const { values } = interval.point;
+    cpuSeconds += (values.get('cpu') ?? 0) * (values.get('maxcpu') ?? guest.maxCpu ?? 0) * seconds;
+    byteSeconds += (values.get('mem') ?? 0) * seconds;
+  }
+  return { cpus: cpuSeconds / MONTH, memory: Math.round(byteSeconds / MONTH) };
+}
+
+/** A guest that was off has points without values. One that has run for a day must have left some. */
+function isRecorded({ uptime = 0 }: Guest, points: readonly Point[]): boolean {
+  if (points.length === 0) return false;
+  return uptime < DAY || points.some(({ values }) => values.get('cpu') !== undefined);
+}
+
+/** The newest point also stands for the time since, which has no average yet. A history can lag by up to two intervals. */
+function endOfNewest({ from, to }: Period, now: number): number {
+  const isCurrent = now - to <= 2 * (to - from);
+  return isCurrent ? now : to;
+}
