@@ -121,8 +121,21 @@ test.each<['qemu' | 'lxc', unknown, string]>([
   ]);
 });
 
+test.each<['qemu' | 'lxc', string]>([
+  ['qemu', '--performance pbs-entries-max=2000000'],
+  ['lxc', '--pbs-change-detection-mode metadata --performance pbs-entries-max=2000000 --stdexcludes 0'],
+])("a backup by hand of a %s guest has the format and contents of its job's", (type, options) => {
+  const settings = { 'pbs-change-detection-mode': 'metadata', performance: { 'pbs-entries-max': 2_000_000 }, stdexcludes: 0 };
+  const jobs = parseBackupJobs([{ id: 'a', all: 1, storage: 'store', ...settings }]);
+  const [finding] = findingsOf('B10', { ...found([], [place('store')]), guests: [guest(100, { type })], jobs, definitions: [] });
+  expect(finding?.change?.steps).toEqual([
+    `ssh n1 vzdump 100 --storage store --mode snapshot ${options} --prune-backups keep-all=1`,
+  ]);
+});
+
 test('no backup by hand is advised into a group of another owner', () => {
   const coverage = judge({ backups: [backup(DAY)] });
   const copies = coverage.copies.map((copy) => ({ ...copy, otherOwner: 'other@pbs' }));
-  expect([manualBackupAdvice(coverage), manualBackupAdvice({ ...coverage, copies })]).toEqual([expect.anything(), undefined]);
+  const changes = [coverage, { ...coverage, copies }].map((each) => manualBackupAdvice(each, 'back it up').change);
+  expect(changes).toEqual([expect.anything(), undefined]);
 });

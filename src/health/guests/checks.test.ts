@@ -186,7 +186,7 @@ describe('changes', () => {
   });
 
   test('an unused disk is offered for deletion only if no guest can have it attached', () => {
-    const owner = detail(guest(100), { unused0: 'tank:vm-100-disk-1' });
+    const owner = detail(guest(100), { scsi0: 'tank:vm-100-disk-0', unused0: 'tank:vm-100-disk-1' });
     const other = (raw: Raw) => ({
       details: details(owner, detail(guest(101), raw)),
       allGuests: [guest(100), guest(101)],

@@ -12,6 +12,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
 import { withAmpleRoom } from '../storage/ample-room.ts';
+import { adviseChange } from './change-advice.ts';
 
 /** With this much room, a high percentage is less urgent: disks for media and recordings are kept that full. */
 const AMPLE_FREE_BYTES = 100 * 2 ** 30;
@@ -21,6 +22,7 @@ const AMPLE_FREE_BYTES = 100 * 2 ** 30;
  */
 const FREE_BYTES_TOLERANCE = 64 * 2 ** 20;
 
+const MAKE_ROOM = "delete what isn't needed inside the container, or enlarge its root disk";
 const GROW_ROOT: Change = {
   steps: ['ssh <node> pct resize <vmid> rootfs +5G'],
   risk: "The disk can't be shrunk again, and its storage must have the room. First see what can be deleted inside",
@@ -35,7 +37,7 @@ export const guestFileSystemChecks: readonly Check[] = [
     what: 'Container root file system filling up',
     headline: 'Container <label> is running out of disk space',
     why: 'services in it fail when it is full',
-    remark: "delete what isn't needed inside the container, or enlarge its root disk",
+    remark: MAKE_ROOM,
     command: 'ssh <node> pct status <vmid> --verbose',
     needs: ['guestStates'],
     uses: ['storages', 'containerOutlooks'],
@@ -48,7 +50,10 @@ export const guestFileSystemChecks: readonly Check[] = [
         const on = onGuest(guest);
         const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
         const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), context)].join(', ');
-        if (limitingStorage === undefined) return [{ on, ...verdict, evidence, change: GROW_ROOT }];
+        if (limitingStorage === undefined) {
+          const advice = adviseChange({ guest }, { action: 'resize' }, { change: GROW_ROOT, remark: MAKE_ROOM });
+          return [{ on, ...verdict, evidence, ...advice }];
+        }
         const causedBy = [{ check: CHECK.storageFull, storage: limitingStorage.storage, node: guest.node }];
         return [
           {

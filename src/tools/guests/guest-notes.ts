@@ -5,6 +5,7 @@ import type { HealthSettings } from '../../config/settings.ts';
 import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../models/guests/guest-memory.ts';
+import { snapshotBlockers } from '../../models/guests/snapshot-blockers.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -18,7 +19,6 @@ import { hasBackupFinding } from './guest-headline.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 const MAX_NAMED_BLOCKERS = 3;

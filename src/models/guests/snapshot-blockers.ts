@@ -12,7 +12,7 @@ const WITHOUT_SNAPSHOTS: ReadonlySet<string | undefined> = new Set(['dir', 'nfs'
  * snapshots of the whole guest, even if it is left out of backups. A storage of an unknown type isn't blamed.
  */
 export function snapshotBlockers(
-  { disks }: GuestConfig,
+  { disks }: Pick<GuestConfig, 'disks'>,
   storages: readonly Pick<StorageRow, 'storage' | 'plugin'>[],
 ): readonly string[] {
   return disks.flatMap((disk) => {

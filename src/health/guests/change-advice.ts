@@ -1,0 +1,42 @@
+/** Offers a change to a guest only if Proxmox VE would accept it. Otherwise the remark names the obstacle. */
+
+import { shortList } from '../../answer/units.ts';
+import type { Change } from '../../findings/finding.ts';
+import {
+  type ChangeObstacle,
+  findChangeObstacle,
+  type GuestChange,
+  type KnownGuest,
+} from '../../models/guests/change-obstacle.ts';
+
+/** The steps of a change, and the sentence that advises it. A check that only informs may have no sentence. */
+export interface ChangeAdvice {
+  readonly change?: Change | undefined;
+  readonly remark?: string | undefined;
+}
+
+/** Returns the advice as it is or, if something blocks the change, a remark on that without the steps. */
+export function adviseChange(known: KnownGuest, change: GuestChange, advice: ChangeAdvice): ChangeAdvice {
+  const obstacle = findChangeObstacle(known, change);
+  return obstacle === undefined ? advice : { remark: describeObstacle(obstacle, change, advice.remark) };
+}
+
+/** Words an obstacle. If the owner should remove it, the usual remark follows, because the mail has only this sentence. */
+function describeObstacle(obstacle: ChangeObstacle, { action }: GuestChange, usualRemark: string | undefined): string {
+  const afterwards = usualRemark === undefined ? '' : `; after that, ${usualRemark}`;
+  switch (obstacle.kind) {
+    case 'already pending':
+      return `the change to ${obstacle.key} is already pending, and takes effect at the guest's next cold start`;
+    case 'other change pending':
+      return `another change to ${obstacle.key} is pending, so first apply it with a cold start, or revert it${afterwards}`;
+    case 'snapshots':
+      return `a snapshot may still hold the disk (${shortList(obstacle.names, 3)}), and it can't be deleted while one does`;
+    case 'protection':
+      // Protection exists to prevent a deletion, so the owner is never told to lift it for one.
+      if (action === 'delete unused disk') return "the guest is protected, so its disks can't be deleted";
+      return `the container is protected, which blocks changes to its volumes, so switch protection off only for this change${afterwards}`;
+    case 'lock':
+      if (obstacle.lock === 'suspended') return `the VM is hibernated, which locks it, so first resume it${afterwards}`;
+      return `the guest is locked (${obstacle.lock}), so first wait for its task to end, or unlock it if no task holds the lock${afterwards}`;
+  }
+}

@@ -1,0 +1,88 @@
+/** Finds the disks that are detached from their guest. Deleting one can't be undone, so it is offered only without any doubt. */
+
+import { shortList } from '../../answer/units.ts';
+import { CHECK } from '../../findings/check-ids.ts';
+import { bootDiskOf, parseBootOrder } from '../../models/backups/left-out.ts';
+import { atNextStart } from '../../models/placement/pending-changes.ts';
+import { createVolumeKeyMaker } from '../../models/placement/volume-use.ts';
+import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { adviseChange, type ChangeAdvice } from './change-advice.ts';
+import { disksOf, judgeEachGuest } from './each-guest.ts';
+
+export const unusedDisksCheck: Check = defineCheck({
+  id: CHECK.unusedDisks,
+  area: 'guests',
+  severity: 'info',
+  what: 'Unused disks',
+  why: 'they are detached from this guest, but still take up space',
+  command: 'ssh <node> <qm> config <vmid>',
+  needs: ['details'],
+  uses: ['allGuests', 'definitions'],
+  judge: ({ details, allGuests, definitions }) => {
+    // Another guest may have an unused volume attached. On a local storage, only a guest of the same node can.
+    const keyOf = createVolumeKeyMaker(definitions ?? []);
+    const attachments = [...details.values()].flatMap((detail) =>
+      disksOf(detail).flatMap((disk) => (disk.kind === 'unused' ? [] : [{ user: detail.guest, key: keyOf(disk.volume) }])),
+    );
+    const attachmentsByVolume = groupBy(attachments, ({ key }) => key);
+    const isAllRead =
+      definitions !== undefined && allGuests?.every(({ template, vmid }) => template || details.get(vmid)?.config) === true;
+    return judgeEachGuest(details, (detail, guest) => {
+      const unused = (detail.config?.disks ?? [])
+        .filter(({ kind }) => kind === 'unused')
+        .map(({ key, volume, storage }): UnusedDisk => {
+          const mayBeShared = definitions?.find((definition) => definition.storage === storage)?.shared ?? true;
+          const attachment = attachmentsByVolume.get(keyOf(volume))?.find(({ user }) => mayBeShared || user.node === guest.node);
+          return { key, storage, user: attachment?.user };
+        });
+      if (unused.length === 0) return undefined;
+      return { evidence: listUnusedDisks(unused), ...adviseOnUnusedDisks(detail, unused, isAllRead) };
+    });
+  },
+});
+
+interface UnusedDisk extends Pick<GuestDisk, 'key' | 'storage'> {
+  /** The guest that has the same volume attached, if any. */
+  readonly user: Guest | undefined;
+}
+
+function listUnusedDisks(unused: readonly UnusedDisk[]): string {
+  const attachedTexts = unused.flatMap(({ key, user }) => (user === undefined ? [] : [`${key} is attached to ${user.vmid}`]));
+  const unattached = unused.filter(({ user }) => user === undefined);
+  const unattachedTexts = unattached.map(({ key, storage }) => (storage === undefined ? key : `${key} on ${storage}`));
+  return [...attachedTexts, ...(unattached.length === 0 ? [] : [shortList(unattachedTexts)])].join(', ');
+}
+
+/** Suggests deleting the first disk, unless a guest has one of them attached, or may need it. */
+function adviseOnUnusedDisks(detail: GuestDetail, unused: readonly UnusedDisk[], isAllRead: boolean): ChangeAdvice {
+  if (unused.some(({ user }) => user !== undefined))
+    return { remark: 'removing that disk here, or this guest, destroys it under its user' };
+  const { guest, config, changes, snapshots } = detail;
+  if (config !== undefined && lacksSystemDisk(atNextStart({ guest, config, changes }).config))
+    return {
+      remark:
+        'the VM has no disk to boot from, so an unused one may hold its system: attach it under Hardware, and add it to the boot order',
+    };
+  if (!isAllRead) return { remark: 'not every guest was read, and another one may have the disk attached' };
+  const snapshotCaveat =
+    snapshots === undefined ? ". A snapshot may still hold the disk, and it can't be deleted while one does" : '';
+  const risk = `This destroys the volume for good. First make sure that you don't need its data, and that no other cluster uses it${snapshotCaveat}`;
+  const steps = [`ssh <node> <qm> set <vmid> --delete ${unused[0]?.key}`] as const;
+  return adviseChange(detail, { action: 'delete unused disk' }, { change: { steps, risk } });
+}
+
+/**
+ * Whether a VM has no disk to boot from, as after `qm disk import`, or while its system disk is detached to change its bus.
+ * Without a boot order, any disk will do.
+ */
+function lacksSystemDisk(config: GuestConfig): boolean {
+  if (config.type !== 'qemu') return false;
+  const hasDisk = config.disks.some((disk) => disk.kind === 'disk' && !isIsoImage(disk));
+  if (!hasDisk) return true;
+  return parseBootOrder(config) !== undefined && bootDiskOf(config) === undefined;
+}
