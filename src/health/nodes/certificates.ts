@@ -24,6 +24,8 @@ const OTHER_RENEWAL_MARGIN_SHARE = 1 / 4;
 const STRONG_BITS = 2048;
 
 const PINS_BREAK = "The certificate's fingerprint changes, so clients that pin it, perhaps this server, need the new one";
+const REISSUE_REMARK =
+  'reissue the certificate with pvecm updatecerts --force on the node, reload pveproxy, and update the clients that pin it';
 const REISSUE: Change = {
   steps: ['ssh <node> pvecm updatecerts --force', 'ssh <node> systemctl reload-or-restart pveproxy'],
   risk: `${PINS_BREAK}. It needs quorum, and reloads pveproxy`,
@@ -71,7 +73,7 @@ export const certificateChecks: readonly Check[] = [
     what: 'Built-in node certificate expiring',
     headline: 'The built-in certificate of <label> expires soon',
     why: 'it should have renewed itself two weeks before expiry, so renewal is failing',
-    remark: "find out why the node's daily update doesn't renew it, then reissue the certificate",
+    remark: `find out why the node's daily update doesn't renew it, then ${REISSUE_REMARK}`,
     command: 'ssh <node> pvenode cert info',
     change: REISSUE,
     needs: ['certificates'],
@@ -156,7 +158,7 @@ function severityOf(certificate: Certificate, secondsLeft: number, context: Chec
 
 /** How to renew a certificate depends on who issued it. */
 function renewalAdvice(certificate: Certificate, usesAcme: boolean | undefined): Advice {
-  if (isBuiltIn(certificate)) return { change: REISSUE };
+  if (isBuiltIn(certificate)) return { change: REISSUE, remark: REISSUE_REMARK };
   if (usesAcme === true) return { change: RENEW_BY_ACME };
   return {
     remark: `get a new one from ${certificate.issuer ?? 'its issuer'}, and upload it under the node's System > Certificates`,

@@ -1,7 +1,7 @@
 import type { Finding } from '../../findings/finding.ts';
 
 /** A problem with users, tokens or permissions that should be corrected. */
-export interface AccessFinding extends Pick<Finding, 'command' | 'change' | 'happened'> {
+export interface AccessFinding extends Pick<Finding, 'command' | 'change' | 'remark' | 'happened'> {
   /** Uses the severity levels of check_health, which shows the same findings. */
   readonly severity: 'warning' | 'info';
   /** The stable name of the rule, such as `token-expired`. */

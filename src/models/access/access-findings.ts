@@ -129,8 +129,9 @@ function aboutToken(user: AccessUser, token: AccessToken): Pick<AccessFinding, '
   return { subject: token.id, command: `pveum user token permissions ${tokenArguments(user, token)}` };
 }
 
+/** Uses `remove`, because its alias `delete` is missing before Proxmox VE 8.3. */
 function tokenDeletion(user: AccessUser, token: AccessToken, risk: string): Change {
-  return { steps: [`pveum user token delete ${tokenArguments(user, token)}`], risk };
+  return { steps: [`pveum user token remove ${tokenArguments(user, token)}`], risk };
 }
 
 function expiredTokenFinding(user: AccessUser, token: AccessToken, expiredAt: number): AccessFinding {
@@ -201,7 +202,17 @@ function expiryFindings(user: AccessUser, token: AccessToken, now: number): read
   const evidence = `${end === token.expires ? '' : 'its user '}expires on ${dayOf(end)}, in ${formatDuration(end - now)}`;
   const what = `${evidence}: whatever uses it will stop working`;
   const command = `pveum user token list ${shellWord(user.user)}`;
-  return [{ severity: 'warning', code: 'token-expiring', subject: token.id, what, evidence, command }];
+  const remark = extensionRemark(user, token, now);
+  return [{ severity: 'warning', code: 'token-expiring', subject: token.id, what, evidence, command, remark }];
+}
+
+/** Says to move the user's date if that is near, because the token's own date then doesn't help. Otherwise the check's remark fits. */
+function extensionRemark(user: AccessUser, token: AccessToken, now: number): string | undefined {
+  const isNear = (expires: AccessUser['expires']): boolean =>
+    typeof expires === 'number' && expires - now <= EXPIRY_NOTICE_SECONDS;
+  if (!isNear(user.expires)) return undefined;
+  const remark = "if it is still needed, move its user's expiry date under Datacenter > Permissions > Users";
+  return isNear(token.expires) ? `${remark}, and its own under API Tokens` : remark;
 }
 
 const LEVEL_WORDS: Readonly<Record<Exclude<Level, 'can use'>, string>> = {

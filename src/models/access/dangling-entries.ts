@@ -35,7 +35,7 @@ function deleteEntry(row: AclRow): Change {
     return { steps: [`pveum group add ${shellQuoted(ugid)} && pveum group delete ${shellQuoted(ugid)}`], risk };
   const token = ugid.split(LAST_EXCLAMATION_MARK).map(shellQuoted).join(' ');
   return {
-    steps: [`pveum user token add ${token} && pveum acl delete ${aclArguments(row)} && pveum user token delete ${token}`],
+    steps: [`pveum user token add ${token} && pveum acl delete ${aclArguments(row)} && pveum user token remove ${token}`],
     risk,
   };
 }

@@ -32,7 +32,7 @@ test.each([
 test('review_access gives a change behind its risk, and its other commands only look', async () => {
   const rows = tableOf((await h.call('review_access', { fields: ['code', 'command', 'fix', 'change'] })).text, 'findings');
   expect(rows.find((row) => row['code'] === 'token-expired')?.['change']).toMatch(
-    /^This deletes .+\. Run: `pveum user token delete .+`$/,
+    /^This deletes .+\. Run: `pveum user token remove .+`$/,
   );
   expect(rows.flatMap((row) => [row['command'], row['fix']]).flatMap((line) => changesIn(line || 'none'))).toEqual([]);
   const { structured } = await h.call('review_access', {}, { form: 'structured' });

@@ -50,7 +50,7 @@ pveum role add {text} --privs!
 pveum role delete {text}
 pveum user delete {text}
 pveum user token add {user} {text}
-pveum user token delete {user} {text}
+pveum user token remove {user} {text}
 pveum user token list {user}
 pveum user token permissions {user} {text}
 pveversion
