@@ -2,12 +2,16 @@
 
 import { heartbeatAge } from '../../pve/ha/read-ha.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { HaReview } from './ha-review.ts';
 import type { HaModel } from './ha-rules.ts';
-import type { Model, StorageFacts } from './model.ts';
+import { storagesServedFrom } from './lost-storages.ts';
+import { type Model, otherHosts } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { ignoringObstacles, predictRecovery } from './node-loss.ts';
+import { staysDown } from './obstacles/storage-servers.ts';
+import { storageStateOn } from './obstacles/target.ts';
 import { isHaMove } from './spread.ts';
 import { detailsOf } from './verdict.ts';
 
@@ -16,10 +20,15 @@ const MAX_RECOVERY_DELAY_S = 5 * MINUTE;
 
 const MOVING_STATES: ReadonlySet<string> = new Set(['migrate', 'relocate']);
 
-/** The guests of a node that was lost just now, which HA should restart elsewhere. */
+/** The guests of a node that was lost just now, which HA is about to recover. */
 export interface DueRecovery {
   readonly node: string;
+  /** Those that HA should restart elsewhere. */
   readonly guests: readonly Guest[];
+  /** Those that can't start, because they have no replica and every shared storage that could hold their disks is down. */
+  readonly stranded: readonly Guest[];
+  /** The shared storages that could hold the disks of the `stranded` guests. */
+  readonly downStorages: readonly string[];
   /** True if the node was HA's master, so that another must take over first. */
   readonly wasMaster: boolean;
 }
@@ -30,8 +39,12 @@ export function findDueRecoveries({ model }: HaReview, nowMs: number): readonly 
   const lostHosts = [...model.hosts.values()].filter(({ node, status }) => status === 'offline' && wasJustLost(ha, node, nowMs));
   return lostHosts.flatMap(({ node }) => {
     const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
-    const guests = listRecoverableGuests(wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model, node);
-    return guests.length === 0 ? [] : [{ node, guests, wasMaster }];
+    const recoverable = listRecoverableGuests(wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model, node);
+    const guests = recoverable.filter((guest) => mayHaveDisksElsewhere(model, guest));
+    const stranded = recoverable.filter((guest) => !guests.includes(guest) && sharedStoragesFor(model, guest).length > 0);
+    if (guests.length === 0 && stranded.length === 0) return [];
+    const downStorages = unique(stranded.flatMap((guest) => sharedStoragesFor(model, guest)));
+    return [{ node, guests, stranded, downStorages, wasMaster }];
   });
 }
 
@@ -41,21 +54,34 @@ function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean 
   return age !== undefined && age < MAX_RECOVERY_DELAY_S;
 }
 
-/** Goes by quorum, HA's state, its rules and the storages. A guest's configuration can't be read while its node is offline. */
+/** Goes by quorum, HA's state and its rules. A guest's configuration can't be read while its node is offline. */
 function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
   const cluster = clusterWithout(model, node);
   const haGuests = [...cluster.moves.values()].filter(isHaMove).map(({ guest }) => guest);
   return haGuests.filter((guest) => {
     const recovery = predictRecovery(moveOptions(cluster, guest, 'recovery'));
     const { verdict } = ignoringObstacles(recovery, ({ what }) => what === 'configuration');
-    return (verdict === 'yes' || verdict === 'risky') && mayHaveDisksElsewhere(model, guest);
+    return verdict === 'yes' || verdict === 'risky';
   });
 }
 
-/** Another node can have a guest's disks only through a shared storage or as a replica. */
-function mayHaveDisksElsewhere({ storages, replicas }: Model, { vmid }: Guest): boolean {
-  const takesDisks = ({ content }: StorageFacts): boolean => content.includes('images') || content.includes('rootdir');
-  return replicas.has(vmid) || [...storages.values()].some((storage) => storage.shared && takesDisks(storage));
+/** Another node can have a guest's disks only as a replica, or through a shared storage that still works. */
+function mayHaveDisksElsewhere(model: Model, guest: Guest): boolean {
+  if (model.replicas.has(guest.vmid)) return true;
+  return sharedStoragesFor(model, guest).some((storage) => !isDownWithout(model, guest.node, storage));
+}
+
+/** The shared storages that take the disks of this type of guest. */
+function sharedStoragesFor({ storages }: Model, { type }: Guest): readonly string[] {
+  const wantedContent = type === 'lxc' ? 'rootdir' : 'images';
+  const candidates = [...storages.values()].filter(({ shared, content }) => shared && content.includes(wantedContent));
+  return candidates.map(({ storage }) => storage);
+}
+
+/** Whether no other node can use a storage. One that the lost node served is down even before they have noticed. */
+function isDownWithout(model: Model, lostNode: string, storage: string): boolean {
+  const wasServedByNode = storagesServedFrom(model, lostNode).some((served) => served.storage === storage && staysDown(served));
+  return wasServedByNode || otherHosts(model, lostNode).every((host) => storageStateOn(model, host, storage) === 'missing');
 }
 
 export function isMoving({ state }: { readonly state: string }): boolean {

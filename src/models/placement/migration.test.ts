@@ -84,6 +84,13 @@ describe('the guest itself', () => {
     ['shared memory', vm({ ivshmem: 'size=32' }), 'no no no; host devices'],
     ["a container's device", ct({ dev0: '/dev/ttyUSB0' }), 'no risky no; devices'],
     ["a container's raw mount", ct({ lxc: [['lxc.mount.entry', '/dev/dri dev/dri none bind']] }), 'no unknown unknown; devices'],
+    [
+      "a container that maps one of the node's users",
+      ct({ lxc: [['lxc.idmap', 'u 1000 1000 1']] }),
+      'no unknown unknown; settings',
+    ],
+    ['a container that maps too many ids', ct({ lxc: [['lxc.idmap', 'g 0 100000 65537']] }), 'no unknown unknown; settings'],
+    ['a container that maps only the default ids', ct({ lxc: [['lxc.idmap', 'u 0 100000 65536']] }), 'no yes yes'],
     ['AMD SEV', vm({ 'amd-sev': 'type=std' }), 'no yes yes; encrypted memory'],
     ['Intel TDX', vm({ 'intel-tdx': 'type=tdx' }), 'no yes yes; encrypted memory'],
     ['VirGL', vm({ vga: 'virtio-gl' }), 'no yes yes; display'],

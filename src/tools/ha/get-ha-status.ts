@@ -266,7 +266,7 @@ function buildAnswer(data: HaData, diagnosis: Diagnosis, nowMs: number): Answer<
       ...(hiddenResources.length === 0
         ? []
         : [`The token can't see these guests, so their names are missing: ${listResources(hiddenResources)}.`]),
-      ...(diagnosis.dueRecoveries.length > 0 ? [RECOVERY_NOTE] : []),
+      ...(diagnosis.dueRecoveries.some(({ guests }) => guests.length > 0) ? [RECOVERY_NOTE] : []),
       ...failbackNotes(data),
       ...(diagnosis.downServices.some(({ service }) => HA_SERVICES.has(service)) ? [WATCHDOG_NOTE] : []),
     ],

@@ -7,6 +7,7 @@ import { ruleStatus } from '../../models/placement/rule-status.ts';
 import type { HaResource, HaRule, HaStatus } from '../../pve/ha/read-ha.ts';
 import { type Shutdowns, shutdownText } from '../../pve/ha/read-shutdowns.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { firstLines } from '../common/first-lines.ts';
 import type { ManagerRow, ResourceRow } from './ha-rows.ts';
@@ -82,15 +83,24 @@ export function faultClauses(
 
 /** Says which nodes were shut down, and what HA is about to do for those that were lost just now. */
 export function absenceClauses(shutdowns: Shutdowns, dueRecoveries: readonly DueRecovery[]): readonly string[] {
-  const recoveryClauses = dueRecoveries.map(({ guests, wasMaster }) => {
-    const vmids = shortList(
-      guests.map(({ vmid }) => vmid),
-      MAX_NAMED_RESOURCES,
-    );
-    const when = wasMaster ? 'within a few minutes, once a new master has taken over' : 'within about two minutes';
-    return `HA should restart ${vmids} on another node ${when}`;
-  });
+  const recoveryClauses = dueRecoveries.flatMap(describeRecovery);
   return [...recoveryClauses, ...[...shutdowns].map(([node, time]) => `node ${node} ${shutdownText(time)}, and isn't back`)];
+}
+
+function describeRecovery({ guests, stranded, downStorages, wasMaster }: DueRecovery): readonly string[] {
+  const clauses: string[] = [];
+  if (stranded.length > 0)
+    clauses.push(`HA can't restart ${listVmids(stranded)} while shared storage ${shortList(downStorages)} is not reachable`);
+  const when = wasMaster ? 'within a few minutes, once a new master has taken over' : 'within about two minutes';
+  if (guests.length > 0) clauses.push(`HA should restart ${listVmids(guests)} on another node ${when}`);
+  return clauses;
+}
+
+function listVmids(guests: readonly Guest[]): string {
+  return shortList(
+    guests.map(({ vmid }) => vmid),
+    MAX_NAMED_RESOURCES,
+  );
 }
 
 /** Names the guests that HA fails to move, with the reason if there is only one, and those whose migration is under way. */

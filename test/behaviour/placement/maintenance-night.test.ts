@@ -193,6 +193,23 @@ describe('a node that was just lost', () => {
     };
     expect((await ask(cluster, 'get_ha_status', {}, responses)).summary.includes('HA should restart 100')).toBe(isRestartDue);
   });
+
+  const inactiveOn = (...nodes: string[]) =>
+    changed(lost, '/cluster/resources', (row) => row.storage === 'nas' && nodes.includes(row.node) && { status: 'unknown' });
+  const servedBy = (server: string) => changed(lost, '/storage', (row) => row.storage === 'nas' && { server });
+
+  test.each([
+    ['is down on all other nodes', inactiveOn('n2', 'n3'), false],
+    ['is down on one of them', inactiveOn('n2'), true],
+    ['was served by that node', servedBy('n1'), false],
+    ['is served by another', servedBy('n2'), true],
+  ])('where the only shared storage %s', async (_name, responses, isRestartDue) => {
+    const { summary } = await ask(lost, 'get_ha_status', {}, { ...silentFor(lost, 60), ...responses });
+    expect([summary.includes('HA should restart 100'), /can't restart 100 .* nas /.test(summary)]).toEqual([
+      isRestartDue,
+      !isRestartDue,
+    ]);
+  });
 });
 
 describe('a guest that HA moves', () => {

@@ -42,7 +42,7 @@ export function isSetting(type: GuestConfig['type'], key: string): boolean {
   return KEY_PATTERNS[type].test(key);
 }
 
-/** Raw `lxc.*` keys that name nothing on the node. `lxc.mount.entry` is judged by its source. */
+/** Raw `lxc.*` keys that name nothing on the node. `lxc.mount.entry` is judged by its source, and `lxc.idmap` by its ids. */
 const PORTABLE_RAW_KEY =
   /^lxc\.(?:apparmor|arch|autodev|cap|cgroup2?|environment|group|idmap|init|kmsg|log|mount\.auto|mount\.entry|no_new_privs|prlimit|proc|pty|signal|start|sysctl|tty|uts)(?:\.|$)/;
 

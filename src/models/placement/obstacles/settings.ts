@@ -17,6 +17,9 @@ import { keysOf, type ParsedGuest } from './parsed-guest.ts';
 const ON_EVERY_NODE =
   /^(?:path=)?(?:\/dev\/(?:net(?:\/tun)?|fuse|kvm|kmsg|null|zero|u?random)|proc|sysfs|tmpfs|cgroup2?|none)(?:[,\s]|$)/;
 
+/** The ids that every node's /etc/subuid and /etc/subgid give to containers from the start. */
+const DEFAULT_SUBORDINATE_IDS = { first: 100_000, count: 65_536 };
+
 /** Builds a row's test that applies if the guest has a matching key. By default, any value matches. */
 function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGuest> {
   return ({ config }) => {
@@ -47,6 +50,7 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
   ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText)],
+  ['settings', 'unknown', 'unknown', 'unknown', mappedIds],
   ['snippets', 'unknown', 'unknown', 'unknown', localSnippets],
   ['hugepages', 'yes', 'yes', 'yes', hasSetting(/^hugepages$/, 'the target needs enough free hugepages')],
   ['CPU type', 'yes', 'yes', 'yes', hostCpu],
@@ -85,6 +89,19 @@ function rawMounts({ config, model }: ParsedGuest): string | undefined {
     .map(({ value }) => value.split(/\s/)[0] ?? '')
     .filter((source) => storageAt(`${source}/`, model.facts.storages ?? [])?.shared !== true);
   return describeIfAny(sources, () => `lxc.mount.entry needs ${sources.join(', ')} on the target`);
+}
+
+/** Finds a container that maps ids beyond the default ones. Each node has its own list of those, which the API doesn't show. */
+function mappedIds({ config }: ParsedGuest): string | undefined {
+  const needsOwnIds = config.rawLines.some(({ key, value }) => key === 'lxc.idmap' && !mapsToDefaultIds(value));
+  return needsOwnIds ? 'lxc.idmap needs its ids in /etc/subuid and /etc/subgid on the target' : undefined;
+}
+
+/** @param mapping such as `u 0 100000 1000`: user or group, the container's first id, the node's first id, and the count */
+function mapsToDefaultIds(mapping: string): boolean {
+  const [, , first = Number.NaN, count = Number.NaN] = mapping.trim().split(/\s+/).map(Number);
+  const defaults = DEFAULT_SUBORDINATE_IDS;
+  return first >= defaults.first && first + count <= defaults.first + defaults.count;
 }
 
 /** The entries of a device's mapping, one or more for each node; none if the mapping is hidden or wasn't read. */

@@ -24,7 +24,7 @@ export const STORAGE_SERVER_RULES: readonly Rule<GuestAndLosses>[] = [
  * Whether the storage certainly stays down without the node. HA may bring a server back, but doesn't wait for it before it
  * starts the other guests.
  */
-function staysDown({ isCertain, guest }: ServedStorage): boolean {
+export function staysDown({ isCertain, guest }: ServedStorage): boolean {
   return isCertain && !isManaged(guest?.haState);
 }
 

@@ -8,7 +8,7 @@ import { groupBy } from '../../../util/collections/group-by.ts';
 import { sharedInNameOnly } from '../../storage/storage-health.ts';
 import { stopText, worstWriteStop } from '../../storage/write-stop.ts';
 import { lacksEntryFor } from '../device-mappings.ts';
-import type { Replica } from '../model.ts';
+import type { Host, Model, Replica } from '../model.ts';
 import { whyStorageUnusable } from '../unusable-storage.ts';
 import { describeIfAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
@@ -61,8 +61,14 @@ export const MAPPING_RULES: readonly Rule<GuestOnTarget>[] = [
   ['mapped devices', 'unknown', 'unknown', 'unknown', unseenMappings],
 ];
 
-function storageState({ parsed, host }: GuestOnTarget, storage: string): 'available' | 'missing' | 'unknown' {
-  if (whyStorageUnusable(parsed.model.storages.get(storage) ?? {}, host.node) !== undefined) return 'missing';
+type StorageState = 'available' | 'missing' | 'unknown';
+
+function storageState({ parsed, host }: GuestOnTarget, storage: string): StorageState {
+  return storageStateOn(parsed.model, host, storage);
+}
+
+export function storageStateOn(model: Model, host: Host, storage: string): StorageState {
+  if (whyStorageUnusable(model.storages.get(storage) ?? {}, host.node) !== undefined) return 'missing';
   const status = host.storages.get(storage)?.status;
   if (status === undefined) return host.reports ? 'missing' : 'unknown';
   return status === 'inactive' ? 'missing' : status;
