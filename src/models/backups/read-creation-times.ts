@@ -1,4 +1,4 @@
-/** Finds out when guests were created, so that the backups of earlier guests with the same VMID can be told apart. */
+/** Finds out when guests were created, so that the backups and metrics of earlier guests with the same VMID can be told apart. */
 
 import { counted } from '../../answer/units.ts';
 import { isFailure } from '../../api/errors.ts';
@@ -70,6 +70,39 @@ export async function readCreationTimes(
     guests.length,
   );
   const why = `the check for a reused VMID was skipped for ${counted(skippedCount, 'guest')}; vmid= runs it`;
+  const creationTimes = await traceCreationTimes(call, inventory, uncertainGuests, chosenGuests, configs);
+  return withGaps(creationTimes.data, capGaps(skippedCount > 0, "some guests' creation times", why), creationTimes);
+}
+
+/**
+ * Reads when the present guests began, for those that may be younger than a history of metrics. A history is kept by VMID, and
+ * outlives its guest. A guest is left out if its creation wasn't found. It costs nothing for one that has run since `since`.
+ *
+ * Source: as {@link readCreationTimes}.
+ *
+ * @param since when the history begins, in seconds since the epoch
+ */
+export async function readCreationTimesSince(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  since: number,
+): Promise<Reading<CreationTimes>> {
+  const now = call.now() / 1000;
+  const startedSince = guests.filter(({ node, uptime = 0 }) => isOnline(inventory.nodes, node) && now - uptime > since);
+  const withoutBackups = startedSince.map((guest) => ({ guest, times: [] }));
+  const vms = startedSince.filter(({ type }) => type === 'qemu');
+  return traceCreationTimes(call, inventory, withoutBackups, vms, new Map());
+}
+
+/** @param chosenGuests those of `uncertainGuests` whose configuration is read, unless `configs` has it */
+async function traceCreationTimes(
+  call: Call,
+  inventory: Inventory,
+  uncertainGuests: readonly Pick<UncertainGuest, 'guest' | 'times'>[],
+  chosenGuests: readonly Guest[],
+  configs: ReadonlyMap<number, GuestConfig>,
+): Promise<Reading<CreationTimes>> {
   const readTimeInConfig = async (_: Call, guest: Guest): Promise<number | undefined> =>
     creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
   const guestsToTrace = uncertainGuests.map(({ guest }) => guest);
@@ -90,12 +123,7 @@ export async function readCreationTimes(
   const hasGuestWithoutBackup = uncertainGuests.some(({ times }) => times.length === 0);
   const relevantNodes = hasGuestWithoutBackup ? onlineNodes(inventory) : guestsToTrace.map(({ node }) => node);
   const taskListProblems = problems.filter(({ where }) => relevantNodes.includes(where.node ?? ''));
-  return withGaps(
-    new Map(creationTimes.filter(([, time]) => time > 0)),
-    capGaps(skippedCount > 0, "some guests' creation times", why),
-    timesInConfigs.gaps,
-    problemGaps(taskListProblems),
-  );
+  return withGaps(new Map(creationTimes.filter(([, time]) => time > 0)), timesInConfigs.gaps, problemGaps(taskListProblems));
 }
 
 /** Returns undefined if the guest has been running since before its oldest backup. */

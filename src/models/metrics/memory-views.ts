@@ -20,6 +20,11 @@ export function inOneMemoryView(points: readonly Point[]): readonly Point[] {
   return hostViewPoints.length > guestViewPoints.length ? hostViewPoints : guestViewPoints;
 }
 
+/** Whether the history has more points with the host's figure than with the guest's. */
+export function isMostlyHostView(points: readonly Point[]): boolean {
+  return inOneMemoryView(points).some(({ values }) => isPurelyHostFigure(values));
+}
+
 /** Returns every average and maximum of `mem` that may be the guest's own figure, also from points that hold both views. */
 export function possibleGuestFigures(points: readonly Point[]): readonly number[] {
   const averagesAndMaximums = points.flatMap(({ values, highest = values }) => [values, highest]);

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { isoMinute } from '../../../src/answer/units.ts';
 import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { checkOf } from '../../../src/health/run/select-checks.ts';
@@ -6,7 +7,7 @@ import { createCall } from '../../../src/pve/api/call.ts';
 import { rows } from '../../../src/view/answers.ts';
 import { newsOver } from '../../support/changes-after.ts';
 import { fillHistory } from '../../support/fill-history.ts';
-import { HomeLab } from '../../support/home-lab.ts';
+import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
 const findingsIn = async (lab: HomeLab) => rows((await lab.ask('check_health')).viewData, 'details');
@@ -61,14 +62,17 @@ describe('a forecast of under a week', () => {
   });
 });
 
-describe('an idle container with 8 cores and 8 GiB', () => {
+/** A VM with 8 cores and 8 GiB, whose balloon driver reports. */
+const LARGE_VM = { row: { maxcpu: 8, maxmem: 8 * GIB }, live: { ballooninfo: { actual: 8 * GIB, total_mem: 8 * GIB } } };
+
+describe('an idle VM with 8 cores and 8 GiB', () => {
   const week = (peak: number) =>
     fillHistory((day) => (day === -3 ? peak : GIB), 7).map(({ time, used }) => ({ time, cpu: 0.02, mem: used, maxmem: 8 * GIB }));
 
   async function adviceWith(maximums, failure?) {
     const lab = new HomeLab();
-    lab.addGuest(100, { type: 'lxc', row: { maxcpu: 8, maxmem: 8 * GIB } });
-    lab.responses['/nodes/{node}/lxc/{vmid}/rrddata'] = ({ query }) => (query.cf === 'MAX' ? maximums : week(GIB));
+    lab.addGuest(100, LARGE_VM);
+    lab.responses['/nodes/{node}/qemu/{vmid}/rrddata'] = ({ query }) => (query.cf === 'MAX' ? maximums : week(GIB));
     lab.fails = ({ query }) => (query.cf === 'MAX' ? failure : undefined);
     const { viewData } = await lab.ask('check_capacity', { deep: true });
     const sizes = rows(viewData, 'sizing')[0].advice.map((advice) => Number(/[\d.]+/.exec(advice)));
@@ -86,6 +90,70 @@ describe('an idle container with 8 cores and 8 GiB', () => {
   test("keeps its memory if the peaks can't be read, and the answer says so", async () => {
     expect(await adviceWith([], { status: 500, reason: 'RRD error' })).toEqual({ sizes: [1], namesGap: true, problems: 1 });
     expect(await adviceWith([])).toMatchObject({ sizes: [1], namesGap: true });
+  });
+
+  test('keeps its memory if no driver reports, as a container does, and the answer names each with its reason', async () => {
+    const lab = new HomeLab();
+    lab.addGuest(100, LARGE_VM);
+    lab.addGuest(101, { row: LARGE_VM.row });
+    lab.addGuest(102, { row: LARGE_VM.row, type: 'lxc' });
+    for (const type of ['qemu', 'lxc']) lab.responses[`/nodes/{node}/${type}/{vmid}/rrddata`] = week(GIB);
+    const { viewData } = await lab.ask('check_capacity', { deep: true });
+    expect(rows(viewData, 'sizing').map(({ advice }) => advice.length)).toEqual([2, 1, 1]);
+    expect(viewData.notes).toEqual([expect.stringMatching(/102: .*shared memory/), expect.stringMatching(/101: .*balloon/)]);
+  });
+});
+
+describe('the history of a reused VMID', () => {
+  const AGE = 6 * HOUR;
+  const idleWeek = fillHistory(() => GIB, 7).map(({ time, used }) => ({ time, cpu: 0.02, mem: used, maxmem: 8 * GIB }));
+  const failTaskLists = ({ path }) => (path.endsWith('/tasks') ? { status: 500, reason: 'broken' } : undefined);
+
+  function labWithVm(config = {}, uptime = AGE - 60) {
+    const lab = new HomeLab();
+    lab.addGuest(100, { ...LARGE_VM, uptime, config });
+    lab.responses['/nodes/{node}/qemu/{vmid}/rrddata'] = idleWeek;
+    return lab;
+  }
+
+  test.each([
+    ['created, by its configuration', { meta: `ctime=${NOW - AGE}` }, undefined, true],
+    ['cloned after a removal', {}, 'qmdestroy', true],
+    ['restored from its own backup', {}, 'qmrestore', false],
+    ['only restarted', {}, 'qmstart', false],
+  ])('in sizing and get_metrics, for a VM that was %s', async (_what, config, taskType, isNew) => {
+    const lab = labWithVm(config);
+    if (taskType !== undefined) lab.addTask(taskType, 100, AGE);
+    const sizing = await lab.ask('check_capacity', { deep: true });
+    expect(rows(sizing.viewData, 'sizing')).toHaveLength(isNew ? 0 : 1);
+    const metrics = await lab.ask('get_metrics', { vmid: 100, timeframe: 'week' });
+    expect(metrics.viewData.summary.includes(`began no earlier than ${isoMinute(NOW - AGE)}`)).toBe(isNew);
+  });
+
+  test("counts whole in sizing if the tasks can't be read, and the answer says so", async () => {
+    const lab = Object.assign(labWithVm(), { fails: failTaskLists });
+    const { viewData } = await lab.ask('check_capacity', { deep: true });
+    expect([rows(viewData, 'sizing').length, viewData.problems.length]).toEqual([1, 1]);
+  });
+
+  test('costs no request for a guest that has run for longer', async () => {
+    const { sent } = await labWithVm({}, 10 * DAY).ask('check_capacity', { deep: true });
+    expect(sent.filter(({ path }) => /tasks|pending/.test(path))).toEqual([]);
+  });
+
+  test.each([
+    ['is new', AGE, {}, false],
+    ['is older than its growth', 20 * DAY, {}, true],
+    ['may be new, as the tasks fail', AGE, { fails: failTaskLists }, true],
+    ['may be new, as the tasks never arrive', AGE, { isLost: ({ path }) => path.endsWith('/tasks') }, true],
+  ])('in the forecast for a container that %s', async (_what, age, faults, hasForecast) => {
+    const lab = Object.assign(new HomeLab(), faults);
+    lab.addGuest(100, { type: 'lxc', uptime: HOUR, row: { disk: 0.95 * 8 * GIB } });
+    lab.addTask('vzcreate', 100, age);
+    const history = fillHistory((day) => (0.95 + 0.01 * day) * 8 * GIB);
+    lab.responses['/nodes/{node}/lxc/{vmid}/rrddata'] = history.map(({ time, used }) => ({ time, disk: used }));
+    const { evidence } = (await findingsIn(lab)).find(({ check }) => check === 'PVE-G03');
+    expect(evidence.includes('full in 5 d')).toBe(hasForecast);
   });
 });
 

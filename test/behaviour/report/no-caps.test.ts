@@ -1,5 +1,6 @@
 /** A cap would leave out the same objects every morning. */
 import { expect, test } from 'vitest';
+import { complete } from '../../../src/api/reading.ts';
 import { readLastStarts } from '../../../src/models/guests/read-last-starts.ts';
 import { readContainerOutlooks } from '../../../src/models/metrics/read-container-outlooks.ts';
 import { readStorageHistories } from '../../../src/models/metrics/read-storage-histories.ts';
@@ -27,7 +28,7 @@ const storages = ids.map((id) => ({
 
 test.each([
   ['ZFS pools', (call) => readZfsPools(call, 'pve1', () => pools)],
-  ['histories of containers', (call) => readContainerOutlooks(call, containers)],
+  ['histories of containers', (call) => readContainerOutlooks(call, containers, async () => complete(new Map()))],
   ['histories of storages', (call, inventory) => readStorageHistories(call, storages, inventory)],
   ['excluded file systems', (call) => readExcludedFileSystems(call, excluding)],
   ['replication logs', (call) => readReplicationLogs(call, jobs)],
