@@ -17,6 +17,7 @@ import { assembleNetwork, isIsolated } from '../../pve/guests/read-guest-network
 import type { Inside, InsidePart } from '../../pve/guests/read-inside.ts';
 import type { Snapshot } from '../../pve/guests/read-snapshots.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import type { Point } from '../../pve/metrics/read-metrics.ts';
 import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { shortNotes } from '../guests/short-notes.ts';
@@ -40,6 +41,8 @@ export interface GuestFacts {
   /** The state of its firewall, as get_guest words it. */
   readonly firewall?: string | undefined;
   readonly lastChange?: LastChange | undefined;
+  /** Its history of the last month, from which `monthlyUse` is calculated. */
+  readonly month?: readonly Point[] | undefined;
   readonly monthlyUse?: MonthlyUse | undefined;
 }
 

@@ -1,19 +1,53 @@
+/** Reads what the columns of list_guests about the last 30 days need. */
+
 import { shortList } from '../../answer/units.ts';
 import { attempt } from '../../api/attempt.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { averageMonthlyUse, type MonthlyUse } from '../../models/metrics/monthly-use.ts';
+import type { CreationTimes } from '../../models/backups/copy.ts';
+import { readCreationTimesSince } from '../../models/backups/read-creation-times.ts';
+import { averageMonthlyUse, MONTH, type MonthlyUse } from '../../models/metrics/monthly-use.ts';
 import type { Call } from '../../pve/api/call.ts';
-import type { Guest } from '../../pve/inventory/inventory.ts';
-import { readMetrics } from '../../pve/metrics/read-metrics.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
 
 /** The most guests whose histories one call reads. Since release 9, each has 1,440 points. */
 export const MAX_HISTORIES = 150;
+const MAX_NAMED_GUESTS = 8;
 
-export async function readMonthlyUse(call: Call, guest: Guest): Promise<Reading<MonthlyUse | undefined>> {
-  const { node, vmid, type } = guest;
-  const history = await attempt({ node, vmid }, () => readMetrics(call, { kind: 'guest', node, vmid, type }, 'month'));
-  if (history.data === undefined) return withGaps(undefined, history);
-  const use = averageMonthlyUse(guest, history.data, 0, call.now() / 1000);
-  return withGaps(use, unreadGaps(use === undefined, `no history was recorded for ${shortList([vmid])}`));
+export function readMonthHistory(call: Call, { node, vmid, type }: Guest): Promise<Reading<readonly Point[] | undefined>> {
+  return attempt({ node, vmid }, () => readMetrics(call, { kind: 'guest', node, vmid, type }, 'month'));
+}
+
+/** Reads when those of the guests were created that may be younger than 30 days. */
+export function readRecentCreations(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<CreationTimes>> {
+  return readCreationTimesSince(call, inventory, guests, call.now() / 1000 - MONTH);
+}
+
+interface GuestHistory {
+  readonly guest: Guest;
+  /** Undefined if it wasn't read, which is a gap already. */
+  readonly month?: readonly Point[] | undefined;
+}
+
+/**
+ * Returns the averages by VMID, and names the guests whose history is empty.
+ *
+ * @param now seconds since the epoch
+ */
+export function averageHistories(
+  histories: readonly GuestHistory[],
+  creationTimes: CreationTimes,
+  now: number,
+): Reading<ReadonlyMap<number, MonthlyUse>> {
+  const averages = new Map<number, MonthlyUse>();
+  const unrecorded: number[] = [];
+  for (const { guest, month } of histories) {
+    if (month === undefined) continue;
+    const average = averageMonthlyUse(guest, month, creationTimes.get(guest.vmid) ?? 0, now);
+    if (average === undefined) unrecorded.push(guest.vmid);
+    else averages.set(guest.vmid, average);
+  }
+  const why = `Proxmox VE has recorded no history of ${shortList(unrecorded, MAX_NAMED_GUESTS)}`;
+  return withGaps(averages, unreadGaps(unrecorded.length > 0, why));
 }
