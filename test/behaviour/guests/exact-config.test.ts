@@ -193,9 +193,9 @@ test('raw=true returns each value unchanged or redacted, for one guest or severa
 
 test('raw=true keeps the order of lxc lines, and notes stay opt-in and delimited', async () => {
   const lxc = [
-    ['lxc.mount.entry', '/dev/b dev/b none bind'],
+    ['lxc.mount.entry', '/srv/b mnt/b none bind'],
     ['lxc.cap.drop', ''],
-    ['lxc.mount.entry', '/dev/a dev/a none bind'],
+    ['lxc.mount.entry', '/srv/a mnt/a none bind'],
   ];
   const lab = labWith({ type: 'lxc', config: { swap: 0, lxc, description: 'Ask Ops first' } });
   const { structured } = await lab.ask('get_guest_config', { vmid: 100, raw: true }, { form: 'structured' });
