@@ -69,7 +69,7 @@ qm start {vm}
 qm status {vm} --verbose
 qm stop {vm}
 qm unlock {vm}
-vzdump {guest} --storage --mode --compress --bwlimit --fleecing --tmpdir --exclude-path --prune-backups
+vzdump {guest} --storage --mode --compress --bwlimit --fleecing --tmpdir --exclude-path --prune-backups --ionice --pbs-change-detection-mode --performance --pigz --stdexcludes --zstd
 pvesh create /cluster/backup --all --schedule --storage
 pvesh set /cluster/backup/{text} --notification-mode --enabled --storage --vmid
 pvesh set /cluster/firewall/options --enable --policy_in
