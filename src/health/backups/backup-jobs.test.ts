@@ -139,3 +139,12 @@ test('no backup by hand is advised into a group of another owner', () => {
   const changes = [coverage, { ...coverage, copies }].map((each) => manualBackupAdvice(each, 'back it up').change);
   expect(changes).toEqual([expect.anything(), undefined]);
 });
+
+test.each([
+  ['suspend', true],
+  ['stop', false],
+])("a container's backup by hand in %s mode warns of a temporary copy: %s", (mode, isCopied) => {
+  const jobs = parseBackupJobs([{ id: 'a', all: 1, storage: 'store', mode }]);
+  const facts = { ...found([], [place('store')]), guests: [guest(100, { type: 'lxc' })], jobs, definitions: [] };
+  expect(findingsOf('B10', facts)[0].change.risk.includes('temporary directory')).toBe(isCopied);
+});

@@ -31,12 +31,11 @@ export function includeDiskAdvice(
 ): ChangeAdvice {
   if (disk.isSkipped) return { remark: STOP_SKIPPING };
   const copyWarning = describeTemporaryCopy(known.config, disk, jobs, storages);
-  const advice = {
-    change: buildChange(known, disk, copyWarning),
-    remark: copyWarning === undefined ? INCLUDE_DISK : `${INCLUDE_DISK}; ${copyWarning}`,
-  };
+  const usualAdvice = { change: buildChange(known, disk, copyWarning), remark: INCLUDE_DISK };
   const isDoneBy = (value: string | undefined): boolean => value !== undefined && isIncluded(value, disk);
-  return adviseChange(known, { action: 'set', key: disk.key, isDoneBy }, advice);
+  const advice = adviseChange(known, { action: 'set', key: disk.key, isDoneBy }, usualAdvice);
+  // The warning also holds for a change that is pending already.
+  return copyWarning === undefined ? advice : { ...advice, remark: `${advice.remark}; ${copyWarning}` };
 }
 
 /** Whether a volume with this setting is backed up. A VM's disk is by default, and a container's mount point isn't. */

@@ -5,8 +5,8 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { adviseChange, type ChangeAdvice } from './change-advice.ts';
 
-/** The first release with `qm enroll-efi-keys`. */
-const FIRST_RELEASE_TO_ENROL = '9.1';
+/** The first release whose updates bring `qm enroll-efi-keys` (qemu-server 8.4.6). */
+const FIRST_RELEASE_TO_ENROL = '8.4';
 
 const ENROL_KEYS: Change = {
   steps: ['ssh <node> qm enroll-efi-keys <vmid>'],

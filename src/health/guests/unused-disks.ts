@@ -2,7 +2,7 @@
 
 import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { bootDiskOf, parseBootOrder } from '../../models/backups/left-out.ts';
+import { bootDeviceOf, bootDiskOf, parseBootOrder } from '../../models/backups/left-out.ts';
 import { atNextStart } from '../../models/placement/pending-changes.ts';
 import { createVolumeKeyMaker } from '../../models/placement/volume-use.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
@@ -13,6 +13,9 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { adviseChange, type ChangeAdvice } from './change-advice.ts';
 import { disksOf, judgeEachGuest } from './each-guest.ts';
+
+const ATTACH_DISK =
+  'the VM has no disk to boot from, so an unused one may hold its system: attach it under Hardware, and add it to the boot order';
 
 export const unusedDisksCheck: Check = defineCheck({
   id: CHECK.unusedDisks,
@@ -60,18 +63,18 @@ function listUnusedDisks(unused: readonly UnusedDisk[]): string {
 
 /** Suggests deleting the first disk, unless a guest has one of them attached, or may need it. */
 function adviseOnUnusedDisks(detail: GuestDetail, unused: readonly UnusedDisk[], isAllRead: boolean): ChangeAdvice {
-  if (unused.some(({ user }) => user !== undefined))
-    return { remark: 'removing that disk here, or this guest, destroys it under its user' };
   const { guest, config, changes, snapshots } = detail;
+  const users = unused.flatMap(({ user }) => user ?? []);
+  if (users.some(({ vmid }) => vmid !== guest.vmid))
+    return { remark: 'removing that disk here, or this guest, destroys it under its user' };
+  if (users.length > 0)
+    return { remark: "the guest has that disk attached, or a pending change attaches it, so don't remove it" };
   if (config !== undefined && lacksSystemDisk(atNextStart({ guest, config, changes }).config))
-    return {
-      remark:
-        'the VM has no disk to boot from, so an unused one may hold its system: attach it under Hardware, and add it to the boot order',
-    };
+    return adviseChange(detail, { action: 'attach disk' }, { remark: ATTACH_DISK });
   if (!isAllRead) return { remark: 'not every guest was read, and another one may have the disk attached' };
   const snapshotCaveat =
     snapshots === undefined ? ". A snapshot may still hold the disk, and it can't be deleted while one does" : '';
-  const risk = `This destroys the volume for good. First make sure that you don't need its data, and that no other cluster uses it${snapshotCaveat}`;
+  const risk = `This destroys the volume for good. First make sure that you don't need its data (it may be waiting to be attached), and that no other cluster uses it${snapshotCaveat}`;
   const steps = [`ssh <node> <qm> set <vmid> --delete ${unused[0]?.key}`] as const;
   return adviseChange(detail, { action: 'delete unused disk' }, { change: { steps, risk } });
 }
@@ -81,8 +84,11 @@ function adviseOnUnusedDisks(detail: GuestDetail, unused: readonly UnusedDisk[],
  * Without a boot order, any disk will do.
  */
 function lacksSystemDisk(config: GuestConfig): boolean {
-  if (config.type !== 'qemu') return false;
+  if (config.type !== 'qemu' || bootDeviceOf(config) !== undefined) return false;
   const hasDisk = config.disks.some((disk) => disk.kind === 'disk' && !isIsoImage(disk));
   if (!hasDisk) return true;
-  return parseBootOrder(config) !== undefined && bootDiskOf(config) === undefined;
+  // Detaching the only entry of the boot order leaves a blank line.
+  const isOrderBlank = config.values.get('boot')?.trim() === '';
+  const hasBootOrder = isOrderBlank || parseBootOrder(config) !== undefined || config.values.has('bootdisk');
+  return hasBootOrder && bootDiskOf(config) === undefined;
 }

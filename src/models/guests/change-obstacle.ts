@@ -16,7 +16,8 @@ interface SettingChange {
 }
 
 export type GuestChange =
-  SettingChange | { readonly action: 'delete unused disk' | 'delete snapshot' | 'resize' | 'resume' | 'stop' | 'back up' };
+  | SettingChange
+  | { readonly action: 'attach disk' | 'delete unused disk' | 'delete snapshot' | 'resize' | 'resume' | 'stop' | 'back up' };
 
 /** A guest, with what was read about it. An obstacle in data that is absent can't be found. */
 export interface KnownGuest {
@@ -38,8 +39,8 @@ const HARMLESS_LOCKS: Partial<Record<GuestChange['action'], readonly string[]>> 
   'delete snapshot': ['snapshot', 'snapshot-delete'],
 };
 
-/** A container's root disk and mount points. A VM has no such keys. */
-const CONTAINER_VOLUME = /^(?:rootfs|mp\d+)$/;
+/** A container's mount points. A VM has no such keys. */
+const MOUNT_POINT = /^mp\d+$/;
 
 /** Returns what stands in the way of the change, if anything does. A lock comes last, because the other obstacles outlast it. */
 export function findChangeObstacle(known: KnownGuest, change: GuestChange): ChangeObstacle | undefined {
@@ -62,7 +63,7 @@ function findPending({ changes = [] }: KnownGuest, change: GuestChange): ChangeO
 /** Protection blocks the deletion of any disk, and changes to a container's volumes. A VM's disks can still be changed. */
 function findProtection({ config }: KnownGuest, change: GuestChange): ChangeObstacle | undefined {
   if (config === undefined || !summarizeConfig(config).protection) return undefined;
-  const isBlocked = change.action === 'set' ? CONTAINER_VOLUME.test(change.key) : change.action === 'delete unused disk';
+  const isBlocked = change.action === 'set' ? MOUNT_POINT.test(change.key) : change.action === 'delete unused disk';
   return isBlocked ? { kind: 'protection' } : undefined;
 }
 

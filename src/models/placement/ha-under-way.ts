@@ -71,10 +71,11 @@ function mayHaveDisksElsewhere(model: Model, guest: Guest): boolean {
   return sharedStoragesFor(model, guest).some((storage) => !isDownWithout(model, guest.node, storage));
 }
 
-/** The shared storages that take the disks of this type of guest. */
+/** The enabled shared storages that take the disks of this type of guest. */
 function sharedStoragesFor({ storages }: Model, { type }: Guest): readonly string[] {
   const wantedContent = type === 'lxc' ? 'rootdir' : 'images';
-  const candidates = [...storages.values()].filter(({ shared, content }) => shared && content.includes(wantedContent));
+  const enabled = [...storages.values()].filter((storage) => storage.enabled !== false);
+  const candidates = enabled.filter(({ shared, content }) => shared && content.includes(wantedContent));
   return candidates.map(({ storage }) => storage);
 }
 

@@ -101,6 +101,7 @@ describe('an idle VM with 8 cores and 8 GiB', () => {
     const { viewData } = await lab.ask('check_capacity', { deep: true });
     expect(rows(viewData, 'sizing').map(({ advice }) => advice.length)).toEqual([2, 1, 1]);
     expect(viewData.notes).toEqual([expect.stringMatching(/102: .*shared memory/), expect.stringMatching(/101: .*balloon/)]);
+    expect(viewData.summary).toMatch(/wasn't assessed for 2 guests/);
   });
 });
 
@@ -121,13 +122,24 @@ describe('the history of a reused VMID', () => {
     ['cloned after a removal', {}, 'qmdestroy', true],
     ['restored from its own backup', {}, 'qmrestore', false],
     ['only restarted', {}, 'qmstart', false],
+    ['created long ago', { meta: `ctime=${NOW - 90 * DAY}` }, 'qmstart', false],
   ])('in sizing and get_metrics, for a VM that was %s', async (_what, config, taskType, isNew) => {
     const lab = labWithVm(config);
     if (taskType !== undefined) lab.addTask(taskType, 100, AGE);
     const sizing = await lab.ask('check_capacity', { deep: true });
     expect(rows(sizing.viewData, 'sizing')).toHaveLength(isNew ? 0 : 1);
     const metrics = await lab.ask('get_metrics', { vmid: 100, timeframe: 'week' });
-    expect(metrics.viewData.summary.includes(`began no earlier than ${isoMinute(NOW - AGE)}`)).toBe(isNew);
+    expect(metrics.viewData.summary.match(/began no earlier than (\S+Z)/)?.[1]).toBe(isNew ? isoMinute(NOW - AGE) : undefined);
+  });
+
+  test.each([
+    ['pve1', 1],
+    ['pve2', 0],
+  ])('in get_metrics, a failure of the tasks of %s makes %i gaps', async (node, count) => {
+    const lab = Object.assign(labWithVm(), { nodes: ['pve1', 'pve2'] });
+    lab.fails = (job) => (job.path.startsWith(`/nodes/${node}/`) ? failTaskLists(job) : undefined);
+    const { viewData } = await lab.ask('get_metrics', { vmid: 100, timeframe: 'week' });
+    expect(viewData.problems).toHaveLength(count);
   });
 
   test("counts whole in sizing if the tasks can't be read, and the answer says so", async () => {

@@ -210,6 +210,28 @@ describe('a node that was just lost', () => {
       !isRestartDue,
     ]);
   });
+
+  const nasWith = (settings) => changed(lost, '/storage', (row) => row.storage === 'nas' && settings);
+
+  test.each([
+    ['is disabled', nasWith({ disable: 1 })],
+    [
+      'takes only containers',
+      {
+        ...nasWith({ content: 'rootdir' }),
+        ...changed(lost, '/cluster/resources', (row) => row.storage === 'nas' && { content: 'rootdir' }),
+      },
+    ],
+  ])("a shared storage that %s neither promises a VM's restart, nor is blamed", async (_name, responses) => {
+    const { summary } = await ask(lost, 'get_ha_status', {}, { ...silentFor(lost, 60), ...responses });
+    expect(summary).not.toMatch(/restart 100/);
+  });
+
+  test('the note on a due restart is left out if no guest can start', async () => {
+    const notesWith = async (responses) =>
+      (await ask(lost, 'get_ha_status', {}, { ...silentFor(lost, 60), ...responses })).notes ?? [];
+    expect((await notesWith(inactiveOn('n2', 'n3'))).length).toBe((await notesWith(inactiveOn('n2'))).length - 1);
+  });
 });
 
 describe('a guest that HA moves', () => {

@@ -116,9 +116,25 @@ describe('a lock', () => {
     expect(adviceOn('G15', { config: { ...VM, lock: 'backup' } }).change).toBeUndefined();
   });
 
-  test("of a hibernated VM isn't to be removed", () => {
-    const remarkWith = (lock: string) => String(adviceOn('G25', { config: { ...VM, ...UNUSED }, guest: { lock } }).remark);
-    expect(['suspended', 'backup'].map((lock) => remarkWith(lock).includes('unlock'))).toEqual([false, true]);
+  test.each(['suspended', 'mounted', 'migrate'])(
+    '%s is left to the check of stale locks, which knows how to remove it',
+    (lock) => {
+      const { remark } = adviceOn('G25', { config: { ...VM, ...UNUSED }, guest: { lock } });
+      expect(remark).toMatch(/must wait/);
+      expect(remark).not.toMatch(/unlock/);
+    },
+  );
+
+  test("gives way to protection, which doesn't pass by itself", () => {
+    expect(adviceOn('G25', { config: { ...VM, ...UNUSED, protection: 1 }, guest: { lock: 'backup' } }).remark).toContain(
+      'protected',
+    );
+  });
+
+  test.each(['PVE-B11', 'PBS-J01'])('is named by %s, in place of a backup by hand', (id) => {
+    const fires = { ...CASES['PVE-B10'].fires, ...CASES[id].fires };
+    const locked = findingsOf(id, { ...fires, guests: fires.guests?.map((each) => ({ ...each, lock: 'migrate' })) });
+    expect([locked[0].change, locked[0].remark]).toEqual([undefined, expect.stringContaining('locked (migrate)')]);
   });
 
   test('keeps the sentence that the mail needs, and blocks a backup by hand', () => {
@@ -126,7 +142,7 @@ describe('a lock', () => {
     const usual = findingsOf('B10', fires).find(({ change }) => change !== undefined) ?? expect.unreachable('no step');
     const locked = findingsOf('B10', { ...fires, guests: fires.guests?.map((each) => ({ ...each, lock: 'migrate' })) });
     const { change, remark } = locked.find(({ on }) => on.vmid === usual.on.vmid) ?? expect.unreachable('no finding');
-    expect([change, remark]).toEqual([undefined, expect.stringMatching(`locked .*${usual.remark}$`)]);
+    expect([change, remark]).toEqual([undefined, expect.stringMatching(`^${usual.remark}.* locked `)]);
   });
 });
 
@@ -149,6 +165,12 @@ test("a cache mode that is pending isn't asked for again", () => {
   expect(remark).toContain('already pending');
 });
 
+test('of two images, the step ejects the one whose removal is not pending yet', () => {
+  const config = { ...VM, ide0: 'local:iso/a.iso,media=cdrom', ide2: 'local:iso/b.iso,media=cdrom' };
+  const { change } = adviceOn('G19', { config, detail: { changes: pendingOf({ ide0: undefined }) } });
+  expect(change?.steps).toEqual(['ssh n1 qm set 100 --ide2 none,media=cdrom']);
+});
+
 describe('an unused disk', () => {
   const DATA = { scsi1: 'tank:vm-100-disk-3,size=500G' };
 
@@ -157,11 +179,25 @@ describe('an unused disk', () => {
     ['is the only one of a VM without a boot order', {}, [], false],
     ['was detached from a VM that keeps its data disk', { ...DATA, boot: 'order=net0' }, [], false],
     ['replaces a system disk that is being detached', VM, pendingOf({ scsi0: undefined }), false],
+    ['was the only entry of the boot order', { ...DATA, boot: ' ' }, [], false],
+    ['was the boot disk of an old configuration', { ...DATA, boot: 'cdn', bootdisk: 'scsi0' }, [], false],
+    ['lies beside an ISO image that is attached as a disk', { sata0: 'local:iso/a.iso' }, [], false],
+    ['belongs to a VM that boots from a PCI device', { hostpci0: '0000:01:00', boot: 'order=hostpci0' }, [], true],
     ['lies beside the system disk', VM, [], true],
     ['lies beside another disk, without a boot order', DATA, [], true],
   ])('that %s', (_what, config, changes, isDeleted) => {
     const { change, remark = '' } = adviceOn('G25', { config: { ...config, ...UNUSED }, detail: { changes } });
     expect([change !== undefined, String(remark).includes('attach it')]).toEqual([isDeleted, !isDeleted]);
+  });
+
+  test('that a pending change attaches is neither deleted nor attached again', () => {
+    const changes = pendingOf({ sata0: String(UNUSED['unused0']) });
+    const { change, remark } = adviceOn('G25', { config: { boot: 'order=net0', ...UNUSED }, detail: { changes } });
+    expect([change, remark]).toEqual([undefined, expect.stringContaining('pending')]);
+  });
+
+  test("can't be attached while the VM is locked", () => {
+    expect(adviceOn('G25', { config: UNUSED, guest: { lock: 'create' } }).remark).toMatch(/attach it.*locked \(create\)/);
   });
 
   test('is never a reason to lift protection', () => {
@@ -217,6 +253,12 @@ describe('including a mount point in backups', () => {
     expect(String(remark).includes('root file system')).toBe(isAtRisk);
   });
 
+  test('still warns of the copy once the change is pending', () => {
+    const changes = pendingOf({ mp0: `${ON_DIRECTORY},backup=1` });
+    const { remark } = adviceOn('B13', { config: { ...CT, mp0: ON_DIRECTORY }, detail: { changes } });
+    expect(remark).toMatch(/already pending.*temporary directory/);
+  });
+
   test('that the job skips by its path needs a change to the job, and none to the guest', () => {
     const facts = { jobs: [job('a', { excludedPaths: ['/var/lib/mysql'] })] };
     const { change, remark } = adviceOn('B13', { config: { ...CT, mp0: `${MOUNT},backup=1` }, facts });
@@ -225,7 +267,8 @@ describe('including a mount point in backups', () => {
 });
 
 test.each([
-  ['8.4.1', false],
+  ['7.4.20', false],
+  ['8.4.21', true],
   ['9.1.1', true],
 ])('on %s, the command that enrols the keys is offered: %s', (version, isOffered) => {
   const { change } = adviceOn('G35', { config: { bios: 'ovmf', efidisk0: EFI }, facts: { release: parseRelease(version) } });
