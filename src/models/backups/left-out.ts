@@ -161,7 +161,7 @@ export function bootDiskOf(config: GuestConfig): GuestDisk | undefined {
 }
 
 /** The USB or PCI device that a VM must boot from, because its boot order has no disk to do that. */
-function bootDeviceOf(config: GuestConfig): string | undefined {
+export function bootDeviceOf(config: GuestConfig): string | undefined {
   const device = parseBootOrder(config)?.find((key) => isHostDevice(key, config));
   return device !== undefined && bootDiskOf(config) === undefined ? device : undefined;
 }

@@ -61,12 +61,13 @@ export async function readCreationTimes(
   const now = call.now() / 1000;
   const copiesOf = copiesByGuest(copies, NO_CREATION_TIMES);
   const uncertainGuests = guests
-    .filter(({ node }) => isOnline(inventory.nodes, node))
     .flatMap((guest) => toUncertainGuest(guest, copiesOf(guest).ownCopies, listing, now) ?? [])
     .sort(mostAtRiskFirst);
+  // The guest of an offline node has no configuration to read, so only the other nodes' tasks can date it.
+  const onOnlineNodes = uncertainGuests.filter(({ guest }) => isOnline(inventory.nodes, guest.node));
   const { chosenGuests, skippedCount } = chooseLookups(
     call,
-    uncertainGuests.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid)),
+    onOnlineNodes.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid)),
     guests.length,
   );
   const why = `the check for a reused VMID was skipped for ${counted(skippedCount, 'guest')}; vmid= runs it`;
@@ -92,7 +93,10 @@ export async function readCreationTimesSince(
   const startedSince = guests.filter(({ node, uptime = 0 }) => isOnline(inventory.nodes, node) && now - uptime > since);
   const withoutBackups = startedSince.map((guest) => ({ guest, times: [] }));
   const vms = startedSince.filter(({ type }) => type === 'qemu');
-  return traceCreationTimes(call, inventory, withoutBackups, vms, new Map());
+  const creationTimes = await traceCreationTimes(call, inventory, withoutBackups, vms, new Map());
+  // Few guests were created on another node than today's, so such a node's failure isn't reported as a gap in their metrics.
+  const ownNodes = new Set<string | undefined>(startedSince.map(({ node }) => node));
+  return withGaps(creationTimes.data, problemGaps(creationTimes.problems.filter(({ where }) => ownNodes.has(where.node))));
 }
 
 /** @param chosenGuests those of `uncertainGuests` whose configuration is read, unless `configs` has it */
@@ -111,7 +115,9 @@ async function traceCreationTimes(
     guestsToTrace.length === 0 ? NOT_ASKED : readHistoryWithRestores(call, inventory, guestsToTrace),
   ]);
   const creationTimes = uncertainGuests.map(({ guest, times }): [number, number] => {
-    const timeByTasks = history === undefined ? 0 : loggedCreationOf(history, guest, times);
+    // A removal proves nothing about the guest of an offline node, because a restore there can't be seen.
+    const areItsTasksRead = history !== undefined && isOnline(inventory.nodes, guest.node);
+    const timeByTasks = areItsTasksRead ? loggedCreationOf(history, guest, times) : 0;
     // If the configuration wasn't read, the task that created the guest stands in for it.
     const isConfigRead = timesInConfigs.byItem.has(guest);
     const createdAt = isConfigRead ? timesInConfigs.byItem.get(guest) : history && guestExistsSince(history, guest.vmid);

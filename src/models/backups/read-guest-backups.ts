@@ -41,6 +41,8 @@ export interface StorageBackups {
   readonly count: number;
   /** The newest usable backup. */
   readonly newest: BackupCopy | undefined;
+  /** The one to restore from this storage. It is older than `newest` if that is in doubt. */
+  readonly best: BackupCopy | undefined;
   /** In seconds since the epoch. */
   readonly oldest: number | undefined;
   readonly protectedCount: number;
@@ -239,12 +241,14 @@ interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node' | 'isByLo
 /** Expects the newest copy first. */
 export function summariseStorageBackups({ storage, node, isByLogs, copies }: PlacedCopies, now: number): StorageBackups {
   const finished = copies.filter(({ unfinished }) => unfinished !== true);
+  const usable = copies.filter((copy) => whyUnusable(copy, now) === undefined);
   return {
     storage,
     node,
     isByLogs,
     count: countOfCopies(finished),
-    newest: copies.find((copy) => whyUnusable(copy, now) === undefined),
+    newest: usable[0],
+    best: bestCopy(usable),
     oldest: finished.findLast(({ time, backupCount = 1 }) => time !== undefined && backupCount === 1)?.time,
     protectedCount: copies.filter((copy) => copy.protected === true).length,
   };

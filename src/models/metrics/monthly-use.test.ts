@@ -41,6 +41,10 @@ describe.each([
     expect(average(() => BUSY, { now: MIDNIGHT + 15 * DAY })).toEqual({ cpus: 1, memory: 3 * GIB });
   });
 
+  test('memory that was never measured is unknown', () => {
+    expect(average(() => ({ ...BUSY, mem: undefined }))).toEqual({ cpus: 2, memory: undefined });
+  });
+
   test('a history without values is 0 for a stopped guest, and unknown for one that has run', () => {
     expect(average(() => OFF, { guest: { uptime: 0 } })).toEqual({ cpus: 0, memory: 0 });
     expect(average(() => OFF)).toBeUndefined();

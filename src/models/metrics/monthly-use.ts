@@ -13,8 +13,8 @@ export const MONTH = 30 * DAY;
 export interface MonthlyUse {
   /** The number of busy CPUs. */
   readonly cpus: number;
-  /** In bytes. */
-  readonly memory: number;
+  /** In bytes. Undefined if the history has measurements, but none of the memory. */
+  readonly memory: number | undefined;
 }
 
 /**
@@ -40,13 +40,18 @@ export function averageMonthlyUse(
     cpuSeconds += (values.get('cpu') ?? 0) * (values.get('maxcpu') ?? guest.maxCpu ?? 0) * seconds;
     byteSeconds += (values.get('mem') ?? 0) * seconds;
   }
-  return { cpus: cpuSeconds / MONTH, memory: Math.round(byteSeconds / MONTH) };
+  const lacksMemory = hasSeries(points, 'cpu') && !hasSeries(points, 'mem');
+  return { cpus: cpuSeconds / MONTH, memory: lacksMemory ? undefined : Math.round(byteSeconds / MONTH) };
 }
 
 /** A guest that was off has points without values. One that has run for a day must have left some. */
 function isRecorded({ uptime = 0 }: Guest, points: readonly Point[]): boolean {
   if (points.length === 0) return false;
-  return uptime < DAY || points.some(({ values }) => values.get('cpu') !== undefined);
+  return uptime < DAY || hasSeries(points, 'cpu');
+}
+
+function hasSeries(points: readonly Point[], name: string): boolean {
+  return points.some(({ values }) => values.get(name) !== undefined);
 }
 
 /** The newest point also stands for the time since, which has no average yet. A history can lag by up to two intervals. */

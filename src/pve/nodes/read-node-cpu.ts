@@ -26,7 +26,7 @@ export const LEVEL_FLAGS: ReadonlyMap<string, string> = new Map([
   ['x86-64-v1', 'sse2'],
 ]);
 
-/** Returns the highest level that a processor reaches. Undefined if it is no x86 processor, or its flags are unknown. */
+/** Returns the highest level that a processor reaches. Undefined if it isn't an x86 processor, or its flags are unknown. */
 export function cpuLevelOf({ flags }: NodeCpu): string | undefined {
   return [...LEVEL_FLAGS].find(([, flag]) => flags.has(flag))?.[0];
 }

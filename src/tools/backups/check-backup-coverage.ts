@@ -72,7 +72,7 @@ const output = {
       protected: int(),
       guest: text(),
       other_owner: text("its owner on the backup server, if that isn't this cluster"),
-      volid: whole(text("with vmid=, of the removed guest's newest usable backup there")),
+      volid: whole(text("with vmid=, the removed guest's backup to restore from there")),
     },
     'backups without a guest',
   ),

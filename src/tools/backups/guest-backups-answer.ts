@@ -46,7 +46,7 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
       backups: place.isByLogs ? undefined : place.count,
       source: place.newest && sourceOf(place.newest),
       newest: place.newest?.time,
-      volid: place.newest?.volid,
+      volid: place.best?.volid,
       oldest: place.count > 1 && !place.isByLogs ? place.oldest : undefined,
       protected: place.protectedCount === 0 ? undefined : place.protectedCount,
       newest_size: place.newest?.size,

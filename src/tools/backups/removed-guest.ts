@@ -6,7 +6,7 @@ import { unreadSentence, unreadText } from '../../answer/unread-words.ts';
 import { hasUnexpectedGaps } from '../../answer/weigh-gaps.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
-import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { bestCopy, bestCopyText } from '../../models/backups/best-copy.ts';
 import { describeDoubts, othersText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { groupOrphans } from '../../models/backups/orphans.ts';
@@ -31,7 +31,7 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
   const { copies, usableCopies, isByLogs: reliesOnLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({
     ...orphanRow({ ...group, absence: 'gone' }),
-    volid: usableCopies.find(({ storage, type }) => storage === group.storage && type === group.type)?.volid,
+    volid: bestCopy(usableCopies.filter(({ storage, type }) => storage === group.storage && type === group.type))?.volid,
     // Blank the count of backups that are known only from logs, because not all logs are read.
     ...(group.newest.source === 'log' && { backups: undefined }),
   }));

@@ -31,7 +31,7 @@ interface GuestHistory {
 }
 
 /**
- * Returns the averages by VMID, and names the guests whose history is empty.
+ * Returns the averages by VMID, and names the guests whose history lacks measurements.
  *
  * @param now seconds since the epoch
  */
@@ -45,9 +45,9 @@ export function averageHistories(
   for (const { guest, month } of histories) {
     if (month === undefined) continue;
     const average = averageMonthlyUse(guest, month, creationTimes.get(guest.vmid) ?? 0, now);
-    if (average === undefined) unrecorded.push(guest.vmid);
-    else averages.set(guest.vmid, average);
+    if (average !== undefined) averages.set(guest.vmid, average);
+    if (average?.memory === undefined) unrecorded.push(guest.vmid);
   }
-  const why = `Proxmox VE has recorded no history of ${shortList(unrecorded, MAX_NAMED_GUESTS)}`;
+  const why = `the history of ${shortList(unrecorded, MAX_NAMED_GUESTS)} lacks these measurements`;
   return withGaps(averages, unreadGaps(unrecorded.length > 0, why));
 }

@@ -9,7 +9,7 @@ import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestConfig, isDiskOrNicKey, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { isRounded, losesOption } from './partly-shown.ts';
+import { isShortened, losesOption } from './partly-shown.ts';
 
 /** Keys that are already in the `config` record. */
 const SUMMARY_KEYS: ReadonlySet<string> = new Set(
@@ -56,14 +56,14 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
 /**
  * Returns the settings that the summary and the tables of disks and interfaces don't show, or show only in part.
  *
- * @param sizes `exact` also returns the settings whose numbers they round
+ * @param precision `exact` also returns the settings that they only round or cut off
  */
-export function otherEntries(config: GuestConfig, sizes: 'exact' | 'rounded'): readonly (readonly [string, Cell])[] {
+export function otherEntries(config: GuestConfig, precision: 'exact' | 'rounded'): readonly (readonly [string, Cell])[] {
   const controller = defaultController(config);
   const entries: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
   for (const [key, value] of config.values) {
     const hasOwnPlace = SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type) || /^ipconfig\d+$/.test(key);
-    const isShownInPart = losesOption(config, key, value) || (sizes === 'exact' && isRounded(config, key, value));
+    const isShownInPart = losesOption(config, key, value) || (precision === 'exact' && isShortened(config, key, value));
     if (hasOwnPlace && !isShownInPart) continue;
     // The summary already shows the creation time.
     const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;

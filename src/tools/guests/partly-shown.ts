@@ -3,6 +3,7 @@
  * whole, so that no option and no exact size is lost.
  */
 
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { formatBytes, formatNumber } from '../../answer/units.ts';
 import { boolOf, propertiesOf, sizeOf } from '../../api/lenient.ts';
 import { isDiskKey } from '../../pve/guests/guest-disks.ts';
@@ -26,9 +27,10 @@ export function losesOption(config: GuestConfig, key: string, value: string): bo
   }
 }
 
-/** Whether the text rounds a number in this setting, as `5.9 GiB` does for 6000 MiB. */
-export function isRounded(config: GuestConfig, key: string, value: string): boolean {
+/** Whether the text rounds a number in this setting, as `5.9 GiB` does for 6000 MiB, or may cut off its end. */
+export function isShortened(config: GuestConfig, key: string, value: string): boolean {
   if (isDiskKey(key, config.type)) return isRoundedSize(config.disks.find((disk) => disk.key === key)?.size);
+  if (value.length > MAX_CELL_CHARS) return true;
   if (isNicKey(key)) return isRoundedNumber(config.nics.find((nic) => nic.key === key)?.rate);
   if (key === 'cpulimit') return isRoundedNumber(Number(value));
   const { memory, balloonMin, swap } = summarizeConfig(config);

@@ -1,6 +1,20 @@
 /** What get_node_status shows. */
 
-import { bool, bytes, duration, entries, int, list, percent, prose, record, table, text, time } from '../../answer/spec.ts';
+import {
+  bool,
+  bytes,
+  duration,
+  entries,
+  int,
+  list,
+  percent,
+  prose,
+  record,
+  table,
+  text,
+  time,
+  whole,
+} from '../../answer/spec.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { restoreColumns } from '../common/restore-columns.ts';
 import { dependencyColumns, findingsTable } from '../common/show-findings.ts';
@@ -54,6 +68,7 @@ export const nodeOutput = {
       replication: list(),
       disks_on: list('other storages that hold its disks or copies of them'),
       ...restoreColumns,
+      issues: whole(list('what casts doubt on that backup')),
     },
     'guests of a node that is down, and their backups and copies elsewhere',
   ),

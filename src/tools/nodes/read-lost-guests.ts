@@ -3,9 +3,11 @@ import { capGaps, deniedAsHidden, unreadGaps } from '../../api/make-gaps.ts';
 import { mergeGaps, type Reading } from '../../api/reading.ts';
 import { whyUnusable } from '../../models/backups/backup-flaws.ts';
 import { bestCopy } from '../../models/backups/best-copy.ts';
-import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
+import { type BackupCopy, copiesByGuest } from '../../models/backups/copy.ts';
 import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from '../../models/backups/read-coverage.ts';
+import { readCreationTimes } from '../../models/backups/read-creation-times.ts';
 import { addLoggedBackups } from '../../models/backups/read-logged-backups.ts';
+import { withServerFacts } from '../../models/backups/server-facts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
@@ -92,14 +94,16 @@ async function completeBackups(call: Call, inventory: Inventory, guests: readonl
     withSnapshots(call, listings, guests),
   ]);
   const afterLogs = await addLoggedBackups(call, inventory, afterSnapshots.data, serverLookups, { guests });
-  const { backups, byGuest: serversNeedingLookups, places: backupStorages } = afterLogs.data;
-  // When the guests were created can't be read while their node is down.
-  const backupsOf = copiesByGuest([...backups, ...serverLookups.backups], NO_CREATION_TIMES);
+  const { backups, byGuest: serversNeedingLookups, places: backupStorages, listing } = afterLogs.data;
+  const allBackups = [...backups, ...serverLookups.backups];
+  const creationTimes = await readCreationTimes(call, inventory, guests, allBackups, listing);
+  const backupsOf = copiesByGuest(allBackups, creationTimes.data);
+  const ownBackupsOf = (guest: Guest) => withServerFacts(backupsOf(guest).ownCopies, listing, []);
   const isUsable = (backup: BackupCopy): boolean => whyUnusable(backup, call.now() / 1000) === undefined;
   return {
     serverLookups,
-    gaps: [afterSnapshots, afterLogs],
-    findBest: (guest: Guest) => bestCopy(backupsOf(guest).ownCopies.filter(isUsable)),
+    gaps: [afterSnapshots, afterLogs, creationTimes],
+    findBest: (guest: Guest) => bestCopy(ownBackupsOf(guest).filter(isUsable)),
     wasSkippedOnServer: ({ vmid }: Guest): boolean =>
       serversNeedingLookups.length > 0 && (!serverLookups.asked.has(vmid) || serverLookups.failed.has(vmid)),
     /** Whether only task logs show the guest's backups on some storage. The latest logs are on the node that is down. */

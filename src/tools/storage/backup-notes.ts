@@ -43,10 +43,11 @@ export function protectedBackupsText(volumes: readonly Volume[]): string | undef
   const protectedBackups = backups.filter((backup) => backup.protected === true);
   if (protectedBackups.length === 0)
     return backups.length < MIN_BACKUPS_TO_SUMMARISE ? undefined : 'None of these backups is protected.';
-  const count = counted(protectedBackups.length, 'backup is', 'backups are');
   const vmids = unique(protectedBackups.flatMap(({ vmid }) => vmid ?? [])).toSorted((a, b) => a - b);
-  if (vmids.length === 0) return `${count} protected.`;
-  return `${count} protected, of ${vmids.length === 1 ? 'guest' : 'guests'} ${inSentence(vmids, 'and', MAX_NAMED_GUESTS)}.`;
+  const count = counted(protectedBackups.length, 'protected backup');
+  if (vmids.length === 0) return `Found ${count}.`;
+  const guests = inSentence(vmids, 'and', MAX_NAMED_GUESTS);
+  return vmids.length === 1 ? `Guest ${guests} has ${count}.` : `Guests ${guests} have ${count}.`;
 }
 
 /**

@@ -13,7 +13,7 @@ const mebibytes = fc.oneof(
   fc.integer({ min: 1, max: 64 }).map((gib) => String(1024 * gib)),
 );
 const fraction = fc.integer({ min: 0, max: 200_000 }).map((thousandths) => String(thousandths / 1000));
-const size = fc.tuple(count(1, 99_999), fc.constantFrom('', 'K', 'M', 'G')).map((parts) => parts.join(''));
+const size = fc.tuple(count(1, 99_999), fc.constantFrom('', 'K', 'M', 'G', 'X')).map((parts) => parts.join(''));
 const some = (values) => fc.record(values, { requiredKeys: [] });
 const oneOf = (...values) => fc.constantFrom(...values);
 /** A line such as `virtio=…,bridge=vmbr0,queues=4`, with a random choice of the options. */
@@ -27,7 +27,7 @@ const throttles = Object.fromEntries(
 );
 const card = {
   tag: count(1, 4094),
-  trunks: oneOf('10;20-30'),
+  trunks: oneOf('10;20-30', Array.from({ length: 70 }, (_, index) => 100 + index).join(';')),
   firewall: flag,
   rate: fraction,
   mtu: count(1, 9000),
@@ -86,7 +86,7 @@ const container = some({
   swap: fc.oneof(oneOf('0'), mebibytes),
   unprivileged: flag,
   features: line(oneOf('nesting=1'), { keyctl: flag }),
-  rootfs: line(oneOf('tank:subvol-100-disk-0'), { size, acl: flag, mountoptions: oneOf('noatime;nodev') }),
+  rootfs: line(oneOf('tank:subvol-100-disk-0'), { size, mp: oneOf('/root'), acl: flag, mountoptions: oneOf('noatime;nodev') }),
   mp0: line(oneOf('tank:subvol-100-disk-1,mp=/data', '/srv/media,mp=/media'), { size, backup: flag, ro: flag }),
   net0: line(oneOf('name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:01,ip=dhcp,type=veth'), {
     ...card,
@@ -111,7 +111,7 @@ function labWith(...all) {
 const UNITS = { B: 0, K: 1, M: 2, G: 3, T: 4 };
 /** Reads `32G` and `5.5 GiB` alike. A bare number has the given unit. */
 function bytesIn(text = '', unit = 'B') {
-  const [, number, letter = unit] = /^([\d.]+) ?([BKMGT])?/.exec(text) ?? [];
+  const [, number, letter = unit] = /^([\d.]+) ?([A-Z])?/.exec(text) ?? [];
   return Number(number) * 1024 ** UNITS[letter];
 }
 
@@ -205,6 +205,12 @@ test('raw=true keeps the order of lxc lines, and notes stay opt-in and delimited
   expect(text).toMatch(/<upstream-text-\w+>\nAsk Ops first\n/);
 });
 
+test('raw=true never shows half a value', async () => {
+  const lab = labWith({ type: 'qemu', config: { affinity: '1,'.repeat(1100), cores: 1 } });
+  const [affinity, cores] = tableOf((await lab.ask('get_guest_config', { vmid: 100, raw: true })).text);
+  expect([affinity.value.includes('1,'), cores.value]).toEqual([false, '1']);
+});
+
 test('a setting that the summary shows whole is not repeated', async () => {
   const config = { memory: '1536', balloon: '512', agent: '1', scsi0: 'tank:vm-100-disk-0,size=32G,backup=0', scsihw: 'pvscsi' };
   const net0 = 'virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1,tag=5';
@@ -225,4 +231,10 @@ test.each([
   const config = { cpu: 'host', ostype: 'l26', ide2: 'tank:vm-100-cloudinit,media=cdrom', net0: 'virtio,bridge=vmbr0', cicustom };
   const { structured } = await labWith({ type: 'qemu', config }).ask('get_guest_config', { vmid: 100 }, { form: 'structured' });
   expect(structured.config.defaults).toEqual(defaults);
+});
+
+test('without a cloud-init drive, a network snippet decides nothing', async () => {
+  const config = { cpu: 'host', ostype: 'l26', net0: 'virtio,bridge=vmbr0', cicustom: 'network=local:snippets/net.yml' };
+  const { structured } = await labWith({ type: 'qemu', config }).ask('get_guest_config', { vmid: 100 }, { form: 'structured' });
+  expect(structured.config.defaults).toBeUndefined();
 });

@@ -115,7 +115,7 @@ describe('protected backups', () => {
     'are counted, with their guests, in the first lines of %j',
     async (args) => {
       const { summary } = await ask(lab, 'list_storage_content', args);
-      expect(/(\d+) backups are protected\D+(\d+)\D+(\d+)/.exec(summary)?.slice(1)).toEqual(['3', '101', '102']);
+      expect(/(\d+) and (\d+) have (\d+) protected/.exec(summary)?.slice(1)).toEqual(['101', '102', '3']);
     },
   );
 
