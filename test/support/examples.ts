@@ -82,6 +82,7 @@ export function examplesFor(world: DemoWorld): Examples {
       { query: named[0] ?? '1' },
       { fields: ['vmid', 'storages'] },
       { fields: 'ip mac bridge vlan gateway nic_model firewall os kernel hostname agent cpu_type vcpus'.split(' ') },
+      { fields: ['cpus_used_30d', 'mem_used_30d'], limit: 3 },
       {
         fields: 'disks disk_size iso clone_of created stopped_since notes snapshots last_backup backup_state backup_source'.split(
           ' ',

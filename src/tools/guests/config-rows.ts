@@ -1,7 +1,7 @@
 /** Turns a guest's configuration into the records and rows that get_guest_config and related tools show. */
 
 import { bool, type Cell, int, number, text } from '../../answer/spec.ts';
-import { counted, formatBytes, sum } from '../../answer/units.ts';
+import { counted, formatBytes, isoTime, sum } from '../../answer/units.ts';
 import { boolOf, numberOf, propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
 import { defaultController, defaultCpuType, defaultsOf } from '../../pve/guests/config-defaults.ts';
 import { compareKeys, type GuestDisk } from '../../pve/guests/guest-disks.ts';
@@ -65,8 +65,7 @@ export function otherEntries(config: GuestConfig, precision: 'exact' | 'rounded'
     const hasOwnPlace = SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type) || /^ipconfig\d+$/.test(key);
     const isShownInPart = losesOption(config, key, value) || (precision === 'exact' && isShortened(config, key, value));
     if (hasOwnPlace && !isShownInPart) continue;
-    // The summary already shows the creation time.
-    const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;
+    const shown = key === 'meta' ? formatMeta(value) : value;
     if (shown !== '') entries[key] = shown;
   }
   for (const { key, value } of config.rawLines) {
@@ -77,6 +76,14 @@ export function otherEntries(config: GuestConfig, precision: 'exact' | 'rounded'
     else entries[key] = [String(earlierValues), value];
   }
   return Object.entries(entries);
+}
+
+/** Leaves out the creation time, which the summary has. `rtime` gets a remark, because it would be mistaken for that. */
+function formatMeta(meta: string): string {
+  const options = meta.split(',').filter((option) => !option.startsWith('ctime='));
+  return options
+    .join(',')
+    .replace(/\brtime=(\d+)/, (_, ms: string) => `rtime=${isoTime(Number(ms) / 1000)} (when it got its uid)`);
 }
 
 /** Returns the settings as `qm config` and `pct config` print them: by key, and then the `lxc.*` lines in their order. */

@@ -76,7 +76,7 @@ const vm = some({
   unused0: oneOf('tank:vm-100-disk-7'),
   net0: line(oneOf('virtio=BC:24:11:00:00:01,bridge=vmbr0', 'e2000=BC:24:11:00:00:01'), { ...card, queues: count(1, 8) }),
   ipconfig0: line(oneOf('ip=dhcp', 'ip=192.0.2.5/24'), { ...addresses, later: flag }),
-  meta: line(oneOf('creation-qemu=10.0.2'), { rtime: oneOf('1790000000') }),
+  meta: line(oneOf('creation-qemu=10.0.2'), { rtime: oneOf('1790000000000') }),
   cipassword: oneOf(SECRET),
 });
 const container = some({
@@ -153,6 +153,7 @@ function lostSettings(text, config) {
   const summary = recordOf(text.includes('## config') ? text : text.replace('\n', '\n## config\n'), 'config');
   return Object.entries(config).filter(([key, value]) => {
     if (other[key] === (value === SECRET ? '[redacted]' : value.replace(/ +/g, ' '))) return false;
+    if (key === 'meta') return !other.meta?.startsWith(value.replace(/\d{13}$/, '2026-09-21T14:13:20Z'));
     const options = value.split(',').map((option) => option.split('='));
     const disk = sectionOf(tableOf, 'disks', []).find((row) => row.key === key);
     if (disk !== undefined) return !options.every((option) => isInDiskRow(disk, ...option));

@@ -39,6 +39,9 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'list_node_network interfaces.altnames',
   ],
   'nothing in it is in that state': [
+    'check_backup_coverage guests.backup_node',
+    'get_node_status guests_on_node.backup_node',
+    'get_node_status guests_on_node.issues',
     'check_capacity candidate_storages.problem',
     'check_capacity nodes.ceph_if_node_fails',
     'get_ceph_status advice.change',
@@ -77,6 +80,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
       'tasks.node',
     ].map((column) => `get_guest ${column}`),
     ...['load.max_at', 'observations.guests_then', 'rates.max_at'].map((column) => `get_metrics ${column}`),
+    'check_backup_coverage orphans.volid',
     'get_incident_timeline incidents.cause',
     'get_node_status status.last_boot',
     'list_node_disks disks.odd_counters',

@@ -9,7 +9,8 @@ const UTC = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d)?Z$/;
 
 export function wrongTimes(seen: Seen): string[] {
   const { text, structured } = seen.outcome;
-  const ours = ownWords(text);
+  // With raw=true, a configuration has Proxmox's own values, and so its times.
+  const ours = ownWords(seen.args['raw'] ? text.replace(/(?:[cr]time=|snaptime\W+(?:value\W+)?)\d+/g, '') : text);
   // Look for local times in text output only. Text quoted from Proxmox may contain them, and in structured output it can't be told
   // apart from our own text.
   const found = (structured === undefined ? [EPOCH, LOCAL] : [EPOCH]).flatMap((pattern) => pattern.exec(ours) ?? []);
