@@ -42,6 +42,7 @@ test('the configurations of several guests keep their settings, and only the wor
     '505 usb0',
     '520 arch',
     '520 features',
+    '560 balloon',
     '560 hostpci0',
     '560 numa',
     '560 scsihw',

@@ -76,7 +76,7 @@ async function giveToken(t: TerminalSession, role: DemoRole): Promise<void> {
 }
 
 async function takeToolsets(t: TerminalSession): Promise<void> {
-  for (const use of ['Ceph', 'SDN', 'several nodes']) {
+  for (const use of ['Ceph', 'SDN']) {
     await t.expect(`${use}. Add`);
     t.type(ENTER);
   }
@@ -239,8 +239,6 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type(`\u0015~/.config${ENTER}`);
     await t.expect('is a directory');
     t.type(ENTER);
-    await t.expect('several nodes. Add');
-    t.type('n');
     await t.expect('(without PROXMOX_TLS_FINGERPRINT)');
     await t.expect('PROXMOX_HEADERS will now be used with a new address');
     await t.expect('Write it?');

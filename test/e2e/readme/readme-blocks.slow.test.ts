@@ -77,7 +77,7 @@ async function answerSetup(command: string): Promise<void> {
     t.type(demo.token('auditor').secret + ENTER);
     await t.expect('Where should the settings be saved?');
     t.type(ENTER);
-    for (const use of ['Ceph', 'SDN', 'several nodes']) {
+    for (const use of ['Ceph', 'SDN']) {
       await t.expect(`${use}. Add`);
       t.type(ENTER);
     }
