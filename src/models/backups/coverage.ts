@@ -32,6 +32,7 @@ import {
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { awaitsFirstRun } from './history/first-run.ts';
 import { type BackupHistory, errorsStillRelevant, type GuestRun, lacksWholeLog, ownRunsOf, runsOn } from './history/history.ts';
+import { loggedCreationOf } from './history/lineage.ts';
 import { copyOfRun, logStateOf, runThatMade } from './history/log-evidence.ts';
 import {
   type BackupSearch,
@@ -248,7 +249,7 @@ function addDetails(
     runs,
     mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && mayHaveUnreadFailures(history, guest, runs),
     lastRun: runs[0],
-    lastLogged: guestFacts.uncheckedBackups[0],
+    lastLogged: history && findLastOwnBackup(history, guest, guestFacts.uncheckedBackups),
     vanished: findVanishedRun(runs, copies, wouldBeListed),
     ...evidence,
     ...verdict,
@@ -298,6 +299,17 @@ function listUncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTa
     const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === run.storage);
     return target !== undefined && run.fate === 'kept' ? copyOfRun(run, target.storage) : [];
   });
+}
+
+/**
+ * Returns the newest of these logged backups, unless the tasks show it to be an earlier guest's. No list has them, so the
+ * guest's creation may not have been looked up.
+ */
+function findLastOwnBackup(history: BackupHistory, guest: Guest, backups: readonly BackupCopy[]): BackupCopy | undefined {
+  const [newest] = backups;
+  if (newest?.time === undefined) return newest;
+  const times = backups.flatMap(({ time }) => time ?? []);
+  return newest.time >= loggedCreationOf(history, guest, times) ? newest : undefined;
 }
 
 /** Whether the guest may have failed in a run that wasn't read, since its last known success. */

@@ -108,3 +108,23 @@ describe.each([
     expect(guests.map(({ volid }) => volid)).toContain(newest());
   });
 });
+
+test("an earlier guest's backup is not named if its storage has been out of reach ever since", async () => {
+  world.nights(2);
+  const lastLogged = newest(100);
+  world.nas.state = 'dead';
+  world.recreate(world.guest(101));
+  world.nights(10);
+  expect([(await row(100)).volid, (await row(101)).volid]).toEqual([lastLogged, undefined]);
+});
+
+test('an old backup is not named if a run whose log is unknown may have pruned it', async () => {
+  job.keep = 1;
+  world.nights();
+  const listed = [...world.tasks];
+  world.nights();
+  world.tasks = listed;
+  world.nights();
+  world.delete(world.archivesOf(101)[0]);
+  expect([world.archivesOf(101), (await row()).volid]).toEqual([[], undefined]);
+});

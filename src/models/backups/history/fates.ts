@@ -68,9 +68,10 @@ function decideFate(
   const fateByPruning = judgePruning(run, laterBackups, removals);
   if (fateByPruning !== undefined) return { fate: fateByPruning };
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
-  // The deletion of a known later backup says nothing about this one.
+  const removedVolumes = [...deletedVolumes, ...listPrunedVolumes(laterBackups)];
+  // The removal of a known later backup says nothing about this one.
   const isLaterBackup = (volume: string | undefined): boolean => laterBackups.some((laterRun) => isVolumeOf(laterRun, volume));
-  const unidentifiedVolumes = deletedVolumes.filter((volume) => !isLaterBackup(volume));
+  const unidentifiedVolumes = removedVolumes.filter((volume) => !isLaterBackup(volume));
   return { fate: unidentifiedVolumes.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
 }
 
@@ -83,7 +84,7 @@ function judgePruning(
   // A log lists the volumes that its run pruned. If it doesn't name them, a marker replaces the list: `all` if the retention
   // keeps only one backup, and otherwise `unnamed`.
   const prunedPerRun = laterBackups.map(({ log }) => log?.pruned ?? []);
-  const namedVolumes = prunedPerRun.filter((pruned) => pruned !== 'all' && pruned !== 'unnamed').flat();
+  const namedVolumes = listPrunedVolumes(laterBackups);
   if (prunedPerRun.includes('all') || namedVolumes.some((volume) => isVolumeOf(run, volume))) return 'pruned';
   // A prune keeps the newest backup, so it can only have removed this one after a later one was made.
   const prunes = removals.filter((task) => isTaskType(task, 'prune'));
@@ -91,12 +92,17 @@ function judgePruning(
   return prunedPerRun.includes('unnamed') || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
+/** The volumes that these runs' logs name as pruned. */
+function listPrunedVolumes(runs: readonly GuestRun[]): readonly string[] {
+  return runs.flatMap(({ log }) => (log === undefined || typeof log.pruned === 'string' ? [] : log.pruned));
+}
+
 function isVolumeOf({ log }: GuestRun, volume: string | undefined): boolean {
   return volume?.endsWith(`/${log?.archive}`) === true;
 }
 
 /**
- * Whether the deletion of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
+ * Whether the removal of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
  * the volume is a later backup, the unread run that made it may have pruned this one.
  */
 function castsDoubt(volume: string | undefined, { log }: GuestRun): boolean {
