@@ -1,4 +1,4 @@
-/** Finds the disks that are detached from their guest. Deleting one can't be undone, so it is offered only without any doubt. */
+/** Finds the disks that are detached from their guest. Deleting one can't be undone, so it isn't offered if a guest is known to need it. */
 
 import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';

@@ -51,7 +51,7 @@ function isRecorded({ uptime = 0 }: Guest, points: readonly Point[]): boolean {
 }
 
 function hasSeries(points: readonly Point[], name: string): boolean {
-  return points.some(({ values }) => values.get(name) !== undefined);
+  return points.some(({ values }) => values.has(name));
 }
 
 /** The newest point also stands for the time since, which has no average yet. A history can lag by up to two intervals. */

@@ -61,10 +61,11 @@ export function summaryRow(config: GuestConfig, node: string, inventoryTags: rea
 export function otherEntries(config: GuestConfig, precision: 'exact' | 'rounded'): readonly (readonly [string, Cell])[] {
   const controller = defaultController(config);
   const entries: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
+  const isShownInPart = (key: string, value: string): boolean =>
+    losesOption(config, key, value) || (precision === 'exact' && isShortened(config, key, value));
   for (const [key, value] of config.values) {
     const hasOwnPlace = SUMMARY_KEYS.has(key) || isDiskOrNicKey(key, config.type) || /^ipconfig\d+$/.test(key);
-    const isShownInPart = losesOption(config, key, value) || (precision === 'exact' && isShortened(config, key, value));
-    if (hasOwnPlace && !isShownInPart) continue;
+    if (hasOwnPlace && !isShownInPart(key, value)) continue;
     const shown = key === 'meta' ? formatMeta(value) : value;
     if (shown !== '') entries[key] = shown;
   }
