@@ -2,7 +2,7 @@
 
 import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
 import type { Member } from '../../pve/inventory/read-cluster-status.ts';
-import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { leavesNode, stackOf } from './network-faults.ts';
 
@@ -18,11 +18,16 @@ export interface NodeAddress {
 
 const DEFAULT_MTU = 1_500;
 
+/** A Linux bridge or bond that sets no MTU has the default, whatever its ports have. A VLAN inherits its device's. */
+function decidesMtu({ mtu, type }: NodeInterface): boolean {
+  return mtu !== undefined || type === 'bridge' || type === 'bond';
+}
+
 function addressesOf(node: string, { interfaces }: NodeNetwork): readonly NodeAddress[] {
   return interfaces
     .filter(({ name, active, autostart }) => (active || autostart) && leavesNode(name, interfaces))
     .flatMap(({ name, addresses }) => {
-      const mtu = stackOf(name, interfaces).find((entry) => entry.mtu !== undefined)?.mtu ?? DEFAULT_MTU;
+      const mtu = stackOf(name, interfaces).find(decidesMtu)?.mtu ?? DEFAULT_MTU;
       return addresses.flatMap((cidr) => {
         const subnet = parseIpRange(cidr);
         const isLinkLocal = /^fe80:/i.test(cidr);
