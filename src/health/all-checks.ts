@@ -20,6 +20,7 @@ import { replicationChecks } from './ha/replication.ts';
 import { journalChecks } from './journal/checks.ts';
 import { networkChecks } from './network/checks.ts';
 import { nodeAddressChecks } from './network/node-addresses.ts';
+import { unappliedChangeChecks } from './network/unapplied-changes.ts';
 import { certificateChecks } from './nodes/certificates.ts';
 import { nodeChecks } from './nodes/checks.ts';
 import { hangChecks } from './nodes/hangs.ts';
@@ -67,6 +68,7 @@ export const healthChecks: readonly Check[] = [
   ...notificationChecks,
   ...updateChecks,
   ...cephChecks,
+  ...unappliedChangeChecks,
   ...networkChecks,
 ];
 

@@ -52,6 +52,12 @@ export class HomeLab {
   jobs = [{ id: 'nightly', type: 'vzdump', enabled: 1, all: 1, schedule: '02:00', storage: 'pbs', mode: 'snapshot' }];
   guests = [];
   tasks = [];
+  /** Interfaces besides eno1 and vmbr0, and the diff of the pending network changes. */
+  interfaces = [];
+  networkChanges = undefined;
+  /** A zone's `status` is the one on each node. */
+  zones = [];
+  vnets = [];
   /** Further responses, by the path in the allow-list. A function is given the request. */
   responses = {};
   /** How long a request keeps its worker, in milliseconds. */
@@ -89,7 +95,7 @@ export class HomeLab {
       if (ms > 0) await new Promise<void>((end) => clock.after(ms, end));
       const failure = this.fails(job) ?? usualFailure(this, job);
       const data = failure ? null : applyQuery(dataFor(this, job, Math.floor(clock.now() / 1000)), job.query);
-      const body = JSON.stringify({ data });
+      const body = JSON.stringify({ data, changes: job.path.endsWith('/network') ? this.networkChanges : undefined });
       return { status: 200, reason: 'OK', ...failure, body, contentType: 'application/json', serverTime: clock.now() };
     };
     const get = (url: string, _token: string, { signal, timeoutMs }) =>
@@ -248,8 +254,11 @@ function clusterResponses(lab: HomeLab, { query }: Job, now: number) {
           ...{ type: 'storage', node, status: 'available', plugintype: type, disk: used, maxdisk: total },
           ...row,
         })),
+        ...lab.zones.map(({ zone, status = 'available' }) => ({ type: 'sdn', sdn: zone, node, status })),
       ]),
     ],
+    '/cluster/sdn/zones': () => lab.zones.map(({ status, ...zone }) => zone),
+    '/cluster/sdn/vnets': () => lab.vnets,
     '/cluster/backup': () => lab.jobs,
     '/cluster/tasks': () => lab.tasks,
     '/cluster/notifications/targets': () => [{ name: 'phone', type: 'gotify' }],
@@ -288,6 +297,7 @@ function nodeResponses(lab: HomeLab, { path, node }: Job, now: number) {
         cidr: `${addressOf(node)}/24`,
         gateway: '10.0.0.1',
       },
+      ...lab.interfaces,
     ],
     tasks: () => lab.tasks.filter((task) => task.node === node),
     'tasks/{upid}/log': () => [{ n: 1, t: taskStatus() === 'OK' ? 'TASK OK' : `TASK ERROR: ${taskStatus()}` }],

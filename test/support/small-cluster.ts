@@ -33,6 +33,8 @@ export interface SmallNode {
   vmbr0?: Row;
   /** Storages that the node can't reach. */
   unreachable?: string[];
+  /** The status of every SDN zone on it. */
+  zoneStatus?: string;
 }
 
 export interface SmallGuest {
@@ -111,7 +113,7 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
   const quorate = Number(nodes.filter(([node]) => isUp(node)).length * 2 > nodes.length);
   const responses: Record<string, unknown> = {
     '/cluster/resources': [
-      ...nodes.flatMap(([node, { total = 256, free = 128, cpus = 32, offline, unreachable }]) => [
+      ...nodes.flatMap(([node, { total = 256, free = 128, cpus = 32, offline, unreachable, zoneStatus }]) => [
         offline
           ? { type: 'node', node, status: 'offline' }
           : { type: 'node', node, status: 'online', maxcpu: cpus, maxmem: total * GIB, mem: (total - free) * GIB },
@@ -126,7 +128,12 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
             disk: 500 * GIB,
             maxdisk: 1000 * GIB,
           })),
-        ...(cluster.zones ?? []).map((zone) => ({ type: 'sdn', sdn: zone['zone'], node, status: zone['status'] ?? 'available' })),
+        ...(cluster.zones ?? []).map((zone) => ({
+          type: 'sdn',
+          sdn: zone['zone'],
+          node,
+          status: zoneStatus ?? zone['status'] ?? 'available',
+        })),
       ]),
       ...guests.map(({ vmid, type, node, status, memory, uses = memory, ha, lock, template }) => ({
         ...{ vmid, type, node, status, lock, template, name: `g${vmid}` },

@@ -8,6 +8,7 @@ import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { findVnet } from '../../pve/sdn/vnets.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
@@ -216,8 +217,7 @@ function addressOf({ guest, config, nic }: NicUser, family: 'ip' | 'ip6'): strin
 function networkOf({ guest: { node }, nic }: NicUser, { networks, sdn }: Wiring): string | undefined {
   if (nic.bridge === undefined || nic.linkDown) return undefined;
   const interfaces = networks?.get(node)?.interfaces ?? [];
-  const zone = sdn?.vnets.find(({ id }) => id === nic.bridge)?.settings.get('zone');
-  const isSimple = sdn?.zones.some(({ id, type }) => id === zone && type === 'simple') === true;
+  const isSimple = findVnet(nic.bridge, sdn, 'edited')?.zone?.type === 'simple';
   const isLocal = isSimple || interfaces.some((iface) => iface.name === nic.bridge && iface.ports.length === 0);
   return `${nic.bridge} ${nic.vlan ?? ''} ${isLocal ? node : ''}`;
 }

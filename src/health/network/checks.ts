@@ -1,6 +1,6 @@
-import { counted, shortList } from '../../answer/units.ts';
+import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { type Finding, onNode, onObject, onPart } from '../../findings/finding.ts';
+import { type Finding, onNode, onPart } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
   competingGateways,
@@ -12,69 +12,15 @@ import {
   stackOf,
   unusedNics,
 } from '../../models/nodes/network-faults.ts';
-import { isOnline } from '../../pve/inventory/inventory.ts';
+import { runningInterfaces } from '../../models/nodes/running-network.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
-import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
+import { findVnet } from '../../pve/sdn/vnets.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
-/** Node network and SDN checks. */
+/** Checks of a node's interfaces. */
 export const networkChecks: readonly Check[] = [
-  defineCheck({
-    id: CHECK.networkChangesPending,
-    area: 'network',
-    severity: 'info',
-    atBoot: 'may matter',
-    what: 'Network changes not applied',
-    why: 'they may take effect unexpectedly at the next reboot',
-    command: 'ssh <node> diff /etc/network/interfaces /etc/network/interfaces.new',
-    remark: 'to revert them, in the web interface: node, System, Network',
-    change: {
-      steps: ['pvesh set /nodes/<node>/network'],
-      risk: 'This applies them. A mistake cuts off the node and its guests, and with HA resets it; first read them, and have a console ready',
-    },
-    needs: ['networks'],
-    judge: ({ networks }) =>
-      [...networks].flatMap(([node, { pending }]) =>
-        pending === undefined
-          ? []
-          : [{ on: onNode(node), evidence: `${counted(pending.added, 'line')} added, ${pending.removed} removed` }],
-      ),
-  }),
-  defineCheck({
-    id: CHECK.sdnChangesPending,
-    area: 'network',
-    about: 'cluster',
-    severity: 'info',
-    what: 'SDN changes not applied',
-    why: 'the running network differs from the configuration',
-    command:
-      'pvesh get /cluster/sdn/zones --pending 1 --output-format yaml; pvesh get /cluster/sdn/vnets --pending 1 --output-format yaml',
-    change: {
-      steps: ['pvesh set /cluster/sdn'],
-      risk: "This applies all pending SDN changes and reloads the network on every node, which also applies a node's own pending changes. A mistake cuts off nodes and guests, and with HA resets them; first read both",
-    },
-    needs: ['sdn'],
-    judge: ({ sdn }) => [...pendingSdnFindings(sdn.zones, 'zone'), ...pendingSdnFindings(sdn.vnets, 'VNet')],
-  }),
-  defineCheck({
-    id: CHECK.sdnZoneError,
-    area: 'network',
-    severity: 'warning',
-    what: 'SDN zone error on a node',
-    why: "guests on that node can't use the zone's VNets",
-    remark: "read the node's last network reload task, correct the zone, and apply the SDN configuration again",
-    command: 'pvesh get /nodes/<node>/sdn/zones --output-format yaml',
-    needs: ['zones', 'nodes'],
-    judge: ({ zones, nodes }) =>
-      zones
-        .filter(({ status, node }) => status === 'error' && isOnline(nodes, node))
-        .map(({ type, id, node, status }) => ({
-          on: onObject(`${type} ${id.split('/').at(-1) ?? id} on ${node}`, { node }),
-          evidence: `its status is ${status}`,
-        })),
-  }),
   defineCheck({
     id: CHECK.interfaceDown,
     area: 'network',
@@ -104,7 +50,8 @@ export const networkChecks: readonly Check[] = [
     remark: 'check the cable and switch port of that member, and that its NIC still has the configured name',
     command: 'ssh <node> cat /proc/net/bonding/<name>',
     needs: ['networks'],
-    uses: ['details', 'allGuests'],
+    uses: ['details', 'allGuests', 'sdn'],
+    uncertainWithout: ['details', 'allGuests'],
     judge: (facts) => lostNicFindings(facts, 'members'),
   }),
   defineCheck({
@@ -118,7 +65,8 @@ export const networkChecks: readonly Check[] = [
     remark: 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge',
     command: 'ssh <node> ip link show',
     needs: ['networks'],
-    uses: ['details', 'allGuests'],
+    uses: ['details', 'allGuests', 'sdn'],
+    uncertainWithout: ['details', 'allGuests'],
     judge: (facts) => lostNicFindings(facts, 'ports'),
   }),
   defineCheck({
@@ -147,6 +95,7 @@ export const networkChecks: readonly Check[] = [
 interface NicFacts extends Pick<FactData, 'networks'> {
   readonly details: FactData['details'] | undefined;
   readonly allGuests: FactData['allGuests'] | undefined;
+  readonly sdn: FactData['sdn'] | undefined;
 }
 
 /** What depends on a bond or a bridge. */
@@ -163,10 +112,11 @@ interface InterfaceUse {
 function findInterfaceUse(
   { iface }: NetworkFault,
   node: string,
-  { interfaces }: NodeNetwork,
-  { details, allGuests }: NicFacts,
+  network: NodeNetwork,
+  { details, allGuests, sdn }: NicFacts,
 ): InterfaceUse {
-  const interfacesUnder = (name: string | undefined) => stackOf(name ?? '', interfaces);
+  const interfaces = runningInterfaces(network);
+  const interfacesUnder = (name = '') => stackOf(findVnet(name, sdn)?.bridge ?? name, interfaces);
   const runsOverInterface = (name: string | undefined) => interfacesUnder(name).includes(iface);
   const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
   const guestUsesInterface = (vmid: number) => nicsOf(vmid)?.some(({ bridge }) => runsOverInterface(bridge));
@@ -177,7 +127,7 @@ function findInterfaceUse(
   const isInUse =
     details === undefined || vmids.length > 0 || interfaces.some((other) => hasAddresses(other) && runsOverInterface(other.name));
 
-  // A bridge that the node doesn't list is a VNet, which may lie on this interface.
+  // A VNet without a known bridge, such as a tunnel, may run over this interface.
   const isSurelyElsewhere = (bridge: string | undefined) => interfacesUnder(bridge).length > 0 && !runsOverInterface(bridge);
   const isSpare = allGuests?.every((guest) => {
     // Guests on other nodes count too, because a node that was emptied for an upgrade gets its guests back.
@@ -202,11 +152,19 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, use.vmids),
+          remark: isRemovalPending(fault, nic, network) ? REMOVAL_IS_PENDING : undefined,
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
         }));
       }),
   );
+}
+
+const REMOVAL_IS_PENDING =
+  "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
+
+function isRemovalPending({ iface }: NetworkFault, nic: LostNic, { interfaces }: NodeNetwork): boolean {
+  return interfaces.some(({ name, ports }) => name === iface.name && !ports.includes(nic.name));
 }
 
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {
@@ -222,13 +180,4 @@ function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids
     ...(fault.isCutOff && vmids.length > 0 ? [`cuts off ${shortList(vmids)}`] : []),
     ...(unused.length === 0 ? [] : [`unused NICs: ${unused.join(', ')}`]),
   ].join('; ');
-}
-
-function pendingSdnFindings(objects: readonly SdnObject[], kind: string): readonly Finding[] {
-  return objects
-    .filter(({ pending }) => pending !== 'applied')
-    .map(({ id, pending, changes }) => ({
-      on: onObject(`${kind} ${id}`),
-      evidence: `${pending} since the last apply${changes.length === 0 ? '' : `: ${changes.join(', ')}`}`,
-    }));
 }

@@ -5,6 +5,7 @@
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
+import type { Severity } from '../../findings/severity.ts';
 import { FAULTS } from '../../logs/faults.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
@@ -30,6 +31,8 @@ interface Loan {
   readonly only?: Filter;
   /** Set if it applies only to a question about one guest. */
   readonly needsGuest?: true;
+  /** Set if info findings belong to the topic too. */
+  readonly includesInfo?: true;
 }
 
 const FAILED_TASK_CHECKS: readonly CheckId[] = [CHECK.taskFailed, CHECK.taskDied];
@@ -73,8 +76,9 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
     { from: [CHECK.nodeLacksClusterLink, CHECK.clusterLinkAddressMissing, CHECK.clusterLinkDown] },
     { from: [CHECK.nodeNameResolvesWrongly, CHECK.noNameServer] },
     { from: [CHECK.duplicateMacAddress, CHECK.duplicateIpAddress, CHECK.guestHasNodeAddress] },
-    { from: [CHECK.bridgeNotVlanAware, CHECK.vlanNotAllowedOnBridge] },
-    { from: [CHECK.guestBridgeMissing, CHECK.guestBridgeNotStartedAtBoot] },
+    { from: [CHECK.bridgeNotVlanAware, CHECK.guestBridgeNotStartedAtBoot] },
+    // Each of these leaves a guest without its network, even where that is no alarm.
+    { from: [CHECK.guestBridgeMissing, CHECK.vlanNotAllowedOnBridge, CHECK.allNicsDisconnected], includesInfo: true },
     { from: [CHECK.faultInJournal], only: (result) => loggedPartOf(result) === 'network' },
     failedTasks('srvreload networking', 'reloadnetworkall'),
   ],
@@ -96,7 +100,7 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
 /** Whether a check is filed under one of these areas, or one of them borrows it. */
 export function runsForTopics(check: CheckInfo, areas: readonly Area[], vmid: number | undefined): boolean {
   if (areas.includes(check.area)) return true;
-  return check.severity !== 'info' && loansOf(check, areas).some(({ needsGuest }) => !needsGuest || vmid !== undefined);
+  return loansOf(check, check.severity, areas).some(({ needsGuest }) => !needsGuest || vmid !== undefined);
 }
 
 /** Whether a selected check runs only because one of these areas borrows it. */
@@ -104,10 +108,10 @@ export function isBorrowed({ area }: CheckInfo, areas: readonly Area[] = []): bo
   return areas.length > 0 && !areas.includes(area);
 }
 
-/** Whether a finding belongs in an answer about these areas. Of a borrowed check's findings, only alarms can. */
+/** Whether a finding belongs in an answer about these areas. Of a borrowed check's findings, as a rule only alarms can. */
 export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
   if (!isBorrowed(result.check, areas)) return true;
-  return result.severity !== 'info' && loansOf(result.check, areas).some(({ only }) => only?.(result, scope) ?? true);
+  return loansOf(result.check, result.severity, areas).some(({ only }) => only?.(result, scope) ?? true);
 }
 
 /**
@@ -121,8 +125,10 @@ export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []
   return uses.length === check.uses.length ? check : { ...check, uses };
 }
 
-function loansOf({ id, area }: CheckInfo, topics: readonly Area[]): readonly Loan[] {
-  const loans = topics.flatMap((topic) => BORROWED[topic] ?? []);
+function loansOf({ id, area }: CheckInfo, severity: Severity, topics: readonly Area[]): readonly Loan[] {
+  const loans = topics
+    .flatMap((topic) => BORROWED[topic] ?? [])
+    .filter(({ includesInfo }) => severity !== 'info' || includesInfo);
   return loans.filter(({ from }) => from.some((source) => source === id || source === area));
 }
 

@@ -19,11 +19,14 @@ import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts'
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { DirectDependencies } from '../../models/dependencies/direct-dependencies.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
+import { atNextStart } from '../../models/placement/pending-changes.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
 import type { SuspectedCause } from '../engine/when.ts';
+import { isOnVnet } from '../network/sdn-targets.ts';
 
 export interface Subject {
   /** For a task or a storage, these are all that is examined. */
@@ -32,6 +35,10 @@ export interface Subject {
   readonly guest?: Guest | undefined;
   /** The bridges that the guest's pending changes add. It doesn't depend on them yet, but its next start does. */
   readonly pendingBridges?: readonly string[] | undefined;
+  /** Limits the checks and findings to those that `check_health area=` has. */
+  readonly topic?: Area;
+  /** True if findings are graded without reading which other guests they affect. */
+  readonly skipsOtherGuests?: boolean;
   /** True if it is the node itself. */
   readonly isNode?: boolean | undefined;
   /** What the answer has seen besides the checks' findings, such as a failed task. */
@@ -43,6 +50,12 @@ export interface Subject {
    * turn.
    */
   readonly judgeReplicas?: ReplicaJudge;
+}
+
+export function listPendingBridges({ guest, config, changes }: GuestDetail): readonly string[] {
+  if (config === undefined) return [];
+  const { nics } = atNextStart({ guest, config, changes }).config;
+  return nics.flatMap(({ bridge }) => bridge ?? []).filter((bridge) => !config.nics.some((nic) => nic.bridge === bridge));
 }
 
 /** The areas of what guests, tasks and storages rest on. */
@@ -75,6 +88,7 @@ const OUTAGE_CHECKS: ReadonlySet<string> = new Set<CheckId>([
   CHECK.volumeGroupLostDisk,
   CHECK.sdnZoneError,
   CHECK.interfaceDown,
+  CHECK.bondMemberDown,
   CHECK.bridgePortDown,
 ]);
 
@@ -168,10 +182,8 @@ export function concerns(
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */
-export function isAbout(
-  checkFinding: CheckFinding,
-  { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency,
-): boolean {
+export function isAbout(checkFinding: CheckFinding, dependency: Dependency): boolean {
+  const { kind, name, node = '', devices = [], isOnRoot, storage } = dependency;
   const { on, fault } = checkFinding.finding;
   const { area } = checkFinding.check;
   if (kind === 'Ceph') {
@@ -192,6 +204,8 @@ export function isAbout(
       if (isOnRoot === true && checkFinding.check.id === CHECK.rootFileSystemFull) return true;
       // If nothing shows which storage hangs, that concerns every storage of the node.
       return on.storage === name || (on.storage === undefined && checkFinding.check.id === CHECK.storageNotAnswering);
+    case 'VNet':
+      return area === 'network' && isOnVnet(on, dependency);
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:

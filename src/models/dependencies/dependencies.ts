@@ -10,6 +10,7 @@ import { isWithin, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import type { ThinPool, VolumeGroup } from '../../pve/nodes/read-lvm.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { findVnet, type Vnet, type ZonesAndVnets } from '../../pve/sdn/vnets.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import {
   mergeStorages,
@@ -19,11 +20,13 @@ import {
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
 import { hasDefaultRoute, stackOf } from '../nodes/network-faults.ts';
+import { runningInterfaces } from '../nodes/running-network.ts';
 import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
 import type { DirectDependencies } from './direct-dependencies.ts';
+import { describeVnetSettings, describeZoneStatus } from './vnet-text.ts';
 
 export interface Dependency {
-  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'Ceph' | 'interface';
+  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'Ceph' | 'VNet' | 'interface';
   readonly name: string;
   /** Undefined for what is the same on every node. */
   readonly node: string | undefined;
@@ -41,6 +44,8 @@ export interface Dependency {
   readonly devices?: readonly string[];
   /** For a pool or file system of Ceph, the needed storage on it. Ceph as a whole has none. */
   readonly storage?: string;
+  /** A VNet's zone. */
+  readonly zone?: string | undefined;
 }
 
 /** One node's storages, pools and network. Whatever is absent wasn't read. */
@@ -51,18 +56,23 @@ export interface NodeLayout {
   readonly groups?: readonly VolumeGroup[] | undefined;
   readonly thin?: readonly ThinPool[] | undefined;
   readonly network?: NodeNetwork | undefined;
+  readonly sdn?: ZonesAndVnets | undefined;
 }
 
 /** Lists the dependencies from the top down: a storage comes before its pool, and that before the node. */
 export function traceDependencies(direct: DirectDependencies, nodeLayout: NodeLayout): readonly Dependency[] {
   const storages = storagesDependedOn(direct, nodeLayout);
   const definitions = nodeLayout.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
+  const { bridges = [] } = direct;
+  const vnets = bridges.flatMap((bridge) => findVnet(bridge, nodeLayout.sdn) ?? []);
+  const bridgesOfVnets = vnets.flatMap(({ bridge }) => bridge ?? []);
   const onNode = [
     ...storages.map((storage) => describeStorage(storage, direct, nodeLayout)),
     ...storagesOfOtherNodes(direct, nodeLayout),
     ...thinPoolsUnder(definitions, direct, nodeLayout),
     ...poolsUnder(definitions, direct, nodeLayout),
-    ...interfacesFor(direct, serversToReach(direct, nodeLayout), nodeLayout.network),
+    ...vnets.map((vnet) => describeVnet(vnet, direct.node, nodeLayout.inventory)),
+    ...interfacesFor([...bridges, ...bridgesOfVnets], serversToReach(direct, nodeLayout), nodeLayout.network),
     ...(direct.withoutNode === true ? [] : [describeNode(direct.node, nodeLayout.inventory)]),
   ];
   return [...onNode.map((entry) => ({ ...entry, node: direct.node })), ...cephUnder(definitions)];
@@ -214,16 +224,22 @@ function groupFigures(name: string, groups: NodeLayout['groups']): Pick<Dependen
   };
 }
 
+function describeVnet(vnet: Vnet, node: string, inventory: Inventory): NodeDependency {
+  const { id, zone } = vnet;
+  const figures = zone && describeZoneStatus(zone, node, inventory);
+  return { kind: 'VNet', name: id, zone: zone?.id, figures, settings: describeVnetSettings(vnet) };
+}
+
 /**
  * Returns the needed bridges, and the interfaces that lead to these servers. A bridge that isn't listed is left out: it may
  * be a VNet, or be hidden.
  */
 function interfacesFor(
-  { bridges = [] }: DirectDependencies,
+  bridges: readonly string[],
   servers: readonly string[],
   network: NodeNetwork | undefined,
 ): readonly NodeDependency[] {
-  const interfaces = network?.interfaces ?? [];
+  const interfaces = runningInterfaces(network);
   return interfaces.flatMap((iface): readonly NodeDependency[] => {
     const reachedServers = servers.filter((server) => routeTo(server, interfaces) === iface);
     if (!bridges.includes(iface.name) && reachedServers.length === 0) return [];
@@ -234,7 +250,7 @@ function interfacesFor(
       serversInSubnet.length > 0 && `in the subnet of ${inSentence(serversInSubnet)}`,
       routedServers.length > 0 && `reaches ${inSentence(routedServers)} through its gateway`,
     );
-    // The API lists the interfaces as they will be once the pending changes are applied.
+    // The API also lists the interfaces that only the pending changes create.
     const figures = joinParts(
       !iface.active && 'not active',
       iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`,

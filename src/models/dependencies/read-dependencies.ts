@@ -8,6 +8,7 @@ import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readZfsPools, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { type Dependency, type NodeLayout, serversToReach, storagesDependedOn, traceDependencies } from './dependencies.ts';
 import type { DirectDependencies } from './direct-dependencies.ts';
@@ -32,10 +33,20 @@ export async function readDependencies(
   const usesNetwork = bridges.length > 0 || serversToReach(direct, knownLayout).length > 0;
   const { data, ...gaps } = await gather({
     pools: readPools(failingFast(call), direct, knownLayout),
-    network: usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+    network: usesNetwork ? readNetwork(call, node, bridges) : NOT_ASKED,
   });
-  const nodeLayout = { ...knownLayout, ...data.pools, network: data.network };
+  const nodeLayout = { ...knownLayout, ...data.pools, ...data.network };
   return withGaps({ dependencies: traceDependencies(direct, nodeLayout), nodeLayout }, definitions, gaps);
+}
+
+/** Reads the node's interfaces and, if a bridge isn't among them, the SDN configuration: it may be a VNet. */
+async function readNetwork(call: Call, node: string, bridges: readonly string[]): Promise<Reading<Partial<NodeLayout>>> {
+  const network = await attemptReading(() => readNodeNetwork(call, node), { node });
+  const isUnlisted = (bridge: string): boolean => network.data?.interfaces.every(({ name }) => name !== bridge) === true;
+  const sdn = bridges.some(isUnlisted) ? await attemptReading(() => readSdn(call, new Set(['zones', 'vnets']))) : NOT_ASKED;
+  // Bridges and VNets need the same privilege, so it is named once.
+  const sdnGaps = network.data?.hidesBridges === true ? { ...sdn, hidden: [] } : sdn;
+  return withGaps({ network: network.data, sdn: sdn.data }, network, sdnGaps);
 }
 
 /** Reads only those kinds of pool that the needed storages can be on. */

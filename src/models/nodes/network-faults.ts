@@ -2,6 +2,8 @@
 
 import { shortList } from '../../answer/units.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { awaitsChanges, isNewlyDefined, runningInterfaces, runningPortsOf } from './running-network.ts';
 
 /** `missing`: the node has no NIC of that name, often because it was renamed. `down`: it isn't switched on. */
 type NicProblem = 'missing' | 'down';
@@ -48,47 +50,50 @@ function isBond({ type }: NodeInterface): boolean {
   return type === 'bond' || type === 'OVSBond';
 }
 
-/** Returns at most one fault per interface. A lost NIC is reported at the bond or bridge that uses it. */
+/** Returns at most one fault per interface of the running network. A lost NIC is reported at the bond or bridge that uses it. */
 export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
-  const pendingNames = parsePendingNames(network.pending?.diff ?? '');
-  return network.interfaces.flatMap((iface) => findFault(iface, network, pendingNames) ?? []);
+  return runningInterfaces(network).flatMap((iface) => findFault(iface, network) ?? []);
 }
 
-/** The API lists the edited configuration, in which a new interface is inactive until the changes are applied. */
-interface PendingNames {
-  /** The interfaces that added lines declare, as `+iface vmbr1 inet manual` does. */
-  readonly declared: ReadonlySet<string | undefined>;
-  /** All the words on added lines, which include the names of new ports. */
-  readonly mentioned: ReadonlySet<string>;
+/**
+ * Returns the NICs that only the pending changes use, and that the node doesn't have. Pinned names are such NICs until the
+ * next boot. Nothing is cut off unless the changes are applied before then.
+ */
+export function findAbsentNics(network: NodeNetwork): readonly string[] {
+  const { interfaces } = network;
+  const usedInterfaces = interfaces.filter(({ autostart, active }) => autostart || active);
+  const newPorts = usedInterfaces.flatMap((iface) =>
+    iface.ports.filter((port) => !runningPortsOf(iface, network).includes(port)),
+  );
+  const otherDevices = usedInterfaces.flatMap((iface) => iface.vlanDevice ?? (hasAddresses(iface) ? iface.name : []));
+  const newDevices = otherDevices.filter((name) => isNewlyDefined(name, network));
+  return unique([...newPorts, ...newDevices].map(withoutVlan)).filter((name) => nicProblem(name, interfaces) === 'missing');
 }
 
-function parsePendingNames(diff: string): PendingNames {
-  return {
-    declared: new Set([...diff.matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name)),
-    mentioned: new Set((diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/))),
-  };
+export function absentNicsText(names: readonly string[]): string {
+  return `${shortList(names)}, which ${names.length === 1 ? "doesn't" : "don't"} exist now`;
 }
 
-function findFault(iface: NodeInterface, network: NodeNetwork, pendingNames: PendingNames): NetworkFault | undefined {
+function withoutVlan(name: string): string {
+  return name.replace(/\.\d+$/, '');
+}
+
+function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   if (!iface.autostart && !iface.active) return undefined;
   const { interfaces } = network;
-  const problemOf = (name: string): NicProblem | undefined => {
-    const problem = nicProblem(name, interfaces);
-    return problem === 'down' && pendingNames.mentioned.has(name) ? undefined : problem;
-  };
   const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
   const lostNics = uplinks.flatMap((name) => {
-    const problem = problemOf(name);
+    const problem = nicProblem(name, interfaces);
     return problem === undefined ? [] : [{ name, problem }];
   });
   if (lostNics.length > 0)
     return { iface, kind: isBond(iface) ? 'members' : 'ports', lost: lostNics, isCutOff: lostNics.length === uplinks.length };
 
-  if (iface.active || pendingNames.declared.has(iface.name)) return undefined;
+  if (iface.active || awaitsChanges(iface.name, network)) return undefined;
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
   if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
   if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
-  const kind = NIC_TYPES.has(iface.type) ? problemOf(iface.name) : 'down';
+  const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, interfaces) : 'down';
   return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };
 }
 
@@ -107,7 +112,7 @@ function findInterface(name: string, interfaces: readonly NodeInterface[]): Node
 
 /** Judges a NIC, or the NIC below a VLAN such as `eno1.50`. */
 function nicProblem(port: string, interfaces: readonly NodeInterface[]): NicProblem | undefined {
-  const name = port.replace(/\.\d+$/, '');
+  const name = withoutVlan(port);
   const nic = findInterface(name, interfaces);
   if (nic === undefined) return NIC_NAME.test(name) ? 'missing' : undefined;
   if (nic.active || !NIC_TYPES.has(nic.type)) return undefined;
@@ -131,7 +136,8 @@ export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: 
 }
 
 /** NICs that the node has but doesn't use. A missing NIC may be among them under a new name. */
-export function unusedNics({ interfaces }: NodeNetwork): readonly string[] {
+export function unusedNics(network: NodeNetwork): readonly string[] {
+  const interfaces = runningInterfaces(network);
   const used = new Set(interfaces.flatMap((entry) => entry.ports));
   return interfaces.flatMap((entry) =>
     entry.type === 'eth' && entry.exists === true && !entry.active && !used.has(entry.name) ? [entry.name] : [],
@@ -142,7 +148,7 @@ export function unusedNics({ interfaces }: NodeNetwork): readonly string[] {
 export function stackOf(name: string, interfaces: readonly NodeInterface[]): readonly NodeInterface[] {
   const stack = new Set<NodeInterface>();
   const descend = (currentName: string): void => {
-    const iface = findInterface(currentName, interfaces) ?? findInterface(currentName.replace(/\.\d+$/, ''), interfaces);
+    const iface = findInterface(currentName, interfaces) ?? findInterface(withoutVlan(currentName), interfaces);
     if (iface === undefined || stack.has(iface)) return;
     stack.add(iface);
     for (const lower of [...iface.ports, iface.vlanDevice, iface.bridge]) if (lower !== undefined) descend(lower);

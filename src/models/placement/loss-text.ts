@@ -8,7 +8,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import type { CephStall } from './ceph-loss.ts';
 import { ignoringObstacles, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
-import { decisiveObstaclesFor, detailsOf } from './verdict.ts';
+import { decisiveObstaclesFor, detailsOf, isSlightRisk } from './verdict.ts';
 
 /** How many guests or nodes a clause names. */
 const MAX_NAMES = 3;
@@ -27,6 +27,8 @@ export function describeRecovery(withQuorumLoss: Recovery): string {
   const stopClause = describeStop(recovery);
   const decisiveObstacles = decisiveObstaclesFor(recovery.obstacles, 'recovery');
   const why = `(${detailsOf(decisiveObstacles)})`;
+  if (isSlightRisk(recovery.obstacles, 'recovery') && !guest.template)
+    return `${stopClause}; ${quorumClause}${describeRestart(recovery)}, but ${detailsOf(decisiveObstacles)}`;
   switch (outcomeOf(recovery)) {
     case 'stays down':
       if (decisiveObstacles.every(({ what }) => what === 'VLAN'))

@@ -22,11 +22,11 @@ import {
   applyRows,
   decisiveObstaclesFor,
   detailsOf,
-  MOVE_VERDICT_RANK,
   type MoveVerdicts,
   type Obstacle,
   type Purpose,
   type Rows,
+  rankOf,
   type Topic,
   tableOf,
   verdictOf,
@@ -236,11 +236,7 @@ export function bestDestination(assessment: MoveOptions, hosts: readonly Host[],
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
     const obstacles = assessment.at(host);
-    if (
-      best.host === undefined ||
-      MOVE_VERDICT_RANK[verdictOf(obstacles, way)] < MOVE_VERDICT_RANK[verdictOf(best.obstacles, way)]
-    )
-      best = { host, obstacles };
+    if (best.host === undefined || rankOf(obstacles, way) < rankOf(best.obstacles, way)) best = { host, obstacles };
     if (verdictOf(obstacles, way) === 'yes') break;
   }
   return best;
@@ -292,7 +288,7 @@ function judgeHaChoices({ model, move, at: obstaclesOn }: MoveOptions, way: Way)
     if (obstacles.length === 0 && worstViable !== undefined) continue;
     const verdict = verdictOf(obstacles, way);
     if (verdict === 'no') failing.push({ host, obstacles });
-    else if (worstViable === undefined || MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[verdictOf(worstViable.obstacles, way)])
+    else if (worstViable === undefined || rankOf(obstacles, way) > rankOf(worstViable.obstacles, way))
       worstViable = { host, obstacles };
   }
   return { failing, worstViable };

@@ -10,9 +10,11 @@ import { whatHappenedTo } from '../../findings/titles.ts';
 import { type GuestConfig, hasHookScript, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { appliesSdnAtBoot } from '../../pve/sdn/vnets.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { configuredGuests, type Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';
+import { linksOf } from './obstacles/links.ts';
 import { parseGuest } from './obstacles/parsed-guest.ts';
 import { judgeColdStart } from './obstacles/start.ts';
 import { applyPending } from './pending-changes.ts';
@@ -37,7 +39,9 @@ function judgeBoot(model: Model, guest: Guest): { config: GuestConfig; obstacles
   const [current] = configuredGuests(model, [guest.lock === 'backup' ? { ...guest, lock: undefined } : guest]);
   if (host === undefined || current === undefined) return undefined;
   const next = applyPending(current, model.facts.pending);
-  return { config: next.config, obstacles: judgeColdStart({ parsed: parseGuest(model, next.guest, next.config), host }) };
+  const links = linksOf(model, guest.node, next.config.nics, appliesSdnAtBoot(model.facts.release) ? 'edited' : 'applied');
+  const parsed = { ...parseGuest(model, next.guest, next.config), links };
+  return { config: next.config, obstacles: judgeColdStart({ parsed, host }) };
 }
 
 /** Whether a guest's pending changes, bridges or images couldn't be seen, so that it may not start with its node. */

@@ -12,7 +12,7 @@ import { predictRecovery } from './node-loss.ts';
 import { describeFailback, failbackNodes } from './obstacles/state.ts';
 import { assignedMemory, isHaMove } from './spread.ts';
 import type { FailedStart } from './start-obstacles.ts';
-import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
+import { decisiveObstaclesFor, isSlightRisk, type MoveVerdict, type Obstacle, verdictOf, type Way } from './verdict.ts';
 
 const MAX_NAMED = 3;
 
@@ -142,9 +142,9 @@ function planOfHa(cluster: ClusterWithoutNode, guest: Guest, policy: ShutdownPol
   if (policy === 'migrate') return migrationByHa(assessment);
   // Without quorum or without a node to go to, the guest waits for its own node.
   if (policy !== 'failover' || quorum === 'lost' || move.options.length === 0) return undefined;
-  const { verdict, obstacles } = predictRecovery(moveOptions(cluster, guest, 'recovery'));
+  const { obstacles } = predictRecovery(moveOptions(cluster, guest, 'recovery'));
   return {
-    ...actionOfHa(verdict, 'HA restarts it elsewhere', move.node),
+    ...actionOfHa(verdictForPlan(obstacles, 'recovery'), 'HA restarts it elsewhere', move.node),
     obstacles: decisiveObstaclesFor(obstacles, 'recovery'),
     isHaActing: true,
   };
@@ -154,7 +154,12 @@ function migrationByHa(assessment: MoveOptions): Plan {
   const { guest, move, general } = assessment;
   const way = guest.type === 'qemu' ? 'live' : 'offline';
   const obstacles = decisiveObstaclesFor([...general, ...haDestination(assessment, way).obstacles], way);
-  return { ...actionOfHa(verdictOf(obstacles, way), 'HA moves it', move?.node), obstacles, isHaActing: true };
+  return { ...actionOfHa(verdictForPlan(obstacles, way), 'HA moves it', move?.node), obstacles, isHaActing: true };
+}
+
+/** A slight risk leaves the move open: it is a reason to look at the target, and none to stop the guest. */
+function verdictForPlan(obstacles: readonly Obstacle[], way: Way): MoveVerdict {
+  return isSlightRisk(obstacles, way) ? 'unknown' : verdictOf(obstacles, way);
 }
 
 /** HA goes ahead despite a risk, so a risk is as much a reason to step in as a certain failure. */
@@ -220,7 +225,7 @@ function planByHand(assessment: MoveOptions, freeByHost: ReadonlyMap<Host, numbe
     const decisiveObstacles = decisiveObstaclesFor([...assessment.general, ...obstacles], way);
     // These obstacles block nothing. They only say which storage to choose on the target.
     const storageChoice = obstacles.filter(({ what }) => what === 'target storage');
-    return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictOf(decisiveObstacles, way) };
+    return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictForPlan(decisiveObstacles, way) };
   };
   const live = attempt('live');
   if (live.verdict === 'yes') return { action: 'migrate live', to: live.to, obstacles: live.storageChoice, isHaActing: false };

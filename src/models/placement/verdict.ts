@@ -53,6 +53,7 @@ export type Topic =
   | 'replica'
   | 'replication'
   | 'replication target'
+  | 'SDN'
   | 'settings'
   | 'snapshots'
   | 'snippets'
@@ -138,6 +139,16 @@ export function verdictOf(obstacles: readonly Obstacle[], way: Way): MoveVerdict
     (worst, obstacle) => (MOVE_VERDICT_RANK[obstacle[way]] > MOVE_VERDICT_RANK[worst] ? obstacle[way] : worst),
     'yes',
   );
+}
+
+/** Whether the only risk is that the target hasn't loaded the SDN configuration, which is often harmless. */
+export function isSlightRisk(obstacles: readonly Obstacle[], way: Way): boolean {
+  return verdictOf(obstacles, way) === 'risky' && decisiveObstaclesFor(obstacles, way).every(({ what }) => what === 'SDN');
+}
+
+/** Ranks a target by its obstacles; higher is worse. A slight risk ranks below the others, so that it never hides one. */
+export function rankOf(obstacles: readonly Obstacle[], way: Way): number {
+  return isSlightRisk(obstacles, way) ? MOVE_VERDICT_RANK.risky / 2 : MOVE_VERDICT_RANK[verdictOf(obstacles, way)];
 }
 
 /** The obstacles that decide the verdict; none if it is `yes`. */

@@ -16,6 +16,7 @@ import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { stackOf } from '../nodes/network-faults.ts';
+import { runningInterfaces } from '../nodes/running-network.ts';
 import { type GuestJournal, type GuestPast, guestJournalIn } from './guest-journal.ts';
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
 import { isNamedById, type NamedDependency } from './guest-patterns.ts';
@@ -103,7 +104,7 @@ async function readLinks(call: Call, { guest: { node }, config, dependencies }: 
     network: bridges.length > 0 ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
     definitions: storages.length > 0 ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
   });
-  const interfaces = bridges.flatMap((bridge) => stackOf(bridge, data.network?.interfaces ?? []));
+  const interfaces = bridges.flatMap((bridge) => stackOf(bridge, runningInterfaces(data.network)));
   const routes = dependencies.filter(({ kind }) => kind === 'interface');
   const usedStorages = data.definitions?.filter(({ storage }) => storages.includes(storage)) ?? [];
   const servers = usedStorages.flatMap(({ server }) => server ?? []);

@@ -244,6 +244,21 @@ export function missingAddressNotes(network: GuestNetwork): readonly string[] {
   ];
 }
 
+/** Interfaces that software in a guest creates for its own containers and VMs. They have an address even without a network. */
+const INTERNAL_INTERFACE = /^(?:docker|br-[0-9a-f]{12}$|podman|cni|flannel|virbr|lx[cd]br|hassio$)/;
+
+/** Whether the guest has answered, and reports no address at which it could be reached. */
+export function lacksAddress(network: GuestNetwork): boolean {
+  if (!hasLiveAddresses(network) || network.nics.length === 0) return false;
+  return network.addresses.every(({ source, interface: name = '' }) => source === 'config' || INTERNAL_INTERFACE.test(name));
+}
+
+export function noAddressNotes(network: GuestNetwork): readonly string[] {
+  if (!lacksAddress(network)) return [];
+  const nics = network.nics.map(({ key }) => key).join(', ');
+  return [`It has no IP address on ${nics}, according to the ${network.liveSource}.`];
+}
+
 export function dhcp6Notes(network: GuestNetwork): readonly string[] {
   const unleasedNics = hasLiveAddresses(network) ? nicsWithoutLease(network, 6) : [];
   return unleasedNics.length === 0 ? [] : [`No DHCPv6 address is currently assigned to ${unleasedNics.join(', ')} (ip6=dhcp).`];

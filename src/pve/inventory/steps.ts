@@ -24,6 +24,11 @@ export function serviceStep(node: string, service: string): Phrase {
   );
 }
 
+/** Suggests a node's network reloads. It loads its SDN zones in such a task, whose log says what went wrong. */
+export function reloadsStep(node: string): Words {
+  return suggestCall('list_recent_tasks', `node=${node} type=srvreload shows how its network reloads ended.`);
+}
+
 export const TO_SDN = suggestCall('get_sdn', 'shows the SDN zones, VNets and subnets.');
 
 /**

@@ -182,6 +182,7 @@ function parseSdnObject(row: Raw, idKey: string) {
     const text = isSetting(key) ? valueText(value) : undefined;
     if (text !== undefined) settings.set(key, text);
   }
+  const appliedSettings = new Map(settings);
   const changes = applyPendingValues(settings, pendingValues, isSetting);
   const pending = pendingState(textOf(row['state']), changes);
   return {
@@ -193,6 +194,8 @@ function parseSdnObject(row: Raw, idKey: string) {
     changes: pending === 'changed' ? changes : [],
     /** All other settings, as single-line strings; secrets are hidden. */
     settings: new Map([...settings].sort(([a], [b]) => byText(a, b))),
+    /** The settings without the pending changes. */
+    appliedSettings,
   };
 }
 
@@ -270,9 +273,4 @@ function unwrapRows(value: unknown): readonly Raw[] {
 /** Returns the nodes that a zone is restricted to; empty if unrestricted. */
 export function zoneNodes(zone: SdnObject): readonly string[] {
   return commaList(zone.settings.get('nodes'));
-}
-
-export function isInZone(zone: SdnObject, node: string): boolean {
-  const nodes = zoneNodes(zone);
-  return nodes.length === 0 || nodes.includes(node);
 }

@@ -21,8 +21,8 @@ describe('get_guest_network', () => {
     // net1 won't be removed until the next start, so it is still listed.
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0', 'net1']);
     expect(text).toMatch(/^web-01 .* has the IP addresses 192\.0\.2\.10\/24, /);
-    // Two of them show that no backup is using the agent.
-    expect(stats.requests).toBeLessThanOrEqual(5);
+    // Two of them show that no backup is using the agent, and the checks of its network take five more.
+    expect(stats.requests).toBeLessThanOrEqual(10);
   });
 
   test('a running container needs no agent, and all its addresses are listed', async () => {

@@ -40,9 +40,8 @@ export const getGuest = defineTool({
   output: guestOutput,
   async run(args, call, { isMultiGuest }) {
     const resolved = await resolveGuest(call, args);
-    const isBrief = isMultiGuest && args.sections === undefined;
-    const data = await readGuest(call, resolved, args.sections, isBrief);
-    return isBrief ? briefAnswer(data, resolved.notes) : fullAnswer(call, data, resolved.notes);
+    const data = await readGuest(call, resolved, args.sections, isMultiGuest === true);
+    return data.review.isBrief ? briefAnswer(data, resolved.notes) : fullAnswer(call, data, resolved.notes);
   },
 });
 
@@ -62,8 +61,9 @@ async function readGuest(
   call: Call,
   resolved: ResolvedGuest,
   sections: readonly string[] | undefined,
-  isBrief: boolean,
+  isOneOfSeveral: boolean,
 ): Promise<GuestData> {
+  const isBrief = isOneOfSeveral && sections === undefined;
   const live = await readLiveGuest(call, resolved.guest, resolved.inventory);
   const { guest, inventory } = live.data;
   // The default answer saves the requests that would find out whether single objects are hidden from the token.
@@ -72,7 +72,7 @@ async function readGuest(
     readGuestDetails(detailsCall, { ...live.data, sections, isBrief }),
     sections?.includes('migration') ? readMigration(call, guest, inventory) : NOT_ASKED,
   ]);
-  const question = { guest, inventory, details: details.data, sections, isBrief };
+  const question = { guest, inventory, details: details.data, sections, isBrief, isOneOfSeveral };
   const review = await readGuestReview(call, withGaps(question, live, details));
   return {
     review: review.data,

@@ -28,12 +28,21 @@ import { actionName, isMultiGuestBackup } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { describeBackups, hasNoBackup } from '../backups/guest-backups-answer.ts';
-import { asSentences, type Clauses, type FirstLines, firstLines, toClauses, withQuote } from '../common/first-lines.ts';
+import {
+  asSentences,
+  type Clauses,
+  type FirstLines,
+  firstLines,
+  firstNonEmpty,
+  toClauses,
+  withQuote,
+} from '../common/first-lines.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
 import { endOfLastRun, lastChangeText, settingChangeText, startLoopText } from './guest-events.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
+import { showNetworkFindings } from './network-findings.ts';
 import { hasWorkedSince, openFailureLines, openFailureTasks } from './open-failures.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-problems.ts';
@@ -54,8 +63,10 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   if (review.sections === undefined) return defaultLines(review, gaps);
   const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
   const summaries = sectionSummaries(review, migration, problemClauses);
+  const { outage, others } = showNetworkFindings(review.networkExamination);
+  const lead = firstNonEmpty([outage, toClauses(summaries[0])]);
   return {
-    ...firstLines([openingSentence(review), toClauses(summaries[0])], asSentences(summaries.slice(1))),
+    ...firstLines([openingSentence(review), lead, others], asSentences(summaries, lead)),
     clausesInHeadline: summaries,
   };
 }

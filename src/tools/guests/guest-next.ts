@@ -15,6 +15,7 @@ import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
 import { worstFault } from './guest-headline.ts';
+import { showNetworkFindings } from './network-findings.ts';
 import { tasksOnCurrentNode } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { isSerious } from './read-logged-problems.ts';
@@ -25,7 +26,8 @@ const MAX_STEPS = 3;
 export function guestNext(review: GuestReview): readonly Words[] {
   const { guest, inventory, examination } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
-  if (examination === undefined) return taskStep(review).map(asClause);
+  if (examination === undefined)
+    return [...showNetworkFindings(review.networkExamination).next, ...taskStep(review)].map(asClause);
   // True if there is no symptom at all, or only a clock that is slightly off.
   const seemsHealthy = examination.symptoms.every((symptom) => symptom === 'clock');
   const steps = seemsHealthy ? stepsForHealthyGuest(review, examination) : stepsForSymptoms(review, examination);

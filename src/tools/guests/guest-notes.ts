@@ -7,7 +7,8 @@ import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../models/guests/guest-memory.ts';
 import { snapshotBlockers } from '../../models/guests/snapshot-blockers.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
-import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
+import { dhcp6Notes, missingAddressNotes, networkNotes, noAddressNotes } from '../../pve/guests/read-guest-network.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
 import { asSentence } from '../common/first-lines.ts';
@@ -17,6 +18,7 @@ import { hookStatusMeaning } from '../tasks/hook-status.ts';
 import { guestEvents } from './guest-events.ts';
 import { hasBackupFinding } from './guest-headline.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
+import { showNetworkFindings } from './network-findings.ts';
 import { wantsGuestSection } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
@@ -57,6 +59,7 @@ export function guestNotes(
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
     ...cpuNotes(guest, config),
     ...(examination === undefined ? [] : infoNotes(examination)),
+    ...showNetworkFindings(review.networkExamination).notes,
   ];
 }
 
@@ -82,5 +85,6 @@ function addressNotes({ guest, details: { network }, sections }: GuestReview): r
   if (sections !== undefined) return networkNotes(network, guest);
   // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.
   const startedLately = guest.uptime !== undefined && guest.uptime < DAY;
-  return [...missingAddressNotes(network), ...(startedLately ? dhcp6Notes(network) : [])];
+  const missingAddresses = nonEmpty(missingAddressNotes(network)) ?? noAddressNotes(network);
+  return [...missingAddresses, ...(startedLately ? dhcp6Notes(network) : [])];
 }

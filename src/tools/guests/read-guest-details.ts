@@ -69,6 +69,8 @@ export interface GuestQuestion {
   readonly sections: readonly string[] | undefined;
   /** True for the default answer about one of several guests. */
   readonly isBrief: boolean;
+  /** True for any answer about one of several guests. */
+  readonly isOneOfSeveral?: boolean;
   /** For a health check: the reads that the settings switch off. */
   readonly skip?: HealthSettings['skip'];
 }

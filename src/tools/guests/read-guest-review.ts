@@ -3,10 +3,13 @@
 import { attemptPart } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
+import { examineGuestNetwork } from '../../health/subject/examine-guest-network.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
+import { listPendingBridges } from '../../health/subject/subject.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
 import { readDependencies } from '../../models/dependencies/read-dependencies.ts';
@@ -15,7 +18,6 @@ import type { LastChange } from '../../models/guests/power-change.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { ceilingsOf } from '../../models/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../models/metrics/read-recent-history.ts';
-import { atNextStart } from '../../models/placement/pending-changes.ts';
 import { type GuestJournal, isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { readGuestLines } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -69,6 +71,8 @@ export interface GuestReview extends GuestEvidence {
   readonly journal: GuestJournal | undefined;
   /** The result of the health checks. Only the default answer has one. */
   readonly examination: SubjectExamination | undefined;
+  /** The result of the checks of its network, for `sections=network`. */
+  readonly networkExamination?: SubjectExamination | undefined;
   /** What loads the guest's node. */
   readonly loads?: readonly Load[] | undefined;
 }
@@ -104,11 +108,12 @@ export async function readGuestReview(call: Call, questionReading: Reading<Guest
   const journal = digest === undefined ? NOT_ASKED : await readGuestJournal(call, digest, evidence, vmidFreedAt);
   const checks = needsDiagnosis(question) ? await runHealthChecks(call, evidence, journal.data) : NOT_ASKED;
   const examination = checks.data;
+  const networkChecks = await runNetworkChecks(call, question);
   const loads = examination === undefined || isBrief ? NOT_ASKED : await readNodeLoads(call, evidence, examination);
 
-  const gaps = mergeGaps(questionReading, backgroundGaps, journal, checks, loads);
+  const gaps = mergeGaps(questionReading, backgroundGaps, journal, checks, networkChecks, loads);
   const skippedChecks = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
-  const review = { ...evidence, loads: loads.data, journal: journal.data, examination };
+  const review = { ...evidence, loads: loads.data, journal: journal.data, examination, networkExamination: networkChecks.data };
   return withGaps(review, gaps, toAnswerGaps(examination?.checkGaps ?? [], gaps), skippedChecks);
 }
 
@@ -178,17 +183,22 @@ function runHealthChecks(
   return examineSubject(call, inventory, {
     guest,
     directDependencies: directDependenciesOf(guest, details.config),
-    pendingBridges: listPendingBridges(evidence),
+    pendingBridges: listPendingBridges(toGuestDetail(evidence)),
     symptoms,
     preloadedFacts,
     judgeReplicas,
   });
 }
 
-function listPendingBridges({ guest, details: { config, pending } }: GuestEvidence): readonly string[] {
-  if (config === undefined) return [];
-  const { nics } = atNextStart({ guest, config, changes: pending?.changes }).config;
-  return nics.flatMap(({ bridge }) => bridge ?? []).filter((bridge) => !config.nics.some((nic) => nic.bridge === bridge));
+function toGuestDetail({ guest, details: { config, pending } }: GuestQuestion): GuestDetail {
+  return { guest, config, changes: pending?.changes };
+}
+
+/** Runs the checks of the network if `sections=` asks for that of a single guest. */
+async function runNetworkChecks(call: Call, question: GuestQuestion): Promise<Reading<SubjectExamination | undefined>> {
+  const { inventory, sections = [], isOneOfSeveral = false } = question;
+  if (isOneOfSeveral || !sections.includes('network')) return NOT_ASKED;
+  return examineGuestNetwork(call, inventory, toGuestDetail(question), { readsJournal: true });
 }
 
 async function readGuestJournal(

@@ -13,6 +13,7 @@ import { isInFocus } from '../../health/run/judge.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { appliesSdnAtBoot } from '../../pve/sdn/vnets.ts';
 
 const POOL_CHECKS: readonly CheckId[] = [CHECK.zfsPoolUnhealthy, CHECK.zfsDataErrors];
 
@@ -20,7 +21,9 @@ const POOL_CHECKS: readonly CheckId[] = [CHECK.zfsPoolUnhealthy, CHECK.zfsDataEr
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const verdicts = await runBootChecks(call, node);
   const allFindings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
-  const findings = allFindings.filter(({ finding }) => isInFocus(finding.on, { node }));
+  const findings = allFindings.filter(
+    ({ check, finding }) => check.id === CHECK.sdnChangesPending || isInFocus(finding.on, { node }),
+  );
   const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
   const checkGaps = verdicts.flatMap((verdict) => verdict.checkGaps).filter(hidesProblem);
   const bootChecks = { findings, poolFaults, isCutShort: checkGaps.some(cutsChecksShort) };
@@ -30,7 +33,10 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
 /** Returns the verdict on the node itself and, if a boot would start a guest that is off now, one on conflicts between guests. */
 async function runBootChecks(call: Call, node: string) {
   const base = await readHealthBase(call);
-  const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
+  const appliesSdn = appliesSdnAtBoot(await call.release());
+  const checks = healthChecks
+    .filter(({ atBoot }) => atBoot !== undefined)
+    .filter(({ id }) => appliesSdn || id !== CHECK.sdnChangesPending);
   const crossGuestChecks = checks.filter(({ needs }) => needs.includes('peers'));
   const localChecks = checks.filter((check) => !crossGuestChecks.includes(check));
   // Drop the optional facts (`uses`): the names of a pool's disks and guests cost slow requests, and change no verdict.

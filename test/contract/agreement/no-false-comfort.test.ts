@@ -20,7 +20,8 @@ test('the lab has no alarm until a fault is planted', async () => {
 });
 
 describe.each(Object.entries(FAULTS))('%s', (_, fault) => {
-  const { check, topics, isOfCluster, vmid, storage, concernsGuests, skippedOnGuest, skippedOnNode, plant } = fault;
+  const { check, topics, isOfCluster, vmid, storage, concernsGuests, skippedOnGuest, skippedOnNode, inGuestNetwork, plant } =
+    fault;
   const lab = healthyLab();
   plant(lab);
   const findAlarm = async (args = {}) => (await alarmsOf(lab, args)).find((alarm) => alarm.check === `PVE-${check}`);
@@ -52,6 +53,18 @@ describe.each(Object.entries(FAULTS))('%s', (_, fault) => {
       expect(await findAlarm({ area: [topic], node: 'pve1' }), `${topic} on the node`).toBeDefined();
     }
     expect(await findAlarm({ area: TOPICS.filter((topic) => !topics.includes(topic)) })).toBeUndefined();
+  });
+
+  const networkQuestions = [
+    ['get_guest_network', {}],
+    ['get_guest', { sections: ['network'] }],
+    ['get_guest', {}],
+  ];
+  test.each(inGuestNetwork ? networkQuestions : [])('is as severe in %s %j, and only for its own guest', async (tool, args) => {
+    const findingsOf = async (guest) => rows((await lab.ask(tool, { ...args, vmid: guest })).viewData, 'findings');
+    const { severity } = await findAlarm();
+    expect(await findingsOf(vmid ?? 100)).toContainEqual(expect.objectContaining({ id: `PVE-${check}`, severity }));
+    expect((await findingsOf(101)).map(({ id }) => id)).not.toContain(`PVE-${check}`);
   });
 
   test.each(narrowQuestions())('gets no comfort from %s %j', async (tool, args) => {

@@ -1,6 +1,8 @@
 /** Faults to plant in a healthy home lab. Each states what it concerns, so that no test has to ask the code under test. */
+
 import { fillHistory } from '../../support/fill-history.ts';
 import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
+import { connect, FEW_VLANS, LOST_PORT, useBond, useBridge, useVnet } from '../../support/lab-networks.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
 interface Fault {
@@ -17,6 +19,8 @@ interface Fault {
   readonly skippedOnGuest?: string;
   /** The same, if `check_health vmid=` skips it too. */
   readonly skippedOnNode?: string;
+  /** Set if it is in a card, bridge or VNet of the guest `vmid`, or else of guest 100. */
+  readonly inGuestNetwork?: true;
   plant(lab: HomeLab): unknown;
 }
 
@@ -72,6 +76,8 @@ export function failStart(lab: HomeLab) {
 const setPool = (lab: HomeLab, state) => Object.assign(lab.pools[0], state);
 const ON_DISKS = ['storage', 'disks'];
 const UNDER_GUESTS = { storage: 'tank', concernsGuests: true };
+const OF_CARD = { topics: ['guests', 'network'], vmid: 100, inGuestNetwork: true };
+const UNDER_CARD = { topics: ['network'], concernsGuests: true, inGuestNetwork: true };
 const UNDER_BACKUPS = { concernsGuests: true, skippedOnGuest: 'backup targets' };
 
 export const FAULTS: Readonly<Record<string, Fault>> = {
@@ -252,6 +258,25 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     topics: ['guests', 'network'],
     vmid: 102,
     plant: (lab) => lab.addGuest(102, { config: { net0: lab.guests[0].config.net0 } }),
+  },
+  'a missing bridge': { check: 'G22', ...OF_CARD, plant: (lab) => connect(lab, 'vmbr9') },
+  'a VLAN that the bridge lacks': { check: 'G39', ...OF_CARD, plant: (lab) => useBridge(lab, FEW_VLANS, ',tag=20') },
+  'trunks on a plain bridge': { check: 'G21', ...OF_CARD, plant: (lab) => useBridge(lab, {}, ',trunks=10;20') },
+  'a bridge without autostart': { check: 'G36', ...OF_CARD, plant: (lab) => useBridge(lab, { autostart: 0 }) },
+  'a bridge that is down': { check: 'W04', ...UNDER_CARD, plant: (lab) => useBridge(lab, { active: 0 }) },
+  'a bridge whose port is gone': { check: 'W06', ...UNDER_CARD, plant: (lab) => useBridge(lab, LOST_PORT) },
+  'a bond with one member left': { check: 'W05', ...UNDER_CARD, plant: (lab) => useBond(lab, 'eno2 eno8') },
+  'a bond without members': { check: 'W05', ...UNDER_CARD, plant: (lab) => useBond(lab, 'eno7 eno8') },
+  'a zone with an error': { check: 'W03', ...UNDER_CARD, plant: (lab) => useVnet(lab, { zone: { status: 'error' } }) },
+  'a zone whose bridge has lost its port': { check: 'W06', ...UNDER_CARD, plant: (lab) => useVnet(lab, { bridge: LOST_PORT }) },
+  'a zone on other nodes': { check: 'G22', ...OF_CARD, plant: (lab) => useVnet(lab, { zone: { nodes: 'pve2' } }) },
+  'a VNet that was never applied': { check: 'G22', ...OF_CARD, plant: (lab) => useVnet(lab, { vnet: { state: 'new' } }) },
+  'a VNet whose VLAN the bridge lacks': { check: 'G39', ...OF_CARD, plant: (lab) => useVnet(lab, { bridge: FEW_VLANS }) },
+  "a card with its node's address": {
+    check: 'G38',
+    ...OF_CARD,
+    vmid: 102,
+    plant: (lab) => lab.addGuest(102, { type: 'lxc', config: { net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.11/24' } }),
   },
   'a failed start': { check: 'G37', topics: ['guests'], vmid: 102, plant: failStart },
   "HA's error state": {

@@ -41,7 +41,14 @@ const networks = (...list: ReturnType<typeof iface>[]): { networks: FactData['ne
 const sdn = (...vnets: string[]): { sdn: FactData['sdn'] } => ({
   sdn: {
     zones: [],
-    vnets: vnets.map((id) => ({ id, type: undefined, pending: 'applied' as const, changes: [], settings: new Map() })),
+    vnets: vnets.map((id) => ({
+      id,
+      type: undefined,
+      pending: 'applied' as const,
+      changes: [],
+      settings: new Map(),
+      appliedSettings: new Map(),
+    })),
   },
 });
 const NET = 'virtio=BC:24:11:00:00:01,bridge=vmbr0';

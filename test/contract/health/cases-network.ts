@@ -14,6 +14,7 @@ const sdnObject = (id: string, pending: 'applied' | 'new' | 'changed' | 'deleted
   pending,
   changes: [],
   settings: new Map<string, string>(),
+  appliedSettings: new Map<string, string>(),
 });
 const zone = (status: string, where = 'n1') => ({ id: `sdn/${where}/lab`, node: where, type: 'zone', status });
 const absent = (name: string) => iface(name, 'eth', { active: false, exists: undefined });
@@ -65,7 +66,7 @@ export const cases: Cases = {
     second: { zones: [zone('error'), zone('error', 'n2')], nodes: [node('n1'), node('n2')] },
     near: [
       {
-        zones: [zone('available'), zone('pending'), zone('error', 'n2')],
+        zones: [zone('available'), zone('error', 'n2')],
         nodes: [node('n1'), node('n2', { status: 'offline' })],
       },
     ],

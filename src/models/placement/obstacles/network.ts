@@ -6,7 +6,7 @@
 import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
 import type { NodeInterface } from '../../../pve/nodes/read-node-network.ts';
-import { isInZone } from '../../../pve/sdn/read-sdn.ts';
+import { isInZone, NOT_LOADED } from '../../../pve/sdn/vnets.ts';
 import { isBridge } from '../../nodes/network-faults.ts';
 import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
@@ -42,6 +42,7 @@ export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
 export const ZONE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['bridge', 'no', 'no', 'no', anyLink(outsideZone)],
   ['bridge', 'risky', 'risky', 'risky', anyLink(brokenZone)],
+  ['SDN', 'risky', 'risky', 'risky', anyLink(unloadedZone)],
 ];
 
 function isUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
@@ -55,6 +56,7 @@ function seesBridges({ parsed, host }: GuestOnTarget): boolean {
 }
 
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
+  if (link.isDeleted) return `the boot applies the pending deletion of VNet ${link.name}`;
   return isUnlisted(link, onTarget) && seesBridges(onTarget)
     ? `bridge ${link.bridge} is missing on ${onTarget.host.node}`
     : undefined;
@@ -72,10 +74,14 @@ function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | un
 function brokenZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
   if (zone === undefined || !isInZone(zone, host.node)) return undefined;
   const status = host.zones.get(zone.id) ?? 'unknown';
-  // "pending" is fine: it is about changes that aren't applied yet, and this VNet has been applied.
-  return ['available', 'ok', 'pending'].includes(status)
+  return ['available', 'ok', NOT_LOADED].includes(status)
     ? undefined
     : `VNet ${name}: zone ${zone.id} has status "${status}" on ${host.node}`;
+}
+
+function unloadedZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
+  if (zone === undefined || host.zones.get(zone.id) !== NOT_LOADED) return undefined;
+  return `${host.node} hasn't loaded the latest SDN configuration, so it may lack VNet ${name}`;
 }
 
 /** The link's bridge on the target, unless the link is down and has nothing to lose. */

@@ -1,0 +1,59 @@
+/** Judges a guest's network card by its node's running network, and says if the fix only waits to be applied. */
+
+import { isBridge } from '../../models/nodes/network-faults.ts';
+import { isNewlyDefined, runningInterfaces } from '../../models/nodes/running-network.ts';
+import { carriesVlan } from '../../models/placement/obstacles/network.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { findVnet, isInZone, type Vnet, type ZonesAndVnets } from '../../pve/sdn/vnets.ts';
+import type { GuestFault } from './each-guest.ts';
+
+const REVIEW_CHANGES = 'the changes that fix this are pending; read them, and any others that wait, before you apply them';
+
+export function findMissingBridge(
+  { key, bridge }: GuestNic,
+  node: string,
+  network: NodeNetwork | undefined,
+  sdn: ZonesAndVnets,
+): GuestFault | undefined {
+  // The API hides bridges from tokens without SDN.Audit.
+  if (bridge === undefined || network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge))
+    return undefined;
+  const missing = { fault: key, evidence: `${key} on ${bridge}` };
+  const unapplied = { fault: key, evidence: `${key} on ${bridge}, which isn't applied yet`, remark: REVIEW_CHANGES };
+
+  const listed = network.interfaces.find(({ name }) => name === bridge);
+  if (listed !== undefined) return !listed.active && isNewlyDefined(bridge, network) ? unapplied : undefined;
+
+  const vnet = findVnet(bridge, sdn);
+  if (isOnNode(vnet, node)) return undefined;
+  if (isOnNode(findVnet(bridge, sdn, 'edited'), node)) return unapplied;
+  if (vnet?.zone === undefined) return missing;
+  return {
+    fault: key,
+    evidence: `${key} on VNet ${bridge}, whose zone ${vnet.zone.id} doesn't include ${node}`,
+    remark: 'add the node to the zone under Datacenter > SDN, or choose another bridge',
+  };
+}
+
+/** A zone that the token can't see is taken to include the node. */
+function isOnNode(vnet: Vnet | undefined, node: string): boolean {
+  return vnet !== undefined && (vnet.zone === undefined || isInZone(vnet.zone, node));
+}
+
+/** Finds a VLAN that can't leave the node: the card's own tag, or that of its VNet. */
+export function findBlockedVlan(
+  nic: GuestNic,
+  network: NodeNetwork | undefined,
+  sdn: ZonesAndVnets | undefined,
+): GuestFault | undefined {
+  const vnet = findVnet(nic.bridge, sdn);
+  const { bridge: name, vlan } = vnet ?? nic;
+  const bridge = runningInterfaces(network).find((iface) => iface.name === name && iface.ports.length > 0);
+  if (nic.linkDown || vlan === undefined || carriesVlan(bridge, vlan)) return undefined;
+  const tagOwner = vnet === undefined ? nic.key : `${nic.key} is on VNet ${vnet.id}, which`;
+  const evidence = `${tagOwner} has tag ${vlan}; ${name} allows ${bridge?.vids}`;
+  const editedBridge = network?.interfaces.find((iface) => iface.name === name);
+  if (!carriesVlan(editedBridge, vlan)) return { fault: nic.key, evidence };
+  return { fault: nic.key, evidence: `${evidence} until its pending changes are applied`, remark: REVIEW_CHANGES };
+}

@@ -1,0 +1,95 @@
+/**
+ * Runs the checks of the topic `network` on one guest. Most callers only want an address, so this reads just the node's
+ * interfaces and, for a VNet, the SDN configuration.
+ */
+
+import { attempt } from '../../api/attempt.ts';
+import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
+import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Rights } from '../../pve/api/rights.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { findVnet } from '../../pve/sdn/vnets.ts';
+import { FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { toAnswerGaps } from './answer-gaps.ts';
+import { examineSubject, NOT_READ, type SubjectExamination } from './examine-subject.ts';
+import { listPendingBridges, type Subject } from './subject.ts';
+
+/** The facts that may be read. The backup jobs only grade a missing bridge. */
+const NETWORK_FACTS: readonly FactName[] = ['nodes', 'guests', 'networks', 'sdn', 'zones', 'jobs'];
+
+/** A token that is limited to its guests always has this gap, so it goes into the last line. */
+const HIDDEN_BRIDGES: Gaps = { ...NO_GAPS, expectedGaps: [{ what: 'its bridges and VNets (needs SDN.Audit)', isOfToken: true }] };
+
+interface Depth {
+  /** Whether to look for NICs that hang, which only the node's journal shows. */
+  readonly readsJournal: boolean;
+}
+
+/** Returns undefined if there is nothing to check, or the guest's configuration wasn't read. */
+export async function examineGuestNetwork(
+  call: Call,
+  inventory: Inventory,
+  detail: GuestDetail,
+  depth: Depth,
+): Promise<Reading<SubjectExamination | undefined>> {
+  const { guest, config } = detail;
+  if (guest.template || config === undefined || config.nics.length === 0) return withGaps(undefined);
+  const directDependencies = { ...directDependenciesOf(guest, config), storages: [] };
+  const pendingBridges = listPendingBridges(detail);
+  const subject: Subject = {
+    guest,
+    directDependencies,
+    pendingBridges,
+    topic: 'network',
+    // A lost port is graded by whether any running guest uses it, which this guest settles if it runs.
+    skipsOtherGuests: guest.status === 'running',
+    preloadedFacts: preloadFacts(detail, depth),
+  };
+
+  // Finding out whether bridges are hidden takes several requests, and matters only if one isn't listed.
+  const trustingCall = assumingVisibleBridges(call);
+  const { data: traced } = await readDependencies(trustingCall, inventory, directDependencies);
+  const bridges = [...directDependencies.bridges, ...pendingBridges];
+  if (bridges.every((bridge) => isListed(bridge, traced))) return examineWithGaps(trustingCall, inventory, subject);
+  const { data: hasSdnAudit = true } = await attempt({}, () => call.rights.hasWithin('SDN.Audit', '/sdn'));
+  if (hasSdnAudit) return examineWithGaps(call, inventory, subject);
+
+  // Without the VNets, no check can take a hidden bridge for a missing one.
+  const withoutSdn = { ...subject, preloadedFacts: { ...subject.preloadedFacts, sdn: NOT_READ } };
+  const examination = await examineWithGaps(trustingCall, inventory, withoutSdn);
+  return withGaps(examination.data, examination, HIDDEN_BRIDGES);
+}
+
+/** Passes on the guest's configuration, and marks the facts that must not be read. */
+function preloadFacts(detail: GuestDetail, { readsJournal }: Depth): Partial<HealthFacts> {
+  const allowedFacts = readsJournal ? [...NETWORK_FACTS, 'journal'] : NETWORK_FACTS;
+  const otherFacts = FACT_NAMES.filter((name) => !allowedFacts.includes(name));
+  return {
+    ...Object.fromEntries(otherFacts.map((name) => [name, NOT_READ])),
+    details: { data: new Map([[detail.guest.vmid, detail]]), factGaps: [] },
+  };
+}
+
+async function examineWithGaps(call: Call, inventory: Inventory, subject: Subject): Promise<Reading<SubjectExamination>> {
+  const { data: examination, ...gaps } = await examineSubject(call, inventory, subject);
+  return withGaps(examination, gaps, toAnswerGaps(examination.checkGaps, gaps));
+}
+
+/** Whether the API has listed this bridge, or this VNet with its zone and that zone's bridge. */
+function isListed(name: string, { nodeLayout: { network, sdn } }: TracedDependencies): boolean {
+  const hasInterface = (wanted: string): boolean => network?.interfaces.some((iface) => iface.name === wanted) === true;
+  const vnet = findVnet(name, sdn);
+  if (vnet?.zone === undefined) return hasInterface(name);
+  return vnet.bridge === undefined || hasInterface(vnet.bridge);
+}
+
+/** Returns a copy of the call that takes SDN.Audit for granted. */
+function assumingVisibleBridges(call: Call): Call {
+  const { rights } = call;
+  const has: Rights['has'] = async (privilege, path) => privilege === 'SDN.Audit' || rights.has(privilege, path);
+  const canSeeAll: Rights['canSeeAll'] = async (query) => (query.privilege === 'SDN.Audit' ? NO_GAPS : rights.canSeeAll(query));
+  return { ...call, rights: { ...rights, has, canSeeAll } };
+}

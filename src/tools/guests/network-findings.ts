@@ -1,0 +1,39 @@
+/** Shows what the checks found about a guest's network, in get_guest_network and in `get_guest sections=network`. */
+
+import type { RankedFinding } from '../../findings/check.ts';
+import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
+import { hinders, isFault } from '../../health/subject/subject.ts';
+import type { Words } from '../../util/words/phrase.ts';
+import type { Clauses } from '../common/first-lines.ts';
+import { findingClauses, findingSections, findingSteps, infoNotes, isNotable, otherProblems } from '../common/show-findings.ts';
+
+export interface NetworkFindings extends Partial<ReturnType<typeof findingSections>> {
+  /** What cuts the guest off, for the headline. Empty if nothing does. */
+  readonly outage: Clauses;
+  /** The other alarms, which follow its addresses. */
+  readonly others: string;
+  readonly notes: readonly string[];
+  readonly next: readonly Words[];
+}
+
+const NOT_EXAMINED: NetworkFindings = { outage: [], others: '', notes: [], next: [] };
+
+export function showNetworkFindings(examination: SubjectExamination | undefined): NetworkFindings {
+  if (examination === undefined) return NOT_EXAMINED;
+  const outage = examination.findings.find(cutsOff);
+  const mainFinding = outage ?? examination.findings.find(isNotable);
+  const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
+  return {
+    ...findingSections({ ...examination, dependencies }),
+    outage: findingClauses(outage, examination),
+    others: otherProblems(examination, [outage]),
+    notes: infoNotes(examination),
+    next: findingSteps(mainFinding, 'get_guest'),
+  };
+}
+
+/** An info counts too: a card that was disconnected on purpose raises no alarm, but is why the guest has no network. */
+function cutsOff(result: RankedFinding): boolean {
+  const isCriticalFault = result.severity === 'critical' && isFault(result);
+  return isCriticalFault || hinders(result) || result.check.affectsRunningGuest === true;
+}

@@ -1,0 +1,162 @@
+/** "Why has my VM no network?" That each fault is found is tested in no-false-comfort.test.ts. */
+import { describe, expect, test } from 'vitest';
+import { rows } from '../../../src/view/answers.ts';
+import { fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
+import { connect, FEW_VLANS, LOST_PORT, useBond, useBridge, useVnet } from '../../support/lab-networks.ts';
+import { headlineOf, linesOf, tableOf } from '../../support/read-answer.ts';
+
+const NETWORK_CALLS = [
+  ['get_guest_network', { vmid: 100 }],
+  ['get_guest', { vmid: 100, sections: ['network'] }],
+];
+const idsOf = ({ viewData }) => rows(viewData, 'findings').map(({ id }) => id);
+
+function labWith(plant) {
+  const lab = healthyLab();
+  plant(lab);
+  return lab;
+}
+
+describe.each(NETWORK_CALLS)('%s', (tool, args) => {
+  const ask = (plant) => labWith(plant).ask(tool, args);
+
+  test.each([
+    ['eno9', (lab) => useBridge(lab, LOST_PORT)],
+    ['30-40', (lab) => useBridge(lab, FEW_VLANS, ',tag=20')],
+    ['vmbr9', (lab) => connect(lab, 'vmbr9')],
+    ['bond0', (lab) => useBond(lab, 'eno7 eno8')],
+    ['link_down', (lab) => connect(lab, 'vmbr0,link_down=1')],
+    ['zone lan', (lab) => useVnet(lab, { zone: { status: 'error' } })],
+  ])('leads with what cuts the guest off (%s), and still gives its address', async (culprit, plant) => {
+    const { text } = await ask(plant);
+    const [headline, subline] = text.split('\n');
+    expect(headline).toContain(culprit);
+    expect(subline).toContain('10.0.0.100');
+    expect(linesOf(text, 'Next').join()).toContain('check_health check=');
+  });
+
+  test('names lost redundancy after the address', async () => {
+    expect(headlineOf((await ask((lab) => useBond(lab, 'eno2 eno8'))).text)).toMatch(/10\.0\.0\.100.*eno8/);
+  });
+
+  test("says nothing of other topics, other guests' cards or other zones", async () => {
+    const { text } = await ask((lab) => {
+      fill(lab, 'tank', 0.99);
+      lab.jobs = [];
+      lab.guests[0].config.scsi0 += ',cache=unsafe';
+      lab.addGuest(102, { config: { net0: lab.guests[0].config.net0 } });
+      lab.zones.push({ zone: 'other', type: 'simple', status: 'error' });
+      logInKernel(lab, 'md/raid1:md0: active with 1 out of 2 mirrors');
+    });
+    expect(text).toBe((await healthyLab().ask(tool, args)).text);
+    expect(text.match(/^## \w+|^(?:Note|Not checked|Coverage)/gm).sort()).toEqual(['## addresses', '## nics']);
+  });
+
+  test("shows a stopped container's missing bridge, although that is no alarm", async () => {
+    const lab = healthyLab();
+    lab.addGuest(102, { type: 'lxc', status: 'stopped', config: { net0: 'name=eth0,bridge=vmbr9' } });
+    delete lab.guests[2].config.onboot;
+    const { viewData } = await lab.ask(tool, { ...args, vmid: 102 });
+    expect(rows(viewData, 'findings')).toMatchObject([{ id: 'PVE-G22', severity: 'info' }]);
+  });
+
+  test("grades a stopped guest's lost port by the guests that run on it", async () => {
+    const { viewData } = await ask((lab) => {
+      useBridge(lab, LOST_PORT);
+      lab.guests[0].status = 'stopped';
+      lab.addGuest(102, { config: { net0: 'virtio=BC:24:11:00:00:02,bridge=vmbr1' } });
+    });
+    expect(rows(viewData, 'findings')).toMatchObject([{ id: 'PVE-W06', severity: 'critical' }]);
+  });
+
+  test('calls a bridge hidden, and not missing, if the token may not see it', async () => {
+    const answer = await ask((lab) => {
+      connect(lab, 'vmbr9');
+      lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+    });
+    expect(idsOf(answer)).toEqual([]);
+    expect(answer.text).toContain('SDN.Audit');
+  });
+
+  test.each(['/network', '/sdn/zones', '/sdn/vnets'])('says once that %s failed, and invents no fault', async (path) => {
+    const answer = await ask((lab) => {
+      useVnet(lab);
+      lab.fails = (job) => (job.path.endsWith(path) ? { status: 500, reason: 'broken on purpose' } : undefined);
+    });
+    expect(idsOf(answer)).toEqual([]);
+    expect(headlineOf(answer.text)).toContain('10.0.0.100');
+    expect(answer.text.match(/^Problem.*/gm)).toEqual([expect.stringContaining('broken on purpose')]);
+  });
+
+  test('finds a hanging NIC in the journal if the guest has no address', async () => {
+    const answer = await ask((lab) => {
+      lab.guests[0].address = '169.254.1.1';
+      logInKernel(lab, 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:');
+    });
+    expect(idsOf(answer)).toEqual(['PVE-N18']);
+  });
+
+  test('runs no checks for several guests', async () => {
+    const { sent, isError } = await labWith(useVnet).ask(tool, { ...args, vmid: [100, 101] });
+    expect(isError).toBe(false);
+    expect(sent.filter(({ path }) => path.includes('/sdn/'))).toEqual([]);
+  });
+});
+
+test.each([
+  ['a bridge', useBridge],
+  ['a tag on a plain bridge', (lab) => useBridge(lab, {}, ',tag=20')],
+  ['a VNet', useVnet],
+  ['a VNet with waiting changes', (lab) => useVnet(lab, { vnet: { state: 'changed', pending: { tag: 30 } } })],
+  ['a zone that is not loaded', (lab) => useVnet(lab, { zone: { status: 'pending' } })],
+  ['a bond that has lost a member', (lab) => useBond(lab, 'eno2 eno8')],
+])('with %s, the checks add at most five cheap requests to an address', async (_, plant) => {
+  const lab = labWith(plant);
+  lab.privileges.push('Sys.Syslog');
+  lab.guests[0].config.agent = '0';
+  const { sent } = await lab.ask('get_guest_network', { vmid: 100 });
+  const added = sent.map(({ path }) => path).filter((path) => !/\/resources$|\/100\/config$/.test(path));
+  expect(added.filter((path) => !/\/(?:version|permissions|network|zones|vnets)$/.test(path))).toEqual([]);
+  expect(added.length).toBeLessThanOrEqual(5);
+});
+
+describe.each([...NETWORK_CALLS, ['get_guest', { vmid: 100 }]])('the row of a VNet in %s %j', (tool, args) => {
+  test.each([
+    [{}, /available.*vlan zone lan.*1500.*20 on vmbr1/],
+    [{ zone: { type: 'vxlan', bridge: undefined } }, /vxlan.*1450/],
+    [{ zone: { type: 'evpn', bridge: undefined, mtu: 8950 } }, /evpn.*8950/],
+    [{ zone: { type: 'qinq', tag: 400 } }, /400 on vmbr1/],
+    [{ zone: { status: 'pending' } }, /^pending/],
+    [
+      { zone: { mtu: 1400, state: 'changed', pending: { mtu: 9000 } }, vnet: { state: 'changed', pending: { tag: 30 } } },
+      /1400.* 20 /,
+    ],
+  ])('has the settings in effect for %j', async (sdn, state) => {
+    const { text } = await labWith((lab) => useVnet(lab, sdn)).ask(tool, args);
+    expect(tableOf(text, 'depends_on')).toEqual([{ what: 'VNet office', current_state: expect.stringMatching(state) }]);
+  });
+});
+
+test.each([
+  ['eth0', 'fe80::1', true],
+  ['docker0', '172.17.0.1', true],
+  ['br0', '10.0.0.7', false],
+])('get_guest notes a VM that has only %s with %s: %s', async (name, address, isNoted) => {
+  const lab = healthyLab();
+  const result = [{ name, 'ip-addresses': [{ 'ip-address': address }] }];
+  lab.responses['/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'] = { result };
+  const answer = await lab.ask('get_guest', { vmid: 100 });
+  expect(linesOf(answer.text, 'Note').some((note) => note.includes('no IP address'))).toBe(isNoted);
+  expect(idsOf(answer)).toEqual(idsOf(await healthyLab().ask('get_guest', { vmid: 100 })));
+});
+
+test("get_guest says nothing of the addresses of a VM that it can't ask", async () => {
+  const lab = healthyLab();
+  lab.guests[0].config.agent = '0';
+  expect((await lab.ask('get_guest', { vmid: 100 })).text).not.toContain('no IP address');
+});
+
+test('plain get_guest leads with a bond that has no member left', async () => {
+  const { text } = await labWith((lab) => useBond(lab, 'eno7 eno8')).ask('get_guest', { vmid: 100 });
+  expect(headlineOf(text)).toContain('bond0');
+});

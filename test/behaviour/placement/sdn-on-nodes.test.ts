@@ -1,0 +1,72 @@
+/** The SDN configuration reaches a node only when it is applied, or when a boot commits the changes that wait. */
+import { expect, test } from 'vitest';
+import { parseRelease } from '../../../src/api/release.ts';
+import { failoverChecks } from '../../../src/health/ha/failover.ts';
+import { planReboot } from '../../../src/models/placement/reboot.ts';
+import { rows } from '../../../src/view/answers.ts';
+import { healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { factsOf } from '../../support/health-facts.ts';
+import { useVnet } from '../../support/lab-networks.ts';
+import { modelFrom, reviewFrom } from '../../support/small-cluster.ts';
+
+function onVnet({ n2 = 'available', n3 = 'available', zone = {}, vnet = {}, guest = {} }) {
+  return {
+    nodes: { n1: {}, n2: { zoneStatus: n2 }, n3: { zoneStatus: n3 } },
+    zones: [{ zone: 'lan', type: 'vlan', bridge: 'vmbr0', ...zone }],
+    vnets: [{ vnet: 'office', zone: 'lan', tag: 20, ...vnet }],
+    guests: { 100: { config: { onboot: 1, net0: 'virtio=BC:24:11:00:00:01,bridge=office' }, ...guest } },
+  };
+}
+
+function reboot(cluster, { policy = 'conditional', release = '9.2.1' } = {}) {
+  return planReboot({ model: modelFrom(cluster, { release: parseRelease(release) }), node: 'n1', policy, findings: [] });
+}
+
+const UNDER_HA = { ha: 'started' };
+
+test.each([
+  ['available', 'available', 'yes', 0],
+  ['pending', 'available', 'risky', 0],
+  ['pending', 'error', 'risky', 1],
+  ['error', 'pending', 'risky', 1],
+])('with the zone %s and %s on the other nodes, a recovery is %s, with %i warnings', (n2, n3, verdict, warnings) => {
+  const placement = reviewFrom(onVnet({ n2, n3, guest: UNDER_HA }));
+  expect(placement.recoveries).toMatchObject([{ verdict }]);
+  expect(failoverChecks.find(({ id }) => id === 'PVE-H15').judge(factsOf({ placement }))).toHaveLength(warnings);
+});
+
+test("a reboot plan avoids a node that hasn't loaded the zone", () => {
+  expect(reboot(onVnet({ n2: 'pending' })).steps).toMatchObject([{ action: 'migrate live', to: 'n3' }]);
+});
+
+test.each(['conditional', 'migrate', 'failover'])('with the policy %s, such nodes are no reason to stop a guest', (policy) => {
+  const { steps } = reboot(onVnet({ n2: 'pending', n3: 'pending', guest: UNDER_HA }), { policy });
+  expect(steps).toMatchObject([{ action: "can't tell", obstacles: [{ what: 'SDN' }] }]);
+});
+
+test('a migration goes by the applied zone', () => {
+  const zone = { nodes: 'n1', state: 'changed', pending: { nodes: 'n1,n2,n3' } };
+  expect(reboot(onVnet({ zone })).steps).toMatchObject([{ action: 'shut down' }]);
+});
+
+test.each([
+  [{ vnet: { state: 'deleted' } }, '8.4.7', false],
+  [{ vnet: { state: 'deleted' } }, '8.4.6', true],
+  [{ vnet: { state: 'new' } }, '9.0.3', true],
+  [{ vnet: { state: 'new' } }, '8.3.1', false],
+  [{ zone: { state: 'changed', pending: { nodes: 'n2' } } }, '9.0.3', false],
+])('with %j on %s, the guest starts at boot: %s', (sdn, release, starts) => {
+  expect(reboot(onVnet(sdn), { release }).verdict).toBe(starts ? 'yes' : 'no');
+  expect(reboot(onVnet({ ...sdn, guest: { status: 'stopped' } }), { release }).steps).toHaveLength(Number(starts));
+});
+
+test.each([
+  ['9.2.11', ['PVE-W02']],
+  ['8.4.6', []],
+])('on %s, waiting SDN changes add %j to a reboot plan', async (version, ids) => {
+  const lab = healthyLab();
+  useVnet(lab, { vnet: { state: 'changed', pending: { tag: 30 } } });
+  lab.responses['/version'] = { version };
+  const { viewData } = await lab.ask('get_node_status', { node: 'pve1', sections: ['reboot'] });
+  expect(rows(viewData, 'reboot_findings').map(({ id }) => id)).toEqual(ids);
+});
