@@ -4,14 +4,27 @@ import { configJsonSchema } from '../../src/config/config-schema.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from .env.example, the help text and the schema. -->';
 
-/** Generates docs/settings.md, which lists every variable, flag and field. */
+/** The fields that only `accept` writes. The schema describes them. */
+const WRITTEN_BY_ACCEPT = ['exact', 'clusterIdentity', 'identity', 'cause', 'allWarnings'].map(
+  (name) => `health.ignore[].${name}`,
+);
+
+/** Generates docs/settings.md, which lists every variable, flag and field that a user sets. */
 export function settingsPage(envExample: string): string {
   return [
     NOTE,
     '# Settings',
     '',
-    'Keep the variables in a file that only you can read. Unless variables such as `PROXMOX_URL` are set, every command reads `~/.config/mcp-proxmox.env`; `--settings FILE` names another.',
-    '[.env.example](../.env.example) is a template.',
+    'Keep the variables in a file that only you can read. [.env.example](../.env.example) is a template.',
+    '',
+    '## Which settings apply',
+    '',
+    '- **With `--settings FILE`,** the connection and `PROXMOX_CONFIG` come from that file only, not from the environment.',
+    "- **Without it,** commands read `~/.config/mcp-proxmox.env`. **That whole file is ignored** if the environment sets a URL or token, as a client's `env` block can, or if you pass a [configuration file](#the-configuration-file) that lists clusters or backup servers.",
+    '',
+    'For the variables under [Answers](#answers), the environment overrides the settings file.',
+    '',
+    'If you come from another Proxmox MCP server, try `check --settings` with its `.env` file. It says which variables to rename or add.',
     ...envExample
       .split(/^# --- (.+?) -+$/m)
       .flatMap((part, i, parts) => (i % 2 === 1 ? variables(part, parts[i + 1] ?? '') : [])),
@@ -36,6 +49,7 @@ export function settingsPage(envExample: string): string {
     '| field | meaning |',
     '| --- | --- |',
     ...dropRepeatedFields(fields(JsonSchema.parse(configJsonSchema()), '')),
+    '| other fields of `health.ignore[]` | `accept` writes them; leave them as they are. |',
     '',
     '`backupServers.NAME` takes the same fields as `clusters.NAME`, except `toolsets`.',
     '',
@@ -86,6 +100,7 @@ function fields(schema: Schema, path: string): string[] {
     ...(typeof others === 'object' ? [[`${path}NAME`, others] as const] : []),
   ];
   return inner.flatMap(([name, field]) => {
+    if (WRITTEN_BY_ACCEPT.includes(name)) return [];
     const meaning = field.description ?? field.enum?.join(' or ');
     const own = meaning === undefined ? [] : [`| \`${name}\` | ${meaning} |`];
     return [...own, ...fields(field, `${name}.`), ...(field.items === undefined ? [] : fields(field.items, `${name}[].`))];

@@ -130,19 +130,24 @@ async function checkout(): Promise<string> {
   return folder;
 }
 
-it("the README's client entry works once its placeholders are filled in", async () => {
-  const ca = join(home, 'pve-root-ca.pem');
+it("the README's client entry reads the README's settings file, once their placeholders are filled in", async () => {
+  const HOME = join(home, 'by-hand');
+  mkdirSync(join(HOME, '.config'), { recursive: true });
+  const ca = join(HOME, 'pve-root-ca.pem');
   await writeFile(ca, demo.ca);
-  const [, pasted = ''] = /```json\n(.*?)```/s.exec(readFileSync('README.md', 'utf8')) ?? [];
-  const filled = pasted
-    .replace('/usr/bin/node', process.execPath)
-    .replace('/path/to/mcp-proxmox', project)
+  const readme = readFileSync('README.md', 'utf8');
+  const [, pastedSettings = ''] = /```ini\n(.*?)```/s.exec(readme) ?? [];
+  const settings = pastedSettings
     .replace('/path/to/pve-root-ca.pem', ca)
     .replace('https://pve1.example.com:8006', demo.url)
     .replace('mcp@pve!assistant', demo.token('auditor').id)
     .replace('the secret from step 2', demo.token('auditor').secret);
-  const entry: { command: string; args: string[]; env: Record<string, string> } = JSON.parse(filled).mcpServers.proxmox;
-  expect(await talkTo(entry.command, entry.args, { ...env, ...entry.env })).toEqual(['pve1', 'pve2']);
+  await writeFile(join(HOME, '.config/mcp-proxmox.env'), settings, { mode: 0o600 });
+  const [, pastedEntry = ''] = /```json\n(.*?)```/s.exec(readme) ?? [];
+  const filled = pastedEntry.replace('/usr/bin/node', process.execPath).replace('/path/to/mcp-proxmox', project);
+  const entry: { command: string; args: string[] } = JSON.parse(filled).mcpServers.proxmox;
+  expect(Object.keys(entry)).toEqual(['command', 'args']);
+  expect(await talkTo(entry.command, entry.args, { ...env, HOME })).toEqual(['pve1', 'pve2']);
 });
 
 describe.runIf(hasTerminal)('every command block', () => {
