@@ -57,7 +57,7 @@ it('a release gets a valid registry entry named after its repository', () => {
   expect(name).toBe('io.github.Some-Owner/a-name');
   const [{ environmentVariables: variables }] = packages;
   for (const variable of variables) expect(VARIABLES).toContain(variable.name);
-  expect(variables.filter((v) => v.isSecret).map((v) => v.name)).toEqual(['PROXMOX_TOKEN_SECRET']);
+  expect(variables.filter((v) => v.isSecret).map((v) => v.name)).toEqual(['PROXMOX_TOKEN_SECRET', 'PBS_TOKEN_SECRET']);
   expect(variables.filter((v) => v.isRequired).map((v) => v.name)).toEqual([
     'PROXMOX_URL',
     'PROXMOX_TOKEN_ID',
