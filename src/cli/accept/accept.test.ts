@@ -177,6 +177,16 @@ describe('by name', () => {
 });
 
 describe('by tag', () => {
+  test.each([
+    [[vm(100)], 'This covers every guest that has the tag ai, now or later.'],
+    [[vm(100, 'scsi1')], 'This covers scsi1 on every guest that has the tag ai, now or later.'],
+    [[vm(100, 'scsi1'), vm(101, 'scsi2')], 'These guests have no fault in common, so no other guest with the tag ai is covered.'],
+  ])('says whether guests that were not shown are covered: %#', async (findings, sentence) => {
+    checks = [disks(...findings)];
+    await run(['B13'], { tag: 'ai' });
+    expect(shown).toContain(sentence);
+  });
+
   test('later guests are covered for the fault that all had, and nobody for one that was not shown', async () => {
     const before = [vm(100, 'scsi1'), vm(101, 'scsi1'), vm(101, 'scsi0')];
     checks = [disks(...before)];

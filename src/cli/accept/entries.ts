@@ -39,8 +39,8 @@ export function entriesAccepting(
 }
 
 /**
- * Builds the entries for `--tag`. Only a fault that all these guests have is accepted for the tag, and so for later guests.
- * Any other is accepted for its own guest, or it would be silenced in advance on a guest that was shown without it.
+ * Builds the entries for `--tag`. Only a fault that all these guests have is accepted for the tag, and so for every guest
+ * with it. Any other is accepted for its own guest, or it would be silenced in advance on a guest that was shown without it.
  */
 export function entriesForTag(
   tag: string,
