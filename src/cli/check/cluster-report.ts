@@ -93,7 +93,7 @@ function accessBlocks(access: TokenAccess, options: ReportOptions): readonly Blo
   return [
     titled('Token', tokenLines(access, options), options),
     titled('What it can see (compared with PVEAuditor)', areaLines(access, options), options),
-    titled('Can it write? (based on its privileges; nothing was sent)', excessLines(access, options), options),
+    titled('Can it write? (based on its privileges)', excessLines(access, options), options),
     titled('System log', paragraph(journalText(access, options), options), options),
     ...(grants.length === 0 ? [] : [grantLines({ ...access, grants }, options)]),
     ...(grants.length === access.grants.length ? [] : [['check --optional shows how to grant the other optional privileges.']]),
@@ -152,7 +152,8 @@ function describeAreaLimits(area: TokenAccess['areas'][number]): string {
     const extraData = new Set(area.couldSee.map(({ read }) => read.opens));
     clauses.push(`optional: ${optional.join(' and ')} for ${[...extraData].join(', ')}`);
   }
-  if (discouraged.length > 0) clauses.push(`would need ${discouraged.join(', ')}, which also allows far more`);
+  const wouldNeed = area.isOwnPackagesOnly ? 'the rest would need' : 'would need';
+  if (discouraged.length > 0) clauses.push(`${wouldNeed} ${discouraged.join(', ')}, which also allows far more`);
   return clauses.join('; ');
 }
 

@@ -73,6 +73,15 @@ describe('assessToken', () => {
     );
   });
 
+  it.each([
+    [{ 'VM.Audit': 1 }, 'none'],
+    [{ 'Sys.Audit': 1 }, 'some'],
+    [{ 'Sys.Audit': 1, 'Sys.Modify': 1 }, 'all'],
+  ])('before 9.2.31, %j shows %s of the updates', (held, sees) => {
+    const { areas } = assessToken(facts(held, { release: EIGHT }));
+    expect(areas.find(({ area }) => area === 'updates')).toMatchObject({ sees, lacks: [] });
+  });
+
   it('a token without privileges sees nothing, and PVEAuditor is suggested', () => {
     const access = assessToken(facts({}));
     expect(access).toMatchObject({ canWrite: false, holdsAny: false });

@@ -13,9 +13,11 @@ import {
   type AreaAccess,
   areasOf,
   BACKUP_AREA,
+  NODE_STATUS,
   type OwnerFacts,
   type ReadAccess,
   type TokenFacts,
+  UPDATE_AREA,
 } from './token-areas.ts';
 import { type Grant, grantsFor } from './token-grants.ts';
 
@@ -73,6 +75,9 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
     lacks: core.filter(isIncomplete),
     couldSee: accesses.filter((entry) => entry.read.kind !== 'core' && isIncomplete(entry)),
   };
+  // The privilege for a node's status also lists the versions of Proxmox VE's own packages, with their pending updates.
+  if (area === UPDATE_AREA && access.sees === 'none' && facts.reach(NODE_STATUS).held !== 'none')
+    return { ...access, sees: 'some', isOwnPackagesOnly: true };
   if (area !== BACKUP_AREA || facts.isBackupListRefused !== true) return access;
   // The privileges that list backups can also delete them, so they aren't offered.
   return { ...access, sees: 'some', couldSee: [], isByLogs: true };

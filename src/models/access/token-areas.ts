@@ -33,6 +33,7 @@ export interface Area {
 
 export const LOG_AREA = 'logs';
 export const BACKUP_AREA = 'backups';
+export const UPDATE_AREA = 'updates';
 
 const core = (opens: string, privilege: Privilege, on: string, scope: Read['scope'] = 'below'): Read => ({
   opens,
@@ -55,6 +56,8 @@ const beyondAuditor = (
   scope,
   kind,
 });
+
+export const NODE_STATUS = core('node status, services and metrics', 'Sys.Audit', '/nodes');
 
 /**
  * Lists everything this program reads, by area, with the privileges required in the given release. Omits areas that the release
@@ -82,10 +85,7 @@ export function areasOf(release: Release): readonly Area[] {
     { area: 'guest agents', reads: [agent] },
     {
       area: 'nodes',
-      reads: [
-        core('node status, services and metrics', 'Sys.Audit', '/nodes'),
-        core('disks, hardware and hosts file', 'Sys.Audit', '/', 'path'),
-      ],
+      reads: [NODE_STATUS, core('disks, hardware and hosts file', 'Sys.Audit', '/', 'path')],
     },
     {
       area: 'storage',
@@ -130,7 +130,7 @@ export function areasOf(release: Release): readonly Area[] {
         beyondAuditor('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
       ],
     },
-    { area: 'updates', reads: [updates] },
+    { area: UPDATE_AREA, reads: [updates] },
   ];
 }
 
@@ -198,4 +198,6 @@ export interface AreaAccess {
   readonly couldSee: readonly ReadAccess[];
   /** Set if the token can't list backups, so that they are known only from the logs of backup tasks. */
   readonly isByLogs?: true;
+  /** Set if the token sees pending updates only for Proxmox VE's own packages. */
+  readonly isOwnPackagesOnly?: true;
 }

@@ -148,9 +148,11 @@ describe('check_token_access', () => {
   });
 });
 
-it('before 9.2.31, an auditor sees no updates', async () => {
+it("before 9.2.31, an auditor sees the updates of Proxmox VE's own packages", async () => {
   const harness = await openHarness({ role: 'auditor', demo });
   open.push(harness);
   const { structured } = await harness.call('check_token_access', { risky: true }, { form: 'structured' });
-  expect(structured?.['areas']).toContainEqual(expect.objectContaining({ area: 'updates', sees: 'none' }));
+  expect(structured?.['areas']).toContainEqual(
+    expect.objectContaining({ area: 'updates', sees: 'some', why: "only Proxmox VE's own packages" }),
+  );
 });

@@ -43,6 +43,7 @@ export function reachText(area: AreaAccess): string | undefined {
     return access.held === 'unknown' && access.why !== undefined ? [access.why] : [];
   });
   if (area.isByLogs) words.push(BACKUPS_BY_LOGS);
+  if (area.isOwnPackagesOnly) words.push("only Proxmox VE's own packages");
   return words.length === 0 ? undefined : [...new Set(words)].join('; ');
 }
 
@@ -59,7 +60,9 @@ export function tokenLines(access: TokenAccess) {
     limitedAreas.length === 0
       ? `It can see all ${coreAreas.length} areas that PVEAuditor covers`
       : `It lacks full read access to ${limitedAreas.length} of ${coreAreas.length} areas: ${inSentence(limitedAreas, 'and', 3)}`;
-  const optionalAreas = access.areas.filter((area) => !isCore(area) && area.sees !== 'all').map((area) => area.area);
+  const optionalAreas = access.areas
+    .filter((area) => !isCore(area) && area.sees !== 'all')
+    .map(({ area, isOwnPackagesOnly }) => (isOwnPackagesOnly ? 'the full list of updates' : area));
   return firstLines(
     [`${access.identity.id} ${writeText(access)}`, visibility],
     optionalAreas.length > 0 && `It would need extra privileges for ${inSentence(optionalAreas)}`,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type DemoBackupServer, startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type CliResult, runCli, runCliInProcess } from '../../support/run-cli.ts';
 
 let demo: DemoCluster;
@@ -184,6 +184,17 @@ describe("check, with each of the embedded cluster's tokens", () => {
   });
 });
 
+it('check says which updates an auditor sees before 9.2.31', async () => {
+  const older = await startDemoCluster({ release: '9.2.11' });
+  onTestFinished(() => older.close());
+  const ca = join(folder, 'updates-ca.pem');
+  await writeFile(ca, older.ca);
+  const { id, secret } = older.token('auditor');
+  const env = { PROXMOX_URL: older.url, PROXMOX_TOKEN_ID: id, PROXMOX_TOKEN_SECRET: secret, PROXMOX_CA_FILE: ca };
+  const { stdout } = await check(env);
+  expect(area(stdout, 'updates')).toContain("only Proxmox VE's own packages; the rest would need Sys.Modify");
+});
+
 describe('check --check-write-denied', () => {
   it("proves that an auditor can't write, using ten harmless requests", async () => {
     const { code, stdout } = await check(envOf('auditor'), '--check-write-denied');
@@ -193,6 +204,7 @@ describe('check --check-write-denied', () => {
       expect(query).toEqual({ 'mcp-proxmox-probe': '1' });
       expect(status).toBe(403);
     }
+    expect(stdout).toContain('Can it write? (based on its privileges)');
     expect(stdout).toContain('10 of 10 denied.');
     expect(code).toBe(0);
   });
