@@ -53,7 +53,13 @@ test('tools lists those of the file that --settings names, which must exist', as
 
 test.each(['--windows', '--no-windows'])('client-config takes %s, but does not offer it', async (flag) => {
   expect((await runCliInProcess(['client-config', 'cursor', flag])).code).toBe(0);
-  expect((await runCliInProcess(['client-config', '--help'])).stdout).not.toContain(`\n  ${flag}`);
+  const { stdout } = await runCliInProcess(['client-config', '--help']);
+  expect(stdout).toContain('--windows and --no-windows are still accepted.');
+  expect(stdout).not.toContain(`\n  ${flag}`);
+});
+
+test.each(['serve', 'tools', 'call', 'client-config'])('the help of %s offers the preset small', async (command) => {
+  expect((await runCliInProcess([command, '--help'])).stdout).toMatch(/default,\s+all,\s+small/);
 });
 
 test('check names the saved file that a variable keeps it from reading', async () => {

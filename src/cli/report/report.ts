@@ -127,7 +127,7 @@ async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
   });
   await opened?.close();
   const failure = await createCommandSender(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
-  if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
+  if (failure === undefined) process.stdout.write('The test message was sent. Check that it has arrived.\n');
   else printLine(describeSendFailure(failure, process.stderr.isTTY));
   return failure === undefined ? EXIT.ok : EXIT.failed;
 }

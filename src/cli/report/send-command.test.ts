@@ -69,6 +69,11 @@ test.skipIf(!hasTerminal)("only a test on a terminal shows the command's error",
   expect(marksIn(JSON.stringify(await runCli([...args, '--test'], env)))).toEqual(['code 7', 'only --test']);
 });
 
+test('a test that works says that the message was sent', async () => {
+  const { stdout } = await runCli(['report', '--test', '--send', 'exit 0'], { HOME: mkdtempSync(join(tmpdir(), 'send-')) });
+  expect(stdout).toBe('The test message was sent. Check that it has arrived.\n');
+});
+
 /** A command whose child holds a connection, and ignores a polite signal. */
 async function hangingCommand() {
   const server = createServer().listen(0, '127.0.0.1');

@@ -31,7 +31,7 @@ export async function wantsDailyReport(ui: Dialog, { addressFile }: ReportJob): 
  * Offers to save an address, and to send a test message to it. The rest of the setup is done by now, so neither a failure
  * nor Ctrl-C here counts against it.
  *
- * @returns whether a test message was accepted
+ * @returns whether a test message was sent
  */
 export async function offerMessages(ui: Dialog, job: ReportJob): Promise<boolean> {
   const { addressFile, hasCurl } = job;
@@ -75,7 +75,7 @@ async function offerToSaveAddress(ui: Dialog, file: string, topic: string): Prom
 function sendTest(ui: Dialog, { command, args, folder, addressFile }: ReportJob): boolean {
   const { status, error } = spawnSync(command, [...args, '--test'], { cwd: folder, stdio: ['ignore', 'ignore', 'inherit'] });
   if (error !== undefined) ui.error(`The test couldn't be started: ${error.message}`);
-  else if (status === 0) ui.success('The server has accepted the test message. Check that it has arrived.');
+  else if (status === 0) ui.success('The test message was sent. Check that it has arrived.');
   else ui.error(`The test failed: see the error above. Check the address in ${addressFile}. For a login, see docs/report.md.`);
   return status === 0;
 }

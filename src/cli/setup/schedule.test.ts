@@ -89,3 +89,9 @@ test.each([
   // The test message comes after the scheduler's steps.
   expect(steps.at(-2)).toEqual([command]);
 });
+
+test("cron's step says what to do without cron", () => {
+  const launch = { command: 'node', args: [] };
+  const machine = { platform: 'linux', home: '/home/jo', launch, settingsFile: '/home/jo/lab.env', curl: undefined };
+  expect(scheduleSteps(machine, reportJob(machine))[0]?.title).toContain('docs/service.md');
+});

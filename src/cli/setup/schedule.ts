@@ -118,7 +118,7 @@ function cronSteps({ command, args, folder, name }: ReportJob): readonly Step[] 
 
 function cronStep(line: string): Step {
   return {
-    title: `For a daily report, run crontab -e, and add this line or replace your old one. The machine must be on at ${REPORT_HOUR}:00:`,
+    title: `For a daily report, run crontab -e, and add this line or replace your old one (without cron, use a user timer: see docs/service.md). The machine must be on at ${REPORT_HOUR}:00:`,
     lines: [`0 ${REPORT_HOUR} * * * ${escapedForCron(line)}`],
   };
 }

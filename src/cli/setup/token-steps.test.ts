@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { logGrantLines } from '../../models/access/token-grants.ts';
 import { createTokenLines } from '../../models/backup-server/token-commands.ts';
+import { CLUSTER } from './setup-targets.ts';
 import { pveumLines, webSteps } from './token-steps.ts';
 
 it('prints the same commands as SETUP.md', () => {
@@ -17,4 +18,9 @@ it('handles quotation marks and @ in user names', () => {
 
 it('prints the same commands for a backup server as its guide', () => {
   expect(readFileSync('docs/backup-server.md', 'utf8')).toContain(createTokenLines('mcp@pbs!assistant').join('\n'));
+});
+
+it('suggests the same expiry as SETUP.md', () => {
+  const [flag] = /--expire \$\(.*?\)/.exec(readFileSync('SETUP.md', 'utf8')) ?? [];
+  expect(CLUSTER.tokenNote).toContain(flag);
 });

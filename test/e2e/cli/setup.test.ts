@@ -327,7 +327,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
 
 describe('messages on a phone', () => {
   it.runIf(hasTerminal && hasCurl).each([
-    [200, 'has accepted the test message'],
+    [200, 'The test message was sent'],
     [302, 'redirects'],
     [403, 'returned error: 403'],
   ])('sends a test, shows the outcome of a %i, and prints the entry', async (status, outcome) => {
