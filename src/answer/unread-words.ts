@@ -113,3 +113,16 @@ export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: P
   if (partlyHidden.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_DATA_NAMES)}`];
   return [`This token has a limited view of ${inSentence(names, 'and', MAX_DATA_NAMES)}`];
 }
+
+/** Better names for the `Not checked:` line. The original names must stay, because saved reports and programs rely on them. */
+const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['available updates', 'the full list of updates'],
+  ['configurations of containers with environment variables (a Proxmox VE bug hides them)', 'container settings'],
+  ['backups of deleted guests', 'backups of removed guests'],
+  ['disks on storages', 'disk images'],
+  ['whether logged backups still exist', 'whether logged backups still exist or verify'],
+]);
+
+export function clearerName(data: string): string {
+  return CLEARER_NAMES.get(data) ?? data;
+}

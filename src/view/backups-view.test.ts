@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
-import { toHtml } from './tree.ts';
+import { toHtml, toText } from './tree.ts';
 
 test.each([
   ['covered', 'bb', []],
   ['incomplete', 'bb', ['c b p']],
-  ['no-job', 'bo', ['c s']],
+  ['no-job', 'bo', []],
 ])('the legend explains the marks of a guest that is %s', (state, days, extraSamples) => {
   const drawn = drawnAt('backups', { Backups: { guests: columns({ vmid: 100, state, days }) } });
   const samples = toHtml(visible(drawn, 'i')).match(/(?<=class=")c [^"]+/g);
   expect(samples).toEqual(['c b', 'c k', 'c s', 'c x', 'c u', ...extraSamples]);
+  expect(toText(drawn).includes('grey bars raise no alarm')).toBe(state === 'no-job');
 });

@@ -149,8 +149,8 @@ function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
     'p.key',
     LEGEND.map(drawEntry),
     incompleteLevels.length > 0 && h('span', h(withLevel('i.c.b.p', worstLevel(incompleteLevels))), 'volumes left out'),
-    hasGreyBars && h('span', h('i.c.s'), 'grey: no alarm now'),
     hasServerData && SERVER_LEGEND.map(drawEntry),
+    hasGreyBars && h('span.m', 'grey bars raise no alarm'),
     h('span.m', 'days in UTC'),
   );
 }

@@ -1,4 +1,5 @@
 import { shortList } from '../answer/units.ts';
+import { clearerName } from '../answer/unread-words.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { copyableCommand, riskyCommands } from './advice.ts';
 import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
@@ -54,8 +55,12 @@ function gapLines(replies: Replies): Child {
   };
   return [
     line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], unexpectedGaps, 'core'),
-    line('details.by.m', 'Not checked:', expectedGaps, 'optional'),
+    line('details.by.m', 'Not checked:', expectedGaps.map(withClearerNames), 'optional'),
   ];
+}
+
+function withClearerNames(cause: Cause): Cause {
+  return { ...cause, names: cause.names.map(clearerName) };
 }
 
 function causeRow({ names, why }: Cause): Element {

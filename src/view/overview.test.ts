@@ -74,3 +74,12 @@ test("the first card names the object of its explanation, if that doesn't hold f
   const details = columns(finding('pool a', 'the data is intact'), finding('pool b', 'data is lost'));
   expect(toText(drawnAt('', { Health: { troubles, details } }))).toContain('For pool a: the data is intact.');
 });
+
+test("what wasn't checked has the same names as in text answers", () => {
+  const unseen = columns(
+    { what: ['disks on storages'], privilege: 'VM.Config.Disk', paths: ['/vms'], by_design: true },
+    { what: ['available updates'], privilege: 'Sys.Modify', paths: ['/nodes'], by_design: true },
+  );
+  const [header] = visible(drawnAt('', { Health: { ...clear, unseen } }), 'header');
+  expect(visible(header, 'summary').map(toText)).toEqual(['Not checked: disk images; the full list of updates']);
+});
