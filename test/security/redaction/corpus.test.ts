@@ -49,18 +49,16 @@ function measure(file: string): {
 }
 
 const SECURITY = readFileSync(new URL('../../../SECURITY.md', import.meta.url), 'utf8').replace(/\s+/g, ' ');
-const PERFORMANCE = readFileSync(new URL('../../../dev/performance.md', import.meta.url), 'utf8');
 
-it('matches the redaction rate in dev/performance.md on the tuning corpus', () => {
+it('keeps its redaction rate on the tuning corpus', () => {
   const { figures, inexact, faults } = measure('tuned.txt');
-  expect(PERFORMANCE, `${figures}\n${faults.join('\n')}`).toContain(figures);
+  expect(figures, faults.join('\n')).toBe('91 of 99 secrets hidden; no ordinary word hidden by mistake in 200 samples');
   expect(inexact).toBeLessThanOrEqual(7);
 });
 
 it('matches the redaction rate in SECURITY.md on the held-out corpus', () => {
   const { figures, inexact } = measure('held-out.txt');
   expect(SECURITY, figures).toContain(figures);
-  expect(PERFORMANCE, figures).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(8);
 });
 
@@ -81,7 +79,14 @@ function measureLog(file: string): { readonly figures: string; readonly faults: 
   };
 }
 
-it.each(['logs-tuned.txt', 'logs-held-out.txt'])('matches the redaction rate in dev/performance.md on %s', (file) => {
-  const { figures, faults } = measureLog(file);
-  expect(PERFORMANCE, `${figures}\n${faults.join('\n')}`).toContain(figures);
+it('keeps its redaction rate on the tuning logs', () => {
+  const { figures, faults } = measureLog('logs-tuned.txt');
+  expect(figures, faults.join('\n')).toBe(
+    '370 of 371 lines had their secrets hidden; 1 of 231 harmless lines had a value hidden',
+  );
+});
+
+it('matches the redaction rate in SECURITY.md on the held-out logs', () => {
+  const { figures } = measureLog('logs-held-out.txt');
+  expect(SECURITY, figures).toContain(figures);
 });
