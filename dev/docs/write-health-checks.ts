@@ -11,7 +11,7 @@ import { groupBy } from '../../src/util/collections/group-by.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the checks themselves; a test fails if it is out of date. -->';
 
-/** Generates docs/health-checks.md, which lists every check, the thresholds, and the cost of fetching the data. */
+/** Generates docs/health-checks.md, which lists every check, the thresholds, and the data that is reused or can be skipped. */
 export function healthChecksPage(checks: readonly Check[]): string {
   const lines = [
     NOTE,
@@ -48,17 +48,36 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '## What it costs',
     '',
-    'The table gives the most requests that each kind of data takes, how long [a broad question](limits.md#what-it-reuses) reuses it, and the value of `PROXMOX_HEALTH_SKIP` that',
-    'leaves it out.',
+    'Some data is costly to read, so [a broad question](limits.md#what-it-reuses) reuses it, or [`PROXMOX_HEALTH_SKIP`](health.md#sparing-disks-and-guests) can leave it out.',
+    '',
+    '| data | reused for | skipped by |',
+    '| --- | --- | --- |',
+    ...listCosts()
+      .filter(({ reusedFor, skippedBy }) => reusedFor !== '' || skippedBy !== '')
+      .map(({ what, reusedFor, skippedBy }) => `| ${what} | ${reusedFor} | ${skippedBy} |`),
+  );
+  return `${lines.join('\n')}\n`;
+}
+
+/** Generates dev/health-requests.md, which counts the requests for each kind of data. */
+export function healthRequestsPage(): string {
+  return [
+    NOTE,
+    "# A health check's requests",
+    '',
+    "These are the maximums that the facts declare. A fact that declares 0 can still send requests in special cases, which aren't counted: for example, a node's `vzdump.conf` is read if a container has a mount point in its backups.",
     '',
     '| data | requests per cluster | per node | per guest | reused for | skipped by |',
     '| --- | --- | --- | --- | --- | --- |',
-  );
-  return `${[...lines, ...costRows()].join('\n')}\n`;
+    ...listCosts().map(
+      ({ what, requests, reusedFor, skippedBy }) => `| ${[what, ...requests, reusedFor, skippedBy].join(' | ')} |`,
+    ),
+    '',
+  ].join('\n');
 }
 
-/** One row for each kind of data. Several facts can read the same kind, and their requests add up. */
-function costRows(): string[] {
+/** Returns the cells for each kind of data. Several facts can read the same kind, and their requests add up. */
+function listCosts() {
   const entries = new Set(FACT_NAMES.flatMap((name) => withSources(factDefinitionOf(name))));
   const costly = [...entries].filter(
     ({ what, requestsPerCluster: cluster, requestsPerNode: node, requestsPerGuest: guest }) =>
@@ -72,7 +91,7 @@ function costRows(): string[] {
     const { cacheSeconds: keep } = same[0];
     const sources = same.flatMap((entry) => withSources(entry));
     const skips = HEALTH_SKIP_NAMES.filter((skip) => sources.some(({ disturbs }) => disturbs === HEALTH_SKIPS[skip]));
-    return `| ${[what, ...requests, keep === undefined ? '' : formatDuration(keep), skips.join(', ')].join(' | ')} |`;
+    return { what, requests, reusedFor: keep === undefined ? '' : formatDuration(keep), skippedBy: skips.join(', ') };
   });
 }
 
