@@ -38,7 +38,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What are the exact settings of this guest, for a Terraform import?',
-        note: 'For a CSV file of several guests, add `--table lines`.',
+        note: 'For a CSV file of several guests, use `--vmid 100,101 --output csv --table lines`.',
         calls: one('get_guest_config', { vmid: 100, raw: true }),
       },
       { ask: 'Which VMs use the CPU type host?', calls: one('search_inventory', { query: 'cpu=host' }) },
