@@ -6,12 +6,13 @@
 const START = '(?<![a-zß-žа-я])';
 
 export const PASSWORD_LABEL =
-  '(?:pass(?:word|wd|phrase|wort|code)s?|passwörter|kennw(?:ort|örter)|contrase(?:n|ñ|Ã±)as?|wachtwoord(?:en)?|lösenord|jelsz[óo]|salasana' +
-  '|парол[ья]|密[码碼]|パスワード|비밀번호|κωδικός' +
+  '(?:pass(?:word|wd|phrase|wort|code)s?|passwörter|kennw(?:ort|örter)|contrase(?:n|ñ|Ã±)as?|wachtwoord(?:en)?|lösenord(?:et)?|jelsz(?:[óo]|ava)|salasana' +
+  '|парол(?:[ьяиа]|ем)|密[码碼]|口令|パスワード|비밀번호|암호(?!화)|κωδικός|mật khẩu|kata sandi|รหัสผ่าน|पासवर्ड' +
+  '|كلمة (?:ال)?(?:مرور|سر)|رمز عبور|סיסמה' +
   // As in `rootpw`, but not at the end of a key in base64.
   '|(?<![a-z\\d+/])[a-z]{1,10}pw' +
-  `|${START}(?:pass|psk|pwd|pw|mdp|mots? de passe|senhas?|palavra-passe|parola|paswoord|clave de (?:acceso|admin|root)|has[łl]o|heslo|geslo|lozinka|adgangskode|kodeord` +
-  '|passord|şifre|(?:wpa\\d?|wep|wi-?fi|w-?lan)[- ]?(?:key|schlüssel)))';
+  `|${START}(?:pass|psk|pwd|pw|mdp|mots? de passe|senhas?|palavra-passe|parola|paswoord|clave de (?:acceso|admin|root)|has[łl]o|heslo|geslo|lozinka|adgangskoden?|kodeord` +
+  '|passord(?:et)?|şifre(?:si)?|(?:wpa\\d?|wep|wi-?fi|w-?lan)[- ]?(?:key|schlüssel)))';
 
 /** Labels that can precede a secret without a colon, as in `API key x`. */
 export const PROSE_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|recovery|license)[- ]key|${START}community)`;
@@ -19,6 +20,7 @@ export const PROSE_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|r
 export const SECRET_LABEL =
   `(?:${PASSWORD_LABEL}|secrets?|${START}token|(?<=auth|access|api|user|session|bearer|bot|refresh)token` +
   '|(?:api|access|private|priv|client|secret|auth|encryption|shared|master|signing|account|recovery|license)[-_ ]?(?:keys?|codes?)' +
+  '|токен|令牌|密[钥鑰]|api[- ](?:schlüssel|ключ)|ключ api' +
   `|credentials?|cookie|${START}(?:creds|pin(?:[- ]?code)?|(?:snmp[- ])?community(?: string)?))`;
 
 /** Words that introduce an account and its password. Longer ones also match at the end of a compound word (`Standardzugang`). */

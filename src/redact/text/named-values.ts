@@ -71,10 +71,10 @@ function indentedBlockEnd(text: string, nameAt: number, lineEnd: number): number
 
 function isHarmlessFor(name: string, value: string, restOfLine: string): boolean {
   if (isHarmless(value, restOfLine)) return true;
-  if (/key|cred|secret$/i.test(name) && FILE_PATH.test(value)) return true;
+  if (/key|schlüssel|ключ|密[钥鑰]|cred|secret$/i.test(name) && FILE_PATH.test(value)) return true;
   // The password is already hidden: `credentials: admin / [redacted]`.
   if (/^cred/i.test(name) && restOfLine.includes(REDACTED)) return true;
-  if (/token$/i.test(name) && TOKEN_ID.test(value)) return true;
+  if (/(?:token|токен|令牌)$/i.test(name) && TOKEN_ID.test(value)) return true;
   // Treat the value as a PIN only if it starts with at least four digits, so that `version pin: 2.x` isn't redacted.
   if (/^pin/i.test(name)) return !/^\d{4,}/.test(value);
   // A small number after one of these names is a count, not a secret: `pass: 12, fail: 3`, `token=5`.

@@ -11,6 +11,7 @@ import { scrubCommandLines } from './command-lines.ts';
 import { scrubEncoded } from './encoded-secrets.ts';
 import { scrubLogins } from './logins.ts';
 import { scrubNamedValues } from './named-values.ts';
+import { scrubNearLabels } from './near-labels.ts';
 import { ownSecretPatterns } from './own-secrets.ts';
 import { scrubQuotedArgs } from './qemu-lines.ts';
 import { scrubTables } from './tables.ts';
@@ -215,6 +216,8 @@ const FREE_TEXT_SCRUBBERS = [
   scrubLogins,
   scrubNamedValues,
   scrubVendorIds,
+  // Runs last, because the other rules know better where a value ends.
+  scrubNearLabels,
 ];
 
 /** Applies several scrubbers in turn. With none, it still removes obvious secrets. */

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { scrubFreeText } from './scrub-text.ts';
+
+/** Model-written notes. `⟪x⟫` marks text that must be hidden. */
+const NOTES: readonly string[] = [
+  // A few words after the label
+  'Password for the database: ⟪Tr0ub4dor&3⟫',
+  'Password - ⟪kX9mPq2vL⟫',
+  'Passwords for both users are ⟪p@ssw0rd⟫ and ⟪Blue7Horse⟫.',
+  '**Password for the wiki:** `⟪Winter24!⟫`',
+  'Password for the web UI:\n⟪Qwerty!234⟫',
+  'Password of the backup user: ⟪hunter2⟫ (temporary)',
+  'Password for SQL sa: ⟪My$ecretWord⟫',
+  'Das Root-Passwort lautet ⟪Frühling2025⟫.',
+  'Пароль от базы: ⟪Бухгалтер2023⟫',
+  '密码是⟪Abc@123456⟫，端口22',
+  'パスワードは⟪Sakura2024⟫です',
+  // Labels
+  'Вход с паролем ⟪m0skva!77⟫',
+  'Lösenordet till servern är ⟪Sommar2019⟫',
+  '登录口令为⟪qwe123456⟫',
+  'كلمة المرور: ⟪plainword⟫',
+  'סיסמה: ⟪plainword⟫',
+  'Mật khẩu: ⟪plainword⟫',
+  'Токен: ⟪k1osk9⟫',
+  '密钥：⟪k1osk9⟫',
+  '密钥：/root/.ssh/id_ed25519',
+  'Токен: monitor@pve!mcp',
+  // No label nearby
+  'Ask Ann for the password. The project is Apollo2030',
+  'Password in the safe\nApollo2030',
+  'The password of this machine is kept by the people who used to work on Apollo2030',
+  'GPU passthrough for Apollo2030',
+  // Ordinary words near a label
+  'Password last changed: 2024-03-01T10:00:00Z',
+  'Password last changed: 15Mar2025',
+  'Password login disabled since: v8.2.4-pve1',
+  'Password kept in: 1Password',
+  'Password kept in KeePass2!',
+  'Password same as on: nas01',
+  'Password same as on: k3s-node1',
+  'Password same as on: db1.example.com',
+  'Password same as on gateway2!',
+  'Password for backup01@pbs is with ann2@example.com',
+  'Password kept in: /etc/pve/priv/Nas2Backup',
+  'Password reset at https://id.example.com/reset?step=2',
+  'Password safe on PostgreSQL15 for Administrator@CORP',
+  'Password on the DS920+ guarded by Fail2ban since March2024',
+  'Password server: fd00:10::5',
+  'Password reset: INC0012345, ticket#4711 and #OPS-1234',
+  'Password for the R730xd and DL380G9 is on their labels',
+  '密码已于2024年3月1日修改',
+  'Failed password for deploy01 from 203.0.113.9 port 51234 ssh2',
+];
+
+test.each(NOTES)('hides only the marked parts of %j, and no more in a second pass', (note) => {
+  const shown = note.replace(/⟪[^⟫]*⟫/g, '[redacted]');
+  expect(scrubFreeText(note.replace(/[⟪⟫]/g, ''))).toEqual({ text: shown, redacted: note.split('⟪').length - 1 });
+  expect(scrubFreeText(shown)).toEqual({ text: shown, redacted: 0 });
+});

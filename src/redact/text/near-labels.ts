@@ -1,0 +1,96 @@
+/**
+ * Hides a word that looks like a password and closely follows a password label, as in `Password for the database: x` or `密码是x`.
+ * The words in between aren't read, so this works in every language that has a label.
+ */
+
+import { hideSpans, type Span } from '../hide.ts';
+import type { Scrubbed } from '../marker.ts';
+import { isHarmless } from './harmless.ts';
+import { PASSWORD_LABEL, PASSWORD_NAME } from './labels.ts';
+import { looksRandom } from './looks.ts';
+
+/**
+ * Matches a word in Latin or Cyrillic script, without the punctuation around it. Any other script ends the word, because Chinese
+ * and Japanese put no spaces around a password.
+ */
+const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-;=?-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-ӿ!#$%&@^~/\\§€£+=?])?/g;
+/** Without a digit, or a symbol as in `My$ecret`, a password can't be told from prose. */
+const DIGIT_OR_SYMBOL = /\d|[a-z][!#$%@^]{1,2}[a-z]/i;
+const MIN_WORD_CHARS = 6;
+const MAX_WORD_CHARS = 64;
+
+/** How much of the text on each side of a word is read. The limit keeps the time linear. */
+const CONTEXT_CHARS = 80;
+/** Matches a label, but not the verb `pass`, the program `passwd`, or a part of `passthrough` or `password-file`. */
+const LABEL = `(?!pass |passwd)${PASSWORD_LABEL}(?![a-z_./=-])`;
+/** Matches up to 50 characters of one sentence. A value that is already hidden ends them, because the label was for that value. */
+const FEW_WORDS = '(?:(?![.!?] |\\[redacted)[^\\n。！？]){0,50}';
+/** After a colon, the password can be on the next line. */
+const ENDS_NEAR_LABEL = new RegExp(`${LABEL}${FEW_WORDS}(?:[:：]\\s{1,8})?$`, 'i');
+
+/** Words that have digits or symbols for another reason. */
+const ORDINARY_WORDS: readonly RegExp[] = [
+  // URLs, paths and task ids
+  /:\/\/|^~?\/|\\|^[\w.:-]+\/[\w./-]+$|^UPID:/,
+  // Domains and files: `db01.example.com`, `Keys2024.kdbx`
+  /^[\w.@+-]+\.[a-z]{2,8}(?:$|[:/])/,
+  // Accounts: `backup01@pbs`, `root@pam!ci2`
+  /^[A-Za-z][\w.-]+@(?:(?:[a-z][a-z\d-]+|[A-Z]+)(?:![\w-]+)?$|\d+\.\d)/,
+  // Hosts: `nas01`, `k3s-node1`, `Backup-DC01`
+  /^[a-z]+0\d+$|^[a-z\d]+(?:[-_][a-z\d]+)+$|^(?:[A-Za-z]+-)+[A-Za-z]*\d{1,2}$/,
+  // Versions and amounts: `nginx1.24`, `90days`
+  /^[\p{L}-]*\d+[.:]\d|^\d{1,4}[+%-]?\p{L}+$/u,
+  // Dates: `15Mar2025`, `March2024`
+  /^(?:\d\d?-?)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?:r?uary|ch|il|e|y|ust|t?ember|ober)?-?\d+$/i,
+  // Products and algorithms: `KeePass2`, `Office365`, `Fail2ban`, `sha512`
+  /^(?:keepass|1password|office|exchange|fail|microsoft|win(?:dows)?|ubuntu|debian|idrac|argon|sha|aes|rsa|ed)[\d-]+[a-z]{0,3}\d{0,2}$/i,
+  // Numbered things: `mailserver2`, `vlan100`, `ticket#4711`
+  /^(?:[a-z]*(?:server|host|node)|srv|pve|vm|ct|vlan|port|user|ticket|issue|case|bug|inc)[#-]?\d+$/i,
+];
+
+/** Matches a symbol that names lack. A final `!` or `?` may only end the sentence, and `DS920+` is a model. */
+const SYMBOL = /[$%&*@^§€£]|.#|[!?+]./;
+/** Matches `Winter2024`, `qwe123456` and `Winter24!`. A host's number is usually shorter. */
+const WORD_AND_NUMBER = /^\p{L}+\p{Ll}{2}[._-]?\d{3,}[!?+]?$|^\p{Lu}\p{Ll}+\d+!$/u;
+/** Matches `Blue7Horse` and `Pr1vet`, but not `win2k22` or `R730xd`. */
+const DIGITS_INSIDE = /^(?=.*\p{Lu})(?=.*\p{Ll}{2})\p{L}+\d+\p{L}{3}/u;
+/** Matches `kX9mPq` and `aB3xyz`, but not `PostgreSQL15`, nor models and digests, whose letters have only one case. */
+const CASE_SWITCHES = /[a-z]\d*[A-Z][A-Z\d]*[a-z]/;
+
+const ENDS_IN_SEPARATOR = /(?:[:：=→–—]|[-=]>| -)[\s"'`*«„“「]{0,8}$/;
+/** Matches if only punctuation comes before the end of the line, the next clause or a remark in brackets. */
+const STARTS_WITH_BREAK = /^["'`*»”“」 ]{0,4}(?:$|[\n.,;()<，。；（])/;
+
+function isOrdinary(word: string): boolean {
+  const bare = word.replace(/[!?]{1,3}$/, '');
+  return isHarmless(bare) || ORDINARY_WORDS.some((pattern) => pattern.test(bare));
+}
+
+/** Whether a word looks like a password, even in the middle of a sentence. */
+function isUnlikeName(word: string): boolean {
+  if (SYMBOL.test(word)) return /\p{L}/u.test(word);
+  if (WORD_AND_NUMBER.test(word) || DIGITS_INSIDE.test(word)) return true;
+  return CASE_SWITCHES.test(word) && looksRandom(word);
+}
+
+function isPassword(word: string, before: string, after: string): boolean {
+  if (word.length < MIN_WORD_CHARS || word.length > MAX_WORD_CHARS) return false;
+  if (!DIGIT_OR_SYMBOL.test(word) || word.includes('redacted')) return false;
+  if (!ENDS_NEAR_LABEL.test(before) || isOrdinary(word)) return false;
+  if (isUnlikeName(word)) return true;
+  // `hunter2` could be a name, so it counts only if it stands alone after a colon or dash. `INC4711` and `errno=13` never count.
+  const standsAlone = ENDS_IN_SEPARATOR.test(before) && STARTS_WITH_BREAK.test(after);
+  return standsAlone && /\p{Ll}/u.test(word) && !/[:=]./.test(word);
+}
+
+export function scrubNearLabels(text: string): Scrubbed {
+  if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
+  const passwords: Span[] = [];
+  for (const { index: start, 0: word } of text.matchAll(WORD)) {
+    const end = start + word.length;
+    const before = text.slice(Math.max(0, start - CONTEXT_CHARS), start);
+    const after = text.slice(end, end + CONTEXT_CHARS);
+    if (isPassword(word, before, after)) passwords.push({ start, end });
+  }
+  return hideSpans(text, passwords);
+}
