@@ -90,6 +90,8 @@ test.each([
   ['qmigrate', 'Migration'],
   ['vzmigrate', 'Migration'],
   ['qmstart', 'Start'],
+  ['srvreload', 'Service reload'],
+  ['newtype', 'Task newtype'],
 ])('the task %s is called %s', (type, name) => expect(taskName({ type })).toBe(name));
 
 test('an age of years fits its column', () => expect([age(162 * DAY), age(1736 * DAY)]).toEqual(['162 d', '4.8 y']));

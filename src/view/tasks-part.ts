@@ -1,6 +1,7 @@
+import { capitalise } from '../util/words/capitalise.ts';
 import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
 import { foldedUnder, muted, mutedLine } from './elements.ts';
-import { age, count, sentenceCase } from './format.ts';
+import { age, count } from './format.ts';
 import { part, partOrPlaceholder, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -8,6 +9,7 @@ import { type Child, type Element, h } from './tree.ts';
 const PERIOD_DAYS = 14;
 const MAX_ROWS = 3;
 
+/** Names the common types. The full table in task-types.ts would add 3 KB to the view's script. */
 const TASK_NAMES: Readonly<Record<string, string>> = {
   aptupdate: 'Package lists',
   config: 'Configuration',
@@ -15,6 +17,7 @@ const TASK_NAMES: Readonly<Record<string, string>> = {
   migrate: 'Migration',
   move: 'Disk move',
   qmigrate: 'Migration',
+  srvreload: 'Service reload',
   vncproxy: 'Console',
   vzdump: 'Backup',
 };
@@ -23,7 +26,8 @@ const TASK_NAMES: Readonly<Record<string, string>> = {
 export function taskName(row: Row): string {
   const type = text(row, 'type') ?? '';
   const action = type.replace(/^(?:qm|vz|pct)/, '');
-  return TASK_NAMES[type] ?? TASK_NAMES[action] ?? sentenceCase(action);
+  const fallback = action === type ? `Task ${type}` : capitalise(action);
+  return TASK_NAMES[type] ?? TASK_NAMES[action] ?? fallback;
 }
 
 /** Lists failed tasks and why they failed. A task that keeps failing is listed once. */

@@ -180,3 +180,11 @@ test.each([
   const { findings } = verdictOn(checks);
   expect([findings.length, problemsIn(findings).length]).toEqual([2, problems]);
 });
+
+test.each([
+  ['srvreload', 'Service reload failed'],
+  ['cephcreateosd', 'Ceph OSD creation failed'],
+  ['newtype', 'Task newtype failed'],
+])('a failed %s has a readable title, and its type as its identity', (type, happened) => {
+  expect(findingsOf('T01', { ended: [failed(type, 'x')] })).toMatchObject([{ happened, fault: `${type} x` }]);
+});

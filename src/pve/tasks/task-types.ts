@@ -56,6 +56,27 @@ const ACTIONS = {
   transfer: { types: ['download', 'imgcopy', 'ociregistrypull', 'push_file', 'pull_file'], name: 'file transfer' },
   'update-packages': { types: ['aptupdate'], name: 'package list update' },
   'renew-certificate': { types: ['acmerenew'], name: 'certificate renewal' },
+  'order-certificate': { types: ['acmenewcert'], name: 'certificate order' },
+  'start-service': { types: ['srvstart'], name: 'service start' },
+  'stop-service': { types: ['srvstop'], name: 'service stop' },
+  'restart-service': { types: ['srvrestart'], name: 'service restart' },
+  'reload-service': { types: ['srvreload'], name: 'service reload' },
+  'apply-sdn': { types: ['reloadnetworkall'], name: 'SDN reload' },
+  'create-cluster': { types: ['clustercreate'], name: 'cluster creation' },
+  'join-cluster': { types: ['clusterjoin'], name: 'cluster join' },
+  'sync-realm': { types: ['auth-realm-sync'], name: 'realm sync' },
+  'initialise-disk': { types: ['diskinit'], name: 'disk initialisation' },
+  'wipe-disk': { types: ['wipedisk'], name: 'disk wipe' },
+  'create-storage': { types: ['dircreate', 'lvmcreate', 'lvmthincreate', 'zfscreate'], name: 'storage creation' },
+  'remove-storage': { types: ['dirremove', 'lvmremove', 'lvmthinremove', 'zfsremove'], name: 'storage removal' },
+  'create-osd': { types: ['cephcreateosd'], name: 'Ceph OSD creation' },
+  'remove-osd': { types: ['cephdestroyosd'], name: 'Ceph OSD removal' },
+  'create-ceph-service': { types: ['cephcreatemon', 'cephcreatemgr', 'cephcreatemds'], name: 'Ceph service creation' },
+  'remove-ceph-service': { types: ['cephdestroymon', 'cephdestroymgr', 'cephdestroymds'], name: 'Ceph service removal' },
+  'create-ceph-pool': { types: ['cephcreatepool'], name: 'Ceph pool creation' },
+  'change-ceph-pool': { types: ['cephsetpool'], name: 'Ceph pool change' },
+  'remove-ceph-pool': { types: ['cephdestroypool'], name: 'Ceph pool removal' },
+  'set-ceph-flags': { types: ['cephsetflags'], name: 'Ceph flag change' },
 } as const satisfies Record<string, Meaning>;
 
 export type Action = keyof typeof ACTIONS;
@@ -87,9 +108,9 @@ export function typesCalled(word: string): readonly string[] {
     .map(([type]) => type);
 }
 
-/** Returns a name such as `migration`, or the type itself if it isn't in the table. */
+/** Returns a name such as `migration`, or `task newtype` for a type that isn't in the table. */
 export function actionName({ type }: Typed): string {
-  return BY_TYPE.get(type)?.name ?? type;
+  return BY_TYPE.get(type)?.name ?? `task ${type}`;
 }
 
 export function stopsGuest({ type }: Typed): boolean {

@@ -48,7 +48,7 @@ describe("get_task's notes", () => {
         ['qmreboot', 720, 'runs'],
         ['qmstop', 600, 'fails'],
       ],
-      /^qmreboot .* 2 min, and still is$/,
+      /^the reboot .* 2 min, and still is$/,
     ],
     [
       'the oldest of two',
@@ -57,7 +57,7 @@ describe("get_task's notes", () => {
         ['qmshutdown', 660, 'works'],
         ['qmstop', 600, 'fails'],
       ],
-      /^qmreboot .* 2 min$/,
+      /^the reboot .* 2 min$/,
     ],
     [
       'the restore that started the guest',
@@ -65,7 +65,7 @@ describe("get_task's notes", () => {
         ['qmrestore', 720, 'works'],
         ['qmstart', 600, 'fails'],
       ],
-      /^qmrestore /,
+      /^the restore /,
     ],
     [
       'the backup that shut the guest down at once',
@@ -73,7 +73,7 @@ describe("get_task's notes", () => {
         ['vzdump', 600, 'works'],
         ['qmshutdown', 600, 'fails'],
       ],
-      /^vzdump /,
+      /^the backup /,
     ],
     [
       "not a backup's own shutdown",
@@ -193,7 +193,7 @@ describe("get_task's notes", () => {
     h.session.clearCache();
     const { text } = await h.call('list_recent_tasks', { vmid: 101, state: 'problem' });
     h.demo.world.tasks.set('pve2', before);
-    expect(sublineOf(text).includes('qmclone')).toBe(isNamed);
+    expect(sublineOf(text).includes('the clone by')).toBe(isNamed);
   });
 
   async function eventsOfGuest(): Promise<string> {
@@ -213,7 +213,7 @@ describe("get_task's notes", () => {
 
   test.each(['VM is locked (clone)', FILE_LOCKED])("is joined by get_guest's in naming the task behind %s", async (status) => {
     failAfter([{ type: 'qmclone', id: '101', seconds: 900 }], stop(status));
-    expect(await eventsOfGuest()).toMatch(/its stop began, qmclone .* 2 min/);
+    expect(await eventsOfGuest()).toMatch(/its stop began, the clone .* 2 min/);
   });
 });
 

@@ -6,7 +6,7 @@ import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { startTicks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
+import { actionName, isHaRequest, isTaskType } from '../../pve/tasks/task-types.ts';
 
 export interface FailedTask extends Pick<Task, 'upid' | 'node' | 'type' | 'id'> {
   readonly start: number;
@@ -67,5 +67,5 @@ export function lockHolderText({ type, id, user = 'someone', start = 0, state }:
   if (BACKUP_LOCK.test(failed.status ?? ''))
     return `a backup ${id === undefined ? 'job' : `of guest ${id}`} by ${user} had been running ${span}`;
   if (id === undefined) return `a backup job that includes this guest had been running ${span}`;
-  return `${type} by ${user} had been running on this guest ${span}`;
+  return `the ${actionName({ type })} by ${user} had been running on this guest ${span}`;
 }

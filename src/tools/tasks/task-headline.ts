@@ -57,8 +57,7 @@ export function taskHeadline(task: TaskFacts): { readonly headline: string; read
 export function taskTitle(task: Pick<Task, 'type' | 'id' | 'node'>, guests: readonly Guest[]): string {
   const vmid = taskVmid(task);
   const object = vmid === undefined ? task.id : labelled(vmid, guests);
-  const action = actionName(task) === task.type ? `task ${task.type}` : actionName(task);
-  return `${action}${object ? ` of ${object}` : ''} on ${task.node}`;
+  return `${actionName(task)}${object ? ` of ${object}` : ''} on ${task.node}`;
 }
 
 function describeHaRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {

@@ -90,7 +90,7 @@ function describeTask(task: Task, { byHa, migrations }: TaskOrigins): string {
   const migration = migrationBehind(task, migrations);
   const isLiveMigration = migration?.type === 'qmigrate';
   const action = isLiveMigration ? 'arrival' : actionName(task);
-  const object = task.id && (taskVmid(task) === undefined ? task.id : `of ${task.id}`);
+  const object = task.id && `of ${task.id}`;
   const user = byHa.get(task.upid) === true ? 'HA' : task.user;
   const migrationKind = isLiveMigration ? 'live migration' : 'migration';
   const actor = migration === undefined ? user : `${migrationKind} from ${migration.node}`;

@@ -260,7 +260,7 @@ test.each([
   world.addTask('n1', 'vzdump', '', [`INFO: Starting Backup of VM ${vmid} (lxc)`], { status: 'unexpected status' });
   world.now += 2 * DAY;
   guest.lock = 'backup';
-  expect((await findings('G01'))[0].evidence.includes('vzdump')).toBe(isBlamed);
+  expect((await findings('G01'))[0].evidence.includes('the backup task')).toBe(isBlamed);
 });
 
 test.each([
