@@ -1,8 +1,9 @@
 /** What an opened finding says: why it matters, how to look, what to change at which risk, and how to accept it. */
+
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { type Row, text, texts } from './answers.ts';
-import { sentenceCase } from './format.ts';
 import { labelsOf } from './problems.ts';
 import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -16,7 +17,7 @@ const MAX_ACCEPT_LINES = 50;
 export function drawAdvice(findings: readonly Row[]): Element {
   const sentenceFromColumn = (key: string) => (finding: Row) => {
     const words = text(finding, key);
-    return words === undefined ? undefined : h('p', `${sentenceCase(words)}.`);
+    return words === undefined ? undefined : h('p', `${capitalise(words)}.`);
   };
   const commandFromColumn = (key: string) => (finding: Row) => {
     const command = text(finding, key);
@@ -64,7 +65,7 @@ function drawChange(finding: Row): Element | undefined {
 
 /** Draws commands that change something, always below their risk. */
 export function riskyCommands(risk: string, steps: readonly string[]): Element {
-  return h('div', h('p.warn', h('b', 'Risk: '), `${sentenceCase(risk).replace(/\.$/, '')}.`), steps.map(copyableCommand));
+  return h('div', h('p.warn', h('b', 'Risk: '), `${capitalise(risk).replace(/\.$/, '')}.`), steps.map(copyableCommand));
 }
 
 /** Not drawn like a command, because no shell can run it. */

@@ -3,6 +3,7 @@
 import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY } from '../util/time/durations.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { type Alarms, createAlarmLookup, type Level, withLevel, worstLevel } from './alarms.ts';
 import {
   type Answer,
@@ -18,7 +19,7 @@ import {
 } from './answers.ts';
 import { backupHeading, backupLevel, backupMap, groupByKind, hasTooManyToLabel, isByLogs } from './backup-map.ts';
 import { footnote, muted, mutedLine } from './elements.ts';
-import { age, count, sentenceCase } from './format.ts';
+import { age, count } from './format.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
 import { guestLink, link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { HEALTH_QUESTIONS } from './problems.ts';
@@ -129,7 +130,7 @@ function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Al
   const headings = h('tr.m', h('td', 'Guest'), h('td', dates), h('td.n', 'Age'), h('td.h', 'Why'));
   const worstFirst = groupByKind(guests).reverse();
   const sections = worstFirst.map(([{ words }, group]) => [
-    h('tr.g', h('td', { colspan: 4 }, sentenceCase(words), ' ', h('b', group.length))),
+    h('tr.g', h('td', { colspan: 4 }, capitalise(words), ' ', h('b', group.length))),
     group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
   ]);
   return [drawLegend(guests, alarms), h('table.t.hm.gm', headings, sections)];

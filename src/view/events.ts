@@ -1,8 +1,9 @@
 /** What happened, as a list of times and sentences. */
 
+import { capitalise } from '../util/words/capitalise.ts';
 import { type Answer, type Row, record, rows, text, texts, time } from './answers.ts';
 import { muted } from './elements.ts';
-import { count, sentenceCase, shortTime } from './format.ts';
+import { count, shortTime } from './format.ts';
 import { localSentence } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
 import { taskFailureReason, taskName } from './tasks-part.ts';
@@ -21,7 +22,7 @@ export function latelyPart(context: ViewContext, guest: Answer): Child {
   const lastChange = text(record(guest['last_change']), 'summary');
   const events = [
     ...rows(guest, 'notable_tasks').map((row) => ({ at: time(row, 'start') ?? 0, words: taskWords(row) })),
-    ...rows(guest, 'history').map((row) => toEvent(row, sentenceCase(localSentence(row, 'event')))),
+    ...rows(guest, 'history').map((row) => toEvent(row, capitalise(localSentence(row, 'event')))),
     ...rows(guest, 'journal').map((row) => toEvent(row, h('code', text(row, 'line')))),
   ];
   if (events.length === 0 && lastChange === undefined) return false;
@@ -33,7 +34,7 @@ export function observationList(metrics: Answer): Child {
   const events = rows(metrics, 'observations').map((row) => {
     const tasks = texts(row, 'tasks_then').join(', ');
     const meanwhile = [tasks && `tasks then: ${tasks}`, text(row, 'guests_then')].filter(Boolean);
-    return toEvent(row, [sentenceCase(localSentence(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
+    return toEvent(row, [capitalise(localSentence(row, 'what')), meanwhile.map((words) => muted(` · ${words}`))]);
   });
   return drawEventList(events);
 }

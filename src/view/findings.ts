@@ -6,10 +6,11 @@
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { copyableCommand, drawAdvice } from './advice.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { foldedUnder, muted, mutedLine } from './elements.ts';
-import { count, sentenceCase } from './format.ts';
+import { count } from './format.ts';
 import { summariseUnexpectedGaps } from './gaps.ts';
 import { link, part, route, type ViewContext } from './parts.ts';
 import { acceptedCount, labelOf, labelsOf, type Problem, problemsOf, severityOf } from './problems.ts';
@@ -190,7 +191,7 @@ function advicePreview([finding = {}, ...others]: readonly Row[]): Element {
   const scope = others.some((other) => text(other, 'why') !== why) ? `for ${labelOf(finding)}: ` : '';
   return h(
     'div.ld',
-    why !== undefined && h('p', `${sentenceCase(scope + why)}.`),
+    why !== undefined && h('p', `${capitalise(scope + why)}.`),
     command !== undefined && copyableCommand(command),
   );
 }

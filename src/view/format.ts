@@ -3,6 +3,7 @@
 import { formatDuration, thousands } from '../answer/units.ts';
 import { DAY, MINUTE } from '../util/time/durations.ts';
 import { offsetText } from '../util/time/zone.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 
 /** Formats an approximate duration: `5 days`, `10 weeks`, `4 months`. */
 export function roughDuration(seconds: number): string {
@@ -59,12 +60,7 @@ export function trueFirst(a: boolean, b: boolean): number {
   return a ? -1 : 1;
 }
 
-/** Starts with a capital, unless the first word is a name such as `check_health`. */
-export function sentenceCase(words: string): string {
-  return /^\w+_/.test(words) ? words : words.slice(0, 1).toUpperCase() + words.slice(1);
-}
-
 /** Turns a key or an enum value into words: `no-job` becomes `No job`. */
 export function plainWords(key: string): string {
-  return sentenceCase(key.replace(/[-_]/g, ' '));
+  return capitalise(key.replace(/[-_]/g, ' '));
 }

@@ -2,6 +2,7 @@
 
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import {
   type Answer,
   answerOf,
@@ -17,7 +18,7 @@ import {
 } from './answers.ts';
 import { foldedUnder, footnote, muted } from './elements.ts';
 import { latelyPart } from './events.ts';
-import { count, sentenceCase, shortTime } from './format.ts';
+import { count, shortTime } from './format.ts';
 import { drawHeader } from './header.ts';
 import {
   incidentElementId,
@@ -101,14 +102,14 @@ export function drawIncidents(
 
 /** @param guest the answer of get_guest, whose last start or stop can lie before the period */
 export function guestIncidents(context: ViewContext, reply: Replies[string], guest: Answer, frame: Frame): Child {
-  const name = sentenceCase(PERIODS[frame].words);
+  const name = capitalise(PERIODS[frame].words);
   const answer = answerOf(reply);
   // If the timeline has failed, the header says why, and get_guest's own events take its place.
   if (answer === undefined) return reply === undefined ? placeholderPart(context, name, reply) : latelyPart(context, guest);
   const lastChange = text(record(guest['last_change']), 'summary');
   return part(context, name, summaryOf(answer), [
     frameLinks(context, FRAMES, frame, (each) => route('guest', text(record(guest['subject']), 'id'), each)),
-    lastChange && footnote(sentenceCase(lastChange)),
+    lastChange && footnote(capitalise(lastChange)),
     drawTimeline(context, answer, UNFOLDED_INCIDENTS_IN_PART, frame),
   ]);
 }
@@ -183,7 +184,7 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
       incidentMark(incident),
       h('span.m', shortTime(lastTime(incident))),
       h('span', h('b', title), ' ', muted(describeExtent(incident, guests))),
-      h('span', sentenceCase(reason) !== title && reason),
+      h('span', capitalise(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
     links(context, ...guestLinks, ...nodeLinks),

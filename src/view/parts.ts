@@ -1,5 +1,6 @@
 /** Building blocks shared by all views. A part is a collapsible section. The short CSS classes are explained in view.css. */
 
+import { capitalise } from '../util/words/capitalise.ts';
 import type { Level } from './alarms.ts';
 import {
   type Answer,
@@ -15,7 +16,6 @@ import {
   time,
 } from './answers.ts';
 import { footnote, muted, mutedLine } from './elements.ts';
-import { sentenceCase } from './format.ts';
 import { timeElement } from './local-time.ts';
 import { ARIA_HIDDEN, type Child, type Element, h, isBlank } from './tree.ts';
 
@@ -90,9 +90,7 @@ export function frameLinks(
   routeOf: (frame: string) => string,
 ): Child {
   const choice = (frame: string): Child =>
-    frame === chosen
-      ? h('b', { 'aria-current': 'true' }, sentenceCase(frame))
-      : link(context, routeOf(frame), sentenceCase(frame));
+    frame === chosen ? h('b', { 'aria-current': 'true' }, capitalise(frame)) : link(context, routeOf(frame), capitalise(frame));
   return context.live && h('p.tf', frames.map(choice));
 }
 

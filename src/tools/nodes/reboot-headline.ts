@@ -106,7 +106,7 @@ function describeAbsence(steps: readonly Step[], outcome: string): readonly stri
 function listDoubts(plan: Plan): readonly string[] {
   const { model, quorum, ceph, unread } = plan;
   const undecided = guestsThat(plan, ({ action, isHaActing }) => action === "can't tell" && isHaActing);
-  const clauses = plan.leavingNodes.map((node) => `${node} was just told to stop all its guests, and may be shutting down`);
+  const clauses = plan.leavingNodes.map((node) => `node ${node} was just told to stop all its guests, and may be shutting down`);
   clauses.push(...unique(plan.poolFaults.map(describePoolFault)));
   if (quorum === 'unknown') clauses.push("the cluster's votes are unknown");
   if (ceph?.isCertain === false) clauses.push(describeStall(ceph));

@@ -76,6 +76,16 @@ test.each([
   expect((await askAbout('n1')).reboot.safe).toBe('yes');
 });
 
+test("a node's name keeps its spelling in each reason against a reboot", async () => {
+  const cluster = { nodes: { n1: {}, n2: {}, n3: {}, oak: {}, elm: {} } };
+  const tasks = ['oak', 'elm'].map((node) => {
+    const stop = task('stopall', '', 900, 'running');
+    return { ...stop, node, upid: stop.upid.replace('n1', node) };
+  });
+  const { summary } = await ask(cluster, 'get_node_status', { node: 'n2', sections: ['reboot'] }, { '/cluster/tasks': tasks });
+  expect(summary.match(/\b(?:oak|elm)\b/gi).sort()).toEqual(['elm', 'oak']);
+});
+
 describe('a shutdown that waits', () => {
   const cluster = {
     nodes: { n1: { lrm: 'maintenance mode' }, n2: {}, n3: {} },
