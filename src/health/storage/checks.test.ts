@@ -81,6 +81,22 @@ test.each([
   expect(findingsOf('S09', { storages, nodes, zfsPools: pools('rpool') })).toHaveLength(count);
 });
 
+test.each([
+  ['backup', expect.stringContaining('backups to it')],
+  ['images', undefined],
+])('the headline of an unmounted storage for %s mentions backups only if it takes them', (content, headline) => {
+  const inventory = parseInventory([
+    { type: 'node', node: 'n1', status: 'online', maxmem: 1 },
+    { type: 'storage', node: 'n1', storage: 'usb', status: 'available', content, disk: 3 * GIB, maxdisk: 80 * GIB },
+  ]);
+  const storages = mergeStorages(
+    inventory,
+    parseStorageDefinitions([{ storage: 'usb', type: 'dir', path: '/mnt/usb', content }]),
+  );
+  const nodes = [node('n1', { disk: 3 * GIB, maxDisk: 80 * GIB })];
+  expect(findingsOf('S09', { storages, nodes }).map((finding) => finding.headline)).toEqual([headline]);
+});
+
 const vm = (raw: Readonly<Record<string, unknown>> = {}, status = 'running') =>
   detail(guest(100, { status }), { scsi0: 's:vm-100-disk-0,size=90G', ...raw });
 const container = detail(guest(200, { type: 'lxc' }), { rootfs: 's:subvol-200-disk-0,size=8G' });
