@@ -129,8 +129,10 @@ describe('check_capacity', () => {
     const { text } = await as('auditor', { deep: true });
     const asked = h.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
     expect(asked).toHaveLength(2 * cost);
-    expect(text).toContain(` of ${cost} active guests look oversized or undersized`);
     const rows = tableOf(text);
+    const countWith = (advice: string) => rows.filter((r) => r['advice']?.includes(advice)).length;
+    expect(text).toContain(`Of ${cost} active guests, ${countWith('needs only')} look oversized (`);
+    expect(text).toMatch(new RegExp(` and ${countWith('needs more') || 'none'} looks? undersized`));
     expect(rows.find((r) => r['vmid'] === '115')?.['advice']).toContain('needs only 1 of its 8 cores');
     expect(rows.every((r) => r['advice'] !== '')).toBe(true);
     expect(asked.every((r) => !r.path.includes('pve3'))).toBe(true);

@@ -54,6 +54,7 @@ test.each([
   expect(findingsIn(health.answer)).toMatchObject([{ severity: 'warning' }]);
   const { answer } = await askLive({ vms, responses }, 'check_capacity', { deep: true });
   expect(answer['sizing']).toMatchObject([{ advice: [expect.stringMatching(/^needs more memory/)] }]);
+  expect(answer['summary']).toContain('Of 1 active guest, none looks oversized and 1 looks undersized (100).');
 });
 
 test('swapping that has added up over months raises no alarm', async () => {
