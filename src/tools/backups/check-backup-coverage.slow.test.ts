@@ -277,7 +277,7 @@ describe('check_backup_coverage', () => {
       // Sixteen requests are for the targets' alarms.
       expect(stats.requests - logs).toBeLessThanOrEqual(48 + 16 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
-      expect(headlineOf(text)).toMatch(/\. \d+ of \d+ guests/);
+      expect(headlineOf(text)).toMatch(/\. In all, \d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);
     } finally {
       await big.close();

@@ -7,9 +7,9 @@ test.each([
   [['fresh', 'fresh'], 'All 2 guests have a fresh backup.'],
   [
     ['fresh', 'none', 'none', 'old'],
-    'No usable backup was found for 101 and 102. Backups are overdue for 103. 1 of 4 guests has a fresh backup.',
+    'No usable backup was found for 101 and 102. Backups are overdue for 103. In all, 1 of 4 guests has a fresh backup.',
   ],
-  [['fresh', 'unseen'], "Can't tell for 101. 1 of 2 guests has a fresh backup."],
+  [['fresh', 'unseen'], "Can't tell for 101. In all, 1 of 2 guests has a fresh backup."],
   [['unseen', 'none'], "No usable backup was found for 101. Can't tell for 100. No fresh backup was found."],
   [['unseen', undefined], "Can't tell: the backups of 2 guests can't be confirmed."],
 ])('%j: %s', (days, sentence) => {
@@ -46,7 +46,7 @@ test('the first line and the heading count each guest once', () => {
     { vmid: 103, state: 'covered', today: 'fresh' },
   ];
   expect(freshnessText(guests, 'guest')).toBe(
-    'Backups are overdue for 100. 101 is in no backup job, with no fresh backup seen. 2 of 4 guests have a fresh backup, 1 of them in no backup job.',
+    'Backups are overdue for 100. Guest 101 is in no backup job, with no fresh backup seen. In all, 2 of 4 guests have a fresh backup, 1 of them in no backup job.',
   );
   expect(freshnessHeading(guests, 'guest')).toBe('2 of 4 guests have a fresh backup, 1 of them in no enabled job.');
 });

@@ -87,11 +87,13 @@ export function freshnessText(guests: readonly CoverageRow[], noun: string): str
   const none = guestsInGroups(guests, 'none');
   const old = guestsInGroups(guests, 'old');
   const withoutJob = guestsInGroups(guests, 'no-job');
-  const verb = withoutJob.length === 1 ? 'is' : 'are';
+  const [subject, verb] = withoutJob.length === 1 ? ['Guest', 'is'] : ['Guests', 'are'];
+  // No sentence after the first begins with a number, which would seem to continue the VMIDs before it.
   const problems = [
     none.length > 0 && `No usable backup was found for ${vmidsText(none)}`,
     old.length > 0 && `Backups are overdue for ${vmidsText(old)}`,
-    withoutJob.length > 0 && `${vmidsText(withoutJob)} ${verb} ${describeMissingJob(withoutJob)}, with no fresh backup seen`,
+    withoutJob.length > 0 &&
+      `${subject} ${vmidsText(withoutJob)} ${verb} ${describeMissingJob(withoutJob)}, with no fresh backup seen`,
     unseen.length > 0 && `Can't tell for ${vmidsText(unseen)}`,
   ];
   return sentences([...problems, freshBackupsText(guests, countAll(guests, noun))]);
@@ -102,7 +104,9 @@ function freshBackupsText(guests: readonly CoverageRow[], totalText: string): st
   // A guest whose job failed counts as a problem even if it has a fresh backup from elsewhere, so don't claim that there is
   // none.
   if (fresh.length === 0 && guests.some(({ today }) => today === 'fresh')) return false;
+  const followsProblems = fresh.length < guests.length;
   const parts = [
+    followsProblems && fresh.length > 0 && 'In all',
     fresh.length === 0 ? 'No fresh backup was found' : describeFreshShare(fresh, guests, totalText),
     guests.some((guest) => guest.source === 'task-logs' && freshnessOf(guest) !== 'unseen') && 'going by the task logs',
     ...countSubgroups(fresh, describeMissingJob(guestsInGroups(fresh, 'fresh-without-job'))),

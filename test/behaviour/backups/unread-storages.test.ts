@@ -30,7 +30,7 @@ describe.each<[string, Given]>([
     const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
     expect(restorabilityLines(jobless, NOW).headline).toMatch(/^Can't tell .* job nightly is disabled/);
     expect(coverageSentences([jobless], 'guest', undefined)[0]).toBe(
-      '100 is only in a disabled backup job, with no fresh backup seen. No fresh backup was found.',
+      'Guest 100 is only in a disabled backup job, with no fresh backup seen. No fresh backup was found.',
     );
     expect(restorabilityLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
     expect(coverageSentences([judge(unread)], 'guest', undefined)[0]).toBe(
