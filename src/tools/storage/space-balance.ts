@@ -57,17 +57,28 @@ export async function readBalance(
 
   const usage = `Storage ${storageLabel(storage)} uses ${formatBytes(storage.used ?? 0)} of ${formatBytes(storage.total ?? 0)}`;
   const figures = [unexplained === undefined ? usage : `${usage}; ${unexplained}`];
-  const commands = [unexplained && leads.command];
-  if (unexplained !== undefined)
-    figures.push(`The rest may be ${inSentence([...unmeasuredContent(listing, facts.disks), ...leads.suspects], 'or')}`);
+  const notes: string[] = [];
+  if (unexplained !== undefined) {
+    const suspects = inSentence([...unmeasuredContent(listing, facts.disks), ...leads.suspects], 'or');
+    figures.push(`The unexplained space may hold ${suspects}`);
+    if (leads.command !== undefined) notes.push(offerCommand(leads.command));
+    if (leads.caveat !== undefined) notes.push(leads.caveat);
+  }
   if (ofPool.data !== undefined) {
     const { pool, bytes } = ofPool.data;
     figures.push(`About ${formatBytes(bytes)} of ${pool} lie outside its storages, perhaps in other datasets or snapshots`);
-    commands.push(listDatasets(node, pool));
+    notes.push(offerCommand(listDatasets(node, pool)));
   }
-  const notes = unique(commands.filter(Boolean)).map((command) => `To see what takes the space, run: ${command}`);
   const next = [suggestCall('get_metrics', `storage=${storage.storage} node=${node} timeframe=month shows when it filled`)];
-  return withGaps({ figures, notes, next }, ofPool);
+  return withGaps({ figures, notes: unique(notes), next }, ofPool);
+}
+
+function offerCommand(command: string): string {
+  return `To see what takes the space, run: ${command}`;
+}
+
+function hasUnsizedBackups(volumes: StorageVolumes['volumes']): boolean {
+  return volumes.some(({ backup, size }) => backup !== undefined && size === undefined);
 }
 
 function usedShareOf({ storage }: StorageVolumes): number {
@@ -82,8 +93,11 @@ function describeUnexplained({ storage, volumes }: StorageVolumes, disks: Config
   const unlisted = configured.filter(({ volume }) => !listed.has(volume ?? ''));
   const explained = sum([...volumes, ...unlisted].map(({ size }) => size ?? 0));
   if (explained >= used / 2) return undefined;
-  if (explained === 0) return 'no volume of known size explains that';
-  return `known volumes explain up to ${formatBytes(explained)}, which leaves ${formatBytes(used - explained)}`;
+  const clauses: string[] = [];
+  if (explained > 0)
+    clauses.push(`known volumes explain up to ${formatBytes(explained)}, which leaves ${formatBytes(used - explained)}`);
+  if (hasUnsizedBackups(volumes)) clauses.push("the backups' sizes are hidden from this token, so they can't be added up");
+  return clauses.length === 0 ? 'no volume of known size explains that' : clauses.join('; ');
 }
 
 /** Finds out how much of a storage's ZFS pool lies outside all storages. That makes the storage smaller, and so fuller. */
@@ -113,8 +127,7 @@ function listDatasets(node: string, pool: string): string {
 /** Names the volumes whose sizes may be missing from the balance. */
 function unmeasuredContent({ storage, volumes, isComplete }: StorageVolumes, disks: ConfiguredDisks): readonly string[] {
   const names: string[] = [];
-  const hasUnsizedBackups = volumes.some(({ backup, size }) => backup !== undefined && size === undefined);
-  if (hasUnsizedBackups) names.push('backups (their sizes are hidden from this token)');
+  if (hasUnsizedBackups(volumes)) names.push('those backups');
   else if (!isComplete && storage.content.includes('backup')) names.push("backups that this token can't list");
 
   const takesDisks = storage.content.includes('images') || storage.content.includes('rootdir');
@@ -127,6 +140,8 @@ function unmeasuredContent({ storage, volumes, isComplete }: StorageVolumes, dis
 interface Leads {
   readonly suspects: readonly string[];
   readonly command?: string | undefined;
+  /** What the command costs, and what it misses. */
+  readonly caveat?: string | undefined;
 }
 
 /** Undefined for a type whose volumes don't add up to its usage, such as a backup server. */
@@ -137,9 +152,11 @@ function leadsFor(storage: Storage, node: string, { nodes }: Inventory): Leads |
       const onRoot = isOnRoot(storage, nodes);
       const path = onRoot ? '/' : storage.place;
       const otherFiles = onRoot ? "the system's own files" : 'other files on its file system';
+      const extent = onRoot ? 'the whole root file system' : 'that whole directory';
       return {
-        suspects: [otherFiles, 'files hidden under a mount point (du -x misses the hidden ones)'],
+        suspects: [otherFiles, 'files hidden under a mount point'],
         command: path && overSsh(node, 'du', '-xh', '--max-depth=2', path),
+        caveat: path && `du walks ${extent}, which can be slow and loads the disk. It misses files hidden under a mount point.`,
       };
     }
     case 'nfs':
