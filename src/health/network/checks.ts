@@ -148,7 +148,7 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           on: onPart(node, fault.iface.name),
           fault: nic.name,
           happened: `${kind === 'members' ? 'Bond with a member' : 'Bridge with a port'} ${nic.problem}`,
-          headline: `<name> on <node> has lost ${fault.isCutOff ? 'its connection' : nic.name}`,
+          headline: `${kind === 'members' ? 'Bond' : 'Bridge'} <name> on <node> has lost ${fault.isCutOff ? 'its connection' : nic.name}`,
           severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, use.vmids),

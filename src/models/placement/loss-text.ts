@@ -3,7 +3,7 @@
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { actionName, isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import type { CephStall } from './ceph-loss.ts';
@@ -93,7 +93,7 @@ export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): str
     ...(lostStorages.length === 0 ? [] : [describeLostStorages(lostStorages)]),
     ...running
       .filter((task) => task.node === node && !isTaskType(task, 'console'))
-      .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} would be aborted`),
+      .map((task) => `the ${actionName(task)}${task.id ? ` of ${task.id}` : ''} would be aborted`),
   ];
   if (parts.length > 0) return parts.join('; ');
   return model.facts.allGuests ? 'nothing would stop' : undefined;

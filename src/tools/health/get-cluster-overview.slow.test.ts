@@ -38,12 +38,12 @@ describe('get_cluster_overview', () => {
       ['pve3', ''],
       [
         'pve2',
-        '6 guests would stop; 1 paused or waiting guest would be down; quorum would be lost, so HA would also fence pve1; qmclone 123 would be aborted',
+        '6 guests would stop; 1 paused or waiting guest would be down; quorum would be lost, so HA would also fence pve1; the clone of 123 would be aborted',
       ],
       // Losing quorum wouldn't fence pve2, because its HA manager is dead and so its watchdog isn't active.
       [
         'pve1',
-        '11 guests would stop; 2 paused or waiting guests would be down; quorum would be lost; vzdump 116 would be aborted',
+        '11 guests would stop; 2 paused or waiting guests would be down; quorum would be lost; the backup of 116 would be aborted',
       ],
     ]);
   });
