@@ -84,7 +84,9 @@ async function printOtherTables() {
   const [small, large] = asked;
   const [first, second] = [await measureStart(clusters[0]), await measureStart(clusters[1])];
   console.log(`Node.js ${process.versions.node}, ${cpus().length} cores (${cpus()[0]?.model.trim()}), ${runs} runs\n`);
-  console.log('| measurement | 500 guests | 5,000 guests | requests | characters |\n| --- | --- | --- | --- | --- |');
+  console.log(
+    '| measurement | 500 guests | 5,000 guests | requests (500, 5,000 guests) | characters (500, 5,000 guests) |\n| --- | --- | --- | --- | --- |',
+  );
   for (const [i, { name, args, ratios, requests, characters }] of small.entries()) {
     const more = large[i];
     const question = `\`${[name, ...Object.entries(args).map(([key, value]) => `${key}=${value}`)].join(' ')}\``;
