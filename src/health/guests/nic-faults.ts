@@ -1,5 +1,6 @@
 /** Judges a guest's network card by its node's running network, and says if the fix only waits to be applied. */
 
+import type { StateAdvice } from '../../findings/finding.ts';
 import { isBridge } from '../../models/nodes/network-faults.ts';
 import { isNewlyDefined, runningInterfaces } from '../../models/nodes/running-network.ts';
 import { carriesVlan } from '../../models/placement/obstacles/network.ts';
@@ -9,6 +10,13 @@ import { findVnet, isInZone, type Vnet, type ZonesAndVnets } from '../../pve/sdn
 import type { GuestFault } from './each-guest.ts';
 
 const REVIEW_CHANGES = 'the changes that fix this are pending; read them, and any others that wait, before you apply them';
+
+const REMOVAL_IS_PENDING: StateAdvice = {
+  happened: "Guest uses a bridge that its node's pending changes remove",
+  headline: 'Guest <label> uses a bridge that the pending network changes of <node> remove',
+  why: 'the bridge works now, but is gone after the next reload or reboot',
+  remark: 'move the guest to another bridge before then, or restore the bridge',
+};
 
 export function findMissingBridge(
   { key, bridge }: GuestNic,
@@ -24,6 +32,7 @@ export function findMissingBridge(
 
   const listed = network.interfaces.find(({ name }) => name === bridge);
   if (listed !== undefined) return !listed.active && isNewlyDefined(bridge, network) ? unapplied : undefined;
+  if (runningInterfaces(network).some(({ name }) => name === bridge)) return { ...missing, ...REMOVAL_IS_PENDING };
 
   const vnet = findVnet(bridge, sdn);
   if (isOnNode(vnet, node)) return undefined;

@@ -164,7 +164,7 @@ const REMOVAL_IS_PENDING =
   "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
 
 function isRemovalPending({ iface }: NetworkFault, nic: LostNic, { interfaces }: NodeNetwork): boolean {
-  return interfaces.some(({ name, ports }) => name === iface.name && !ports.includes(nic.name));
+  return !interfaces.some(({ name, ports }) => name === iface.name && ports.includes(nic.name));
 }
 
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {

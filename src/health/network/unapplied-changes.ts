@@ -23,7 +23,8 @@ const APPLY_NODE_CHANGES: Advice = {
 };
 
 /** Reverting is no way out of a pinning: the next boot renames the NICs anyway. */
-const NEEDS_ABSENT_NIC: Advice = {
+const NEEDS_ABSENT_NIC: StateAdvice = {
+  happened: "Network changes not applied, with a NIC that doesn't exist now",
   why: 'applying them now would cut off whatever uses that NIC',
   remark:
     'if you have pinned interface names, neither apply nor revert the changes, but reboot with a console ready; otherwise correct the name before the next reboot',
@@ -79,8 +80,9 @@ export const unappliedChangeChecks: readonly Check[] = [
     id: CHECK.sdnZoneError,
     area: 'network',
     severity: 'warning',
+    atBoot: 'may matter',
     what: 'SDN zone error on a node',
-    headline: 'SDN <label> has an error',
+    headline: 'SDN <label> reports a fault',
     why: "guests on that node can't use the zone's VNets",
     remark:
       "read the node's last network reload task and correct the cause; then apply the SDN configuration again, but only while no node has network changes pending",

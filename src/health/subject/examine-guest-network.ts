@@ -4,7 +4,8 @@
  */
 
 import { attempt } from '../../api/attempt.ts';
-import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps } from '../../api/make-gaps.ts';
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { directDependenciesOf } from '../../models/dependencies/direct-dependencies.ts';
 import { readDependencies, type TracedDependencies } from '../../models/dependencies/read-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -21,7 +22,7 @@ import { listPendingBridges, type Subject } from './subject.ts';
 const NETWORK_FACTS: readonly FactName[] = ['nodes', 'guests', 'networks', 'sdn', 'zones', 'jobs'];
 
 /** A token that is limited to its guests always has this gap, so it goes into the last line. */
-const HIDDEN_BRIDGES: Gaps = { ...NO_GAPS, expectedGaps: [{ what: 'its bridges and VNets (needs SDN.Audit)', isOfToken: true }] };
+const HIDDEN_BRIDGES = capGaps(true, 'its bridges and VNets', 'this token lacks SDN.Audit');
 
 interface Depth {
   /** Whether to look for NICs that hang, which only the node's journal shows. */

@@ -20,7 +20,7 @@ import {
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
 import { hasDefaultRoute, stackOf } from '../nodes/network-faults.ts';
-import { runningInterfaces } from '../nodes/running-network.ts';
+import { mayBeEdited, runningInterfaces } from '../nodes/running-network.ts';
 import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
 import type { DirectDependencies } from './direct-dependencies.ts';
 import { describeVnetSettings, describeZoneStatus } from './vnet-text.ts';
@@ -44,6 +44,8 @@ export interface Dependency {
   readonly devices?: readonly string[];
   /** For a pool or file system of Ceph, the needed storage on it. Ceph as a whole has none. */
   readonly storage?: string;
+  /** True if pending network changes may alter this interface, or one below it. */
+  readonly hasPendingChanges?: boolean;
   /** A VNet's zone. */
   readonly zone?: string | undefined;
 }
@@ -65,14 +67,14 @@ export function traceDependencies(direct: DirectDependencies, nodeLayout: NodeLa
   const definitions = nodeLayout.definitions.filter(({ storage }) => storages.some((entry) => entry.storage === storage));
   const { bridges = [] } = direct;
   const vnets = bridges.flatMap((bridge) => findVnet(bridge, nodeLayout.sdn) ?? []);
-  const bridgesOfVnets = vnets.flatMap(({ bridge }) => bridge ?? []);
+  const carriers = vnets.flatMap((vnet) => carriersOf(vnet, nodeLayout.network));
   const onNode = [
     ...storages.map((storage) => describeStorage(storage, direct, nodeLayout)),
     ...storagesOfOtherNodes(direct, nodeLayout),
     ...thinPoolsUnder(definitions, direct, nodeLayout),
     ...poolsUnder(definitions, direct, nodeLayout),
-    ...vnets.map((vnet) => describeVnet(vnet, direct.node, nodeLayout.inventory)),
-    ...interfacesFor([...bridges, ...bridgesOfVnets], serversToReach(direct, nodeLayout), nodeLayout.network),
+    ...vnets.map((vnet) => describeVnet(vnet, direct.node, nodeLayout)),
+    ...interfacesFor([...bridges, ...carriers], serversToReach(direct, nodeLayout), nodeLayout.network),
     ...(direct.withoutNode === true ? [] : [describeNode(direct.node, nodeLayout.inventory)]),
   ];
   return [...onNode.map((entry) => ({ ...entry, node: direct.node })), ...cephUnder(definitions)];
@@ -224,10 +226,19 @@ function groupFigures(name: string, groups: NodeLayout['groups']): Pick<Dependen
   };
 }
 
-function describeVnet(vnet: Vnet, node: string, inventory: Inventory): NodeDependency {
+/** Returns the node's interfaces that carry a VNet: its zone's bridge, or the one at which its tunnels end. */
+function carriersOf({ bridge, zone }: Vnet, network: NodeNetwork | undefined): readonly string[] {
+  const isPeer = (cidr: string): boolean => zone?.peers.some((peer) => cidr.startsWith(`${peer}/`)) === true;
+  const carriers = runningInterfaces(network).filter(({ name, addresses }) => name === bridge || addresses.some(isPeer));
+  return carriers.map(({ name }) => name);
+}
+
+function describeVnet(vnet: Vnet, node: string, { inventory, network }: NodeLayout): NodeDependency {
   const { id, zone } = vnet;
   const figures = zone && describeZoneStatus(zone, node, inventory);
-  return { kind: 'VNet', name: id, zone: zone?.id, figures, settings: describeVnetSettings(vnet) };
+  const isBridgeUnlisted = vnet.bridge !== undefined && carriersOf(vnet, network).length === 0;
+  const settings = joinParts(describeVnetSettings(vnet), isBridgeUnlisted && `${node} doesn't list ${vnet.bridge}`);
+  return { kind: 'VNet', name: id, zone: zone?.id, figures, settings };
 }
 
 /**
@@ -256,13 +267,15 @@ function interfacesFor(
       iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`,
       !iface.active && network?.pending !== undefined && "the node has network changes that aren't applied yet",
     );
+    const devices = stackOf(iface.name, interfaces).map(({ name }) => name);
     return [
       {
         kind: 'interface',
         name: iface.name,
         figures,
         settings,
-        devices: stackOf(iface.name, interfaces).map(({ name }) => name),
+        devices,
+        hasPendingChanges: network !== undefined && devices.some((name) => mayBeEdited(name, network)),
       },
     ];
   });

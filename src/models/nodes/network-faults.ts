@@ -80,7 +80,7 @@ function withoutVlan(name: string): string {
 
 function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   if (!iface.autostart && !iface.active) return undefined;
-  const { interfaces } = network;
+  const interfaces = runningInterfaces(network);
   const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
   const lostNics = uplinks.flatMap((name) => {
     const problem = nicProblem(name, interfaces);

@@ -3,8 +3,9 @@
  * file, and only its diff shows what runs.
  */
 
-import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { type NodeInterface, type NodeNetwork, parseInterfaces } from '../../pve/nodes/read-node-network.ts';
 import { derive } from '../../util/collections/derive.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /** What a diff shows of one of its two files. */
 interface FileExcerpt {
@@ -16,6 +17,8 @@ interface FileExcerpt {
   readonly ports: Map<string, readonly string[]>;
   /** The VLANs that each bridge allows, with the same keys. */
   readonly vids: Map<string, string>;
+  /** The type of each bridge, bond and part of Open vSwitch, with the same keys. */
+  readonly types: Map<string, string>;
 }
 
 const HUNK_MARK = '@@';
@@ -24,13 +27,14 @@ const VIDS_KEYWORD = /^bridge[-_]vids$/;
 
 /** @param sign `-` for the running file, and `+` for the edited one */
 function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
-  const excerpt: FileExcerpt = { defined: new Set(), started: new Set(), ports: new Map(), vids: new Map() };
+  const excerpt: FileExcerpt = { defined: new Set(), started: new Set(), ports: new Map(), vids: new Map(), types: new Map() };
   let stanza = HUNK_MARK;
   for (const line of diff.split('\n')) {
     if (line.startsWith(HUNK_MARK)) stanza = line;
     if (!line.startsWith(sign) && !line.startsWith(' ')) continue;
     const [keyword = '', ...values] = line
       .slice(1)
+      .replace(/#.*/, '')
       .trim()
       .split(/[\s,;]+/);
     if (keyword === 'iface') {
@@ -40,8 +44,15 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
     if (keyword === 'auto') for (const name of values) excerpt.started.add(name);
     if (PORTS_KEYWORD.test(keyword)) excerpt.ports.set(stanza, values.filter(isPortName));
     if (VIDS_KEYWORD.test(keyword)) excerpt.vids.set(stanza, values.join(' '));
+    const type = keyword === 'ovs_type' ? values[0] : typeImpliedBy(keyword);
+    if (type !== undefined) excerpt.types.set(stanza, type);
   }
   return excerpt;
+}
+
+function typeImpliedBy(keyword: string): string | undefined {
+  if (keyword.endsWith('slaves')) return 'bond';
+  return /^bridge[-_]ports$/.test(keyword) ? 'bridge' : undefined;
 }
 
 function isPortName(word: string): boolean {
@@ -71,7 +82,7 @@ export function runningPortsOf({ name, ports }: NodeInterface, network: NodeNetw
   const { running, edited } = derive(network, parseDiff);
   if (running.ports.has(name) || edited.ports.has(name)) return running.ports.get(name) ?? [];
   // A port belongs to one interface, so it identifies a stanza whose name the diff doesn't show.
-  const stanza = findUnnamedStanza(edited.ports, (names) => names.some((port) => ports.includes(port)));
+  const [stanza] = findUnnamedStanzas(edited.ports, (names) => names.some((port) => ports.includes(port)));
   return stanza === undefined ? ports : (running.ports.get(stanza) ?? []);
 }
 
@@ -79,25 +90,52 @@ export function runningPortsOf({ name, ports }: NodeInterface, network: NodeNetw
 function runningVidsOf({ name, vids }: NodeInterface, network: NodeNetwork): string | undefined {
   const { running, edited } = derive(network, parseDiff);
   if (edited.vids.has(name)) return running.vids.get(name);
-  const isUnique = network.interfaces.filter((other) => other.vids === vids).length === 1;
-  const stanza = findUnnamedStanza(edited.vids, (value) => value === vids);
-  return isUnique && stanza !== undefined ? running.vids.get(stanza) : vids;
+  const editedStanzas = findUnnamedStanzas(edited.vids, (value) => value === vids);
+  const candidates = network.interfaces.filter((other) => other.vids === vids && !edited.vids.has(other.name));
+  const runningVids = unique(editedStanzas.map((stanza) => running.vids.get(stanza)));
+  const wereAllEditedAlike = editedStanzas.length === candidates.length && runningVids.length === 1;
+  return wereAllEditedAlike ? runningVids[0] : vids;
 }
 
-function findUnnamedStanza<T>(values: ReadonlyMap<string, T>, matches: (value: T) => boolean): string | undefined {
-  return [...values].find(([stanza, value]) => stanza.startsWith(HUNK_MARK) && matches(value))?.[0];
+function findUnnamedStanzas<T>(values: ReadonlyMap<string, T>, matches: (value: T) => boolean): readonly string[] {
+  return [...values].filter(([stanza, value]) => stanza.startsWith(HUNK_MARK) && matches(value)).map(([stanza]) => stanza);
 }
 
-/** Returns the listed interfaces, each with the ports and VLANs that it has now. Repeated calls return the same objects. */
+/** Whether the pending changes create or remove this interface, or may alter its ports or VLANs. */
+export function mayBeEdited(name: string, network: NodeNetwork): boolean {
+  const listed = network.interfaces.find((iface) => iface.name === name);
+  if (listed === undefined || awaitsChanges(name, network)) return true;
+  if (runningPortsOf(listed, network).join() !== listed.ports.join()) return true;
+  const { running, edited } = derive(network, parseDiff);
+  const stanzas = [name, ...findUnnamedStanzas(edited.vids, (value) => value === listed.vids)];
+  return stanzas.some((stanza) => running.vids.get(stanza) !== edited.vids.get(stanza));
+}
+
+/** Returns the interfaces, each with the ports and VLANs that it has now. Repeated calls return the same objects. */
 export function runningInterfaces(network: NodeNetwork | undefined): readonly NodeInterface[] {
   if (network === undefined) return [];
   return network.pending === undefined ? network.interfaces : derive(network, undoChanges);
 }
 
 function undoChanges(network: NodeNetwork): readonly NodeInterface[] {
-  return network.interfaces.map((iface) => ({
+  const listed = network.interfaces.map((iface) => ({
     ...iface,
     ports: runningPortsOf(iface, network),
     vids: runningVidsOf(iface, network),
   }));
+  return [...listed, ...restoreRemovedInterfaces(network)];
+}
+
+/** Rebuilds the bridges and bonds whose removal is pending. The API no longer lists them, but they still run. */
+function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[] {
+  const { running, edited } = derive(network, parseDiff);
+  const keptNames = new Set([...edited.defined, ...network.interfaces.map(({ name }) => name)]);
+  const removedNames = [...running.defined].filter((name) => running.types.has(name) && !keptNames.has(name));
+  const rows = removedNames.map((name) => ({
+    iface: name,
+    type: running.types.get(name),
+    active: running.started.has(name),
+    bridge_ports: running.ports.get(name),
+  }));
+  return parseInterfaces(rows);
 }

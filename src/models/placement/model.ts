@@ -64,7 +64,10 @@ export interface PlacementFacts {
   readonly guestAddresses?: GuestAddresses | undefined;
   readonly snapshots?: ReadonlyMap<number, readonly SnapshotVolumes[]> | undefined;
   readonly replicas?: readonly Replica[] | undefined;
+  /** By node, as they run now. */
   readonly interfaces?: ReadonlyMap<string, readonly NodeInterface[]> | undefined;
+  /** By node, with the pending changes, which its next boot applies. */
+  readonly interfacesAtBoot?: ReadonlyMap<string, readonly NodeInterface[]> | undefined;
   readonly zones?: readonly SdnObject[] | undefined;
   readonly vnets?: readonly SdnObject[] | undefined;
   /** Whether a bridge or VNet that isn't listed is known not to exist. */

@@ -12,7 +12,7 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { appliesSdnAtBoot } from '../../pve/sdn/vnets.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { configuredGuests, type Model } from './model.ts';
+import { configuredGuests, type Host, type Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';
 import { linksOf } from './obstacles/links.ts';
 import { parseGuest } from './obstacles/parsed-guest.ts';
@@ -41,7 +41,13 @@ function judgeBoot(model: Model, guest: Guest): { config: GuestConfig; obstacles
   const next = applyPending(current, model.facts.pending);
   const links = linksOf(model, guest.node, next.config.nics, appliesSdnAtBoot(model.facts.release) ? 'edited' : 'applied');
   const parsed = { ...parseGuest(model, next.guest, next.config), links };
-  return { config: next.config, obstacles: judgeColdStart({ parsed, host }) };
+  return { config: next.config, obstacles: judgeColdStart({ parsed, host: asBooted(host, model) }) };
+}
+
+/** Returns a node with its pending network changes applied. */
+function asBooted(host: Host, { facts }: Model): Host {
+  const interfaces = facts.interfacesAtBoot?.get(host.node);
+  return interfaces === undefined ? host : { ...host, interfaces: new Map(interfaces.map((iface) => [iface.name, iface])) };
 }
 
 /** Whether a guest's pending changes, bridges or images couldn't be seen, so that it may not start with its node. */

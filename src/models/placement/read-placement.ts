@@ -29,6 +29,7 @@ import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { hasZfs } from '../nodes/node-memory.ts';
+import { runningInterfaces } from '../nodes/running-network.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
@@ -149,7 +150,8 @@ async function readNetworks(call: Call, inventory: Inventory): Promise<PartialFa
   ]);
   const networkReadings: readonly Gaps[] = [sdn, ...results.map(({ data }) => data)];
   const data = {
-    interfaces: new Map(results.map(({ item, data }) => [item, data.data.interfaces])),
+    interfaces: new Map(results.map(({ item, data }) => [item, runningInterfaces(data.data)])),
+    interfacesAtBoot: new Map(results.map(({ item, data }) => [item, data.data.interfaces])),
     zones: sdn.data?.zones,
     vnets: sdn.data?.vnets,
     allBridges: networkReadings.every(({ coverage }) => coverage === 'complete'),

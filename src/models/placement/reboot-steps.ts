@@ -157,9 +157,9 @@ function migrationByHa(assessment: MoveOptions): Plan {
   return { ...actionOfHa(verdictForPlan(obstacles, way), 'HA moves it', move?.node), obstacles, isHaActing: true };
 }
 
-/** A slight risk leaves the move open: it is a reason to look at the target, and none to stop the guest. */
+/** A slight risk is no reason to stop a guest, so the plan keeps the move, and the step keeps the risk. */
 function verdictForPlan(obstacles: readonly Obstacle[], way: Way): MoveVerdict {
-  return isSlightRisk(obstacles, way) ? 'unknown' : verdictOf(obstacles, way);
+  return isSlightRisk(obstacles, way) ? 'yes' : verdictOf(obstacles, way);
 }
 
 /** HA goes ahead despite a risk, so a risk is as much a reason to step in as a certain failure. */
@@ -202,7 +202,7 @@ function planAgainstFailback({ vmid }: Guest, homeNodes: readonly string[], plan
   const stays = { action: 'shut down', to: undefined, isHaActing: false } as const;
   if (action !== 'HA moves it') return { ...stays, obstacles: [failback, ...obstacles] };
   const stuckVmids = [...plans].filter(([, plan]) => plan.action !== 'HA moves it').map(([other]) => other);
-  if (stuckVmids.length === 0) return { action: 'maintenance mode', to, obstacles: [failback], isHaActing: false };
+  if (stuckVmids.length === 0) return { action: 'maintenance mode', to, obstacles: [failback, ...obstacles], isHaActing: false };
   const caveat = `maintenance mode would move it, but HA may get stuck on ${inSentence(stuckVmids, 'and', MAX_NAMED)}`;
   return { ...stays, obstacles: [failback, ruleNote(caveat)] };
 }
@@ -228,13 +228,14 @@ function planByHand(assessment: MoveOptions, freeByHost: ReadonlyMap<Host, numbe
     return { to: host?.node, obstacles: decisiveObstacles, storageChoice, verdict: verdictForPlan(decisiveObstacles, way) };
   };
   const live = attempt('live');
-  if (live.verdict === 'yes') return { action: 'migrate live', to: live.to, obstacles: live.storageChoice, isHaActing: false };
+  if (live.verdict === 'yes')
+    return { action: 'migrate live', to: live.to, obstacles: [...live.obstacles, ...live.storageChoice], isHaActing: false };
   const offline = attempt('offline');
   if (offline.verdict === 'yes')
     return {
       action: 'migrate offline',
       to: offline.to,
-      obstacles: [...live.obstacles, ...offline.storageChoice],
+      obstacles: [...live.obstacles, ...offline.obstacles, ...offline.storageChoice],
       isHaActing: false,
     };
   const action = offline.verdict === 'unknown' ? "can't tell" : 'shut down';

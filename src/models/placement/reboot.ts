@@ -102,7 +102,13 @@ function judgeReboot(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   if (reboot.writeStops.length > 0 || reboot.poolFaults.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';
+  if (steps.some((step) => step.isHaActing && mayLackVnet(step))) return 'unknown';
   return 'yes';
+}
+
+/** Whether the plan moves a guest although its VNet may be missing on the target. */
+export function mayLackVnet({ to, obstacles }: Step): boolean {
+  return to !== undefined && obstacles.some(({ what }) => what === 'SDN');
 }
 
 /** Whether a guest that runs now failed to start at the node's last boot. */

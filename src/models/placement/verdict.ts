@@ -146,9 +146,12 @@ export function isSlightRisk(obstacles: readonly Obstacle[], way: Way): boolean 
   return verdictOf(obstacles, way) === 'risky' && decisiveObstaclesFor(obstacles, way).every(({ what }) => what === 'SDN');
 }
 
+/** Between `yes` and `risky`. */
+const SLIGHT_RISK_RANK = 0.5;
+
 /** Ranks a target by its obstacles; higher is worse. A slight risk ranks below the others, so that it never hides one. */
 export function rankOf(obstacles: readonly Obstacle[], way: Way): number {
-  return isSlightRisk(obstacles, way) ? MOVE_VERDICT_RANK.risky / 2 : MOVE_VERDICT_RANK[verdictOf(obstacles, way)];
+  return isSlightRisk(obstacles, way) ? SLIGHT_RISK_RANK : MOVE_VERDICT_RANK[verdictOf(obstacles, way)];
 }
 
 /** The obstacles that decide the verdict; none if it is `yes`. */

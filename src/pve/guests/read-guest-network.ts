@@ -244,8 +244,8 @@ export function missingAddressNotes(network: GuestNetwork): readonly string[] {
   ];
 }
 
-/** Interfaces that software in a guest creates for its own containers and VMs. They have an address even without a network. */
-const INTERNAL_INTERFACE = /^(?:docker|br-[0-9a-f]{12}$|podman|cni|flannel|virbr|lx[cd]br|hassio$)/;
+/** Interfaces that software in a guest creates for its containers, VMs and tunnels. They have an address even without a network. */
+const INTERNAL_INTERFACE = /^(?:docker|br-[0-9a-f]{12}$|podman|cni|flannel|virbr|lx[cd]br|hassio$|tailscale|wg\d|tun\d)/;
 
 /** Whether the guest has answered, and reports no address at which it could be reached. */
 export function lacksAddress(network: GuestNetwork): boolean {
@@ -272,6 +272,8 @@ function nicsWithoutLease({ nics, addresses }: GuestNetwork, family: 4 | 6 = 4):
 /** Returns notes about differences between live and configured addresses, and about unknown or omitted addresses. */
 export function networkNotes(network: GuestNetwork, guest: Guest): readonly string[] {
   const notes = [...missingAddressNotes(network), ...dhcp6Notes(network)];
+  // If the guest reports no address at all, the headline says so.
+  if (notes.length === 0 && network.addresses.length > 0) notes.push(...noAddressNotes(network));
   const unmatchedInterfaces = new Set(
     network.addresses.flatMap((a) => (a.nic === undefined && a.interface !== undefined ? [a.interface] : [])),
   );

@@ -17,6 +17,8 @@ export interface Zone {
   readonly type: string | undefined;
   /** Empty if it is on all nodes. */
   readonly nodes: readonly string[];
+  /** The addresses between which a VXLAN zone's tunnels run. */
+  readonly peers: readonly string[];
   /** The MTU of its VNets, if it sets one. */
   readonly mtu: number | undefined;
 }
@@ -48,6 +50,7 @@ export function findVnet(
       id: zone.id,
       type: zone.type,
       nodes: commaList(zone.settings.get('nodes')),
+      peers: commaList(zone.settings.get('peers')),
       mtu: intOf(zone.settings.get('mtu')),
     },
     bridge: zone?.settings.get('bridge'),

@@ -3,6 +3,7 @@
 import type { RankedFinding } from '../../findings/check.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { hinders, isFault } from '../../health/subject/subject.ts';
+import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import type { Clauses } from '../common/first-lines.ts';
 import { findingClauses, findingSections, findingSteps, infoNotes, isNotable, otherProblems } from '../common/show-findings.ts';
@@ -27,9 +28,13 @@ export function showNetworkFindings(examination: SubjectExamination | undefined)
     ...findingSections({ ...examination, dependencies }),
     outage: findingClauses(outage, examination),
     others: otherProblems(examination, [outage]),
-    notes: infoNotes(examination),
+    notes: [...dependencies.flatMap(pendingChangeNotes), ...infoNotes(examination)],
     next: findingSteps(mainFinding, 'get_guest'),
   };
+}
+
+function pendingChangeNotes({ name, node, hasPendingChanges }: Dependency): readonly string[] {
+  return hasPendingChanges ? [`Node ${node} has network changes that may affect ${name}, but aren't applied yet.`] : [];
 }
 
 /** An info counts too: a card that was disconnected on purpose raises no alarm, but is why the guest has no network. */

@@ -8,7 +8,7 @@ import type { CheckFinding } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
-import { mayNotComeBack, type Reboot } from '../../models/placement/reboot.ts';
+import { mayLackVnet, mayNotComeBack, type Reboot } from '../../models/placement/reboot.ts';
 import type { Action, Step } from '../../models/placement/reboot-steps.ts';
 import { nameOfStart } from '../../models/placement/start-obstacles.ts';
 import { STOP_WORDS } from '../../models/storage/write-stop.ts';
@@ -114,10 +114,18 @@ function listDoubts(plan: Plan): readonly string[] {
     clauses.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
   clauses.push(...describeAbsence(plan.steps.filter(mayNotComeBack), 'failed to start at the last boot, and may not come back'));
   if (undecided.length > 0) clauses.push(`what HA would do with ${vmidsOf(undecided)} is unknown`);
+  clauses.push(...describeVnetRisk(plan.steps.filter(({ isHaActing }) => isHaActing)));
   if (unread.length > 0) clauses.push(`${vmidsOf(unread)} couldn't be checked`);
   if (plan.isCutShort) clauses.push('some checks for the next start are incomplete');
   if (!model.facts.allGuests) clauses.push('some guests may be hidden');
   return clauses;
+}
+
+function describeVnetRisk(steps: readonly Step[]): readonly string[] {
+  const guests = steps.filter(mayLackVnet).map(({ guest }) => guest);
+  return guests.length === 0
+    ? []
+    : [`moving ${vmidsOf(guests)} is risky, because a target hasn't loaded the latest SDN configuration`];
 }
 
 function describePoolFault({ check, finding }: CheckFinding): string {
@@ -131,6 +139,7 @@ function listSideEffects(plan: Plan): readonly string[] {
   const lesserFindings = findings.filter(({ isHarmful }) => !isHarmful);
   const clauses: string[] = [];
   if (lesserFindings.length > 0) clauses.push(`check first: ${titlesOf(lesserFindings)}`);
+  clauses.push(...describeVnetRisk(plan.steps.filter(({ isHaActing }) => !isHaActing)));
   if (tasks.length > 0) clauses.push(`${counted(tasks.length, 'running task')} would be aborted`);
   if (movedCount > 0) clauses.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(movedCount, 'guest')} elsewhere`);
   if (lostStorages.length > 0 && stalled.length === 0) clauses.push(describeLostStorages(lostStorages));

@@ -96,6 +96,28 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(idsOf(answer)).toEqual(['PVE-N18']);
   });
 
+  test('follows a tunnel to the interface at which it ends', async () => {
+    const zone = { type: 'vxlan', bridge: undefined, peers: '10.9.0.1,10.9.0.2' };
+    expect(idsOf(await ask((lab) => useVnet(lab, { zone, bridge: { ...LOST_PORT, cidr: '10.9.0.1/24' } })))).toEqual(['PVE-W06']);
+  });
+
+  test("says if the node doesn't list a zone's bridge, and whether the token may be why", async () => {
+    const { text } = await ask((lab) => {
+      useVnet(lab, { zone: { bridge: 'vmbr7' } });
+      lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+    });
+    expect(text).toContain("doesn't list vmbr7");
+    expect(text).toContain('SDN.Audit');
+  });
+
+  test("notes that Docker's address is on none of the guest's cards", async () => {
+    const result = [{ name: 'docker0', 'ip-addresses': [{ 'ip-address': '172.17.0.1' }] }];
+    const { text } = await ask((lab) => {
+      lab.responses['/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'] = { result };
+    });
+    expect(linesOf(text, 'Note').join()).toContain('no IP address on net0');
+  });
+
   test('runs no checks for several guests', async () => {
     const { sent, isError } = await labWith(useVnet).ask(tool, { ...args, vmid: [100, 101] });
     expect(isError).toBe(false);

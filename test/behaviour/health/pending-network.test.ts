@@ -136,3 +136,45 @@ test.each([
   expect(rows(viewData, 'details')).toMatchObject([{ severity }]);
   expect(text).toContain('list_recent_tasks node=pve1 type=srvreload');
 });
+
+test('a bond without members stays critical while its removal is pending', async () => {
+  const lines = [
+    '-auto bond0',
+    '-iface bond0 inet manual',
+    '-\tbond-slaves eno9',
+    STANZA,
+    '-\tbridge-ports bond0',
+    '+\tbridge-ports eno2',
+  ];
+  expect(await alarmsOf(edited({}, lines))).toEqual(['PVE-W05 critical']);
+});
+
+test('a bridge whose removal is pending serves a migration, but not the next boot', async () => {
+  const lab = edited({}, ['-auto vmbr1', '-iface vmbr1 inet manual', '-\tbridge-ports eno2']);
+  lab.interfaces.pop();
+  lab.nodes.push('pve2', 'pve3');
+  const migration = await lab.ask('get_guest', { vmid: 100, sections: ['migration'] });
+  expect(rows(migration.viewData, 'targets')[0]).toMatchObject({ live_migration: 'yes' });
+  expect((await lab.ask('get_node_status', { node: 'pve1', sections: ['reboot'] })).text).toMatch(/^safe: no/m);
+  expect(await adviceOf(lab, 'G22')).toContain('pending');
+});
+
+test.each([
+  ['W06', edited({}, [STANZA, '-\tbridge-ports eno9', '+\tbridge-ports eno2'])],
+  ['G39', edited({ ...FEW_VLANS, bridge_vids: '20' }, ['-\tbridge-vids 30', '+\tbridge-vids 20'], { card: ',tag=20' })],
+])('%s says that its fix is pending, and so do the answers about the guests on that bridge', async (check, lab) => {
+  expect(tableOf(await adviceOf(lab, check))[0].remark).toContain('pending');
+  const notesOf = async (vmid) => linesOf((await lab.ask('get_guest_network', { vmid })).text, 'Note');
+  expect(await notesOf(100)).toEqual([expect.stringContaining('vmbr1')]);
+  expect(await notesOf(101)).toEqual([]);
+});
+
+test('G22 says that a new VNet only waits to be applied', async () => {
+  const lab = healthyLab();
+  useVnet(lab, { vnet: { state: 'new' } });
+  expect(tableOf(await adviceOf(lab, 'G22'))[0].remark).toContain('pending');
+});
+
+test('a bridge that is up exists, even if only the pending changes define it', async () => {
+  expect(await alarmsOf(edited({}, ['+auto vmbr1', '+iface vmbr1 inet manual']))).toEqual([]);
+});

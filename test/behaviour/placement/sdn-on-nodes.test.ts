@@ -1,8 +1,11 @@
 /** The SDN configuration reaches a node only when it is applied, or when a boot commits the changes that wait. */
+
 import { expect, test } from 'vitest';
 import { parseRelease } from '../../../src/api/release.ts';
 import { failoverChecks } from '../../../src/health/ha/failover.ts';
+import { describeZoneStatus } from '../../../src/models/dependencies/vnet-text.ts';
 import { planReboot } from '../../../src/models/placement/reboot.ts';
+import { describeReboot } from '../../../src/tools/nodes/reboot-headline.ts';
 import { rows } from '../../../src/view/answers.ts';
 import { healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { factsOf } from '../../support/health-facts.ts';
@@ -39,9 +42,33 @@ test("a reboot plan avoids a node that hasn't loaded the zone", () => {
   expect(reboot(onVnet({ n2: 'pending' })).steps).toMatchObject([{ action: 'migrate live', to: 'n3' }]);
 });
 
-test.each(['conditional', 'migrate', 'failover'])('with the policy %s, such nodes are no reason to stop a guest', (policy) => {
-  const { steps } = reboot(onVnet({ n2: 'pending', n3: 'pending', guest: UNDER_HA }), { policy });
-  expect(steps).toMatchObject([{ action: "can't tell", obstacles: [{ what: 'SDN' }] }]);
+test.each([
+  ['conditional', 'migrate live', 'yes'],
+  ['migrate', 'HA moves it', 'unknown'],
+  ['failover', 'HA restarts it elsewhere', 'unknown'],
+])('with the policy %s and only such nodes, the plan keeps the move and its risk', (policy, action, verdict) => {
+  const plan = reboot(onVnet({ n2: 'pending', n3: 'pending', guest: UNDER_HA }), { policy });
+  expect(plan).toMatchObject({ verdict, steps: [{ action, obstacles: [{ what: 'SDN' }] }] });
+  expect(Object.values(describeReboot({ ...plan, tasks: [] })).join()).toContain('SDN');
+});
+
+test('another risk beside that one still rules the move out', () => {
+  const target = { zoneStatus: 'pending', vmbr0: { active: 0 } };
+  const cluster = { ...onVnet({}), nodes: { n1: {}, n2: target, n3: target } };
+  expect(reboot(cluster).steps).toMatchObject([{ action: 'shut down' }]);
+});
+
+test("a reboot plan says if the node itself hasn't loaded a zone", async () => {
+  const lab = healthyLab();
+  useVnet(lab, { zone: { status: 'pending' } });
+  const { viewData } = await lab.ask('get_node_status', { node: 'pve1', sections: ['reboot'] });
+  expect(rows(viewData, 'reboot_findings')).toMatchObject([{ id: 'PVE-W03' }]);
+});
+
+test("a zone's status is that on the guest's own node", () => {
+  const { inventory } = modelFrom(onVnet({ n2: 'error' })).facts;
+  const statuses = ['n1', 'n2'].map((node) => describeZoneStatus({ id: 'lan', nodes: [] }, node, inventory));
+  expect(statuses).toEqual(['available', 'error']);
 });
 
 test('a migration goes by the applied zone', () => {

@@ -16,7 +16,7 @@ export interface Link {
   /** The VLANs that this bridge must carry. */
   readonly vlans: readonly number[];
   readonly isUp: boolean;
-  /** True for a VNet that exists now, but not in the configuration that the link was followed in. */
+  /** True at the stage `edited` for a VNet whose deletion is pending. */
   readonly isDeleted: boolean;
 }
 

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { parseInterfaces, parsePendingNetwork } from '../../pve/nodes/read-node-network.ts';
+import { awaitsChanges, mayBeEdited, runningInterfaces } from './running-network.ts';
+
+const networkOf = (rows, lines) => ({ interfaces: parseInterfaces(rows), pending: parsePendingNetwork(lines.join('\n')) });
+
+test.each([
+  [['-bridge-ports none', '+bridge-ports nic0'], []],
+  [['-bridge-ports eno1 # was eth0', '+bridge-ports nic0'], ['eno1']],
+  [['-ovs_ports eno1', '+ovs_ports nic0'], ['eno1']],
+  [['-ovs_bonds eno1', '+ovs_bonds nic0'], ['eno1']],
+  [[' iface other inet manual', '@@ -30,7 +30,7 @@', '-bridge-ports eno1', '+bridge-ports nic0'], ['eno1']],
+])('before the changes %j, the ports were %j', (lines, ports) => {
+  expect(runningInterfaces(networkOf([{ iface: 'vmbr0', bridge_ports: 'nic0' }], lines))).toMatchObject([{ ports }]);
+});
+
+const WIDENING = ['-bridge-vids 10', '+bridge-vids 2-4094'];
+
+test.each([
+  ['one that is named', [' iface vmbr1 inet manual', ...WIDENING], ['2-4094', '10'], false],
+  ['one that is not named', WIDENING, ['2-4094', '2-4094'], true],
+  ['both', ['@@ -9 +9 @@', ...WIDENING, '@@ -19 +19 @@', ...WIDENING], ['10', '10'], true],
+])('of two bridges with the same VLANs, the diff edits %s', (_, lines, vids, mayFirstBeEdited) => {
+  const bridges = ['vmbr0', 'vmbr1'].map((iface) => ({ iface, bridge_vids: '2-4094' }));
+  const network = networkOf(bridges, lines);
+  expect(runningInterfaces(network).map((iface) => iface.vids)).toEqual(vids);
+  expect(mayBeEdited('vmbr0', network)).toBe(mayFirstBeEdited);
+});
+
+test('a removed stanza comes back with its type, unless it is a NIC', () => {
+  const lines = ['-iface eno9 inet manual', '-auto mgmt', '-iface mgmt inet static', '-ovs_type OVSIntPort'];
+  expect(runningInterfaces(networkOf([], lines))).toMatchObject([{ name: 'mgmt', type: 'OVSIntPort', active: true }]);
+});
+
+test('an interface that only now gets its autostart awaits the changes', () => {
+  expect(awaitsChanges('vmbr1', networkOf([], ['+auto vmbr1', ' iface vmbr1 inet manual']))).toBe(true);
+});
