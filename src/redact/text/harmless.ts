@@ -23,7 +23,7 @@ const SENTENCE_WORDS = words(
   'too siehe ist sind wird im am bei beim liegt steht wie nur vom von auf über unter für und oder kein keine nicht laut mit ohne der die das den',
   'voir est dans chez le la les au aux du et ou sur avec sans même demander pas',
   'ver está en el los las por para como sin con mismo pedir consultar vedi nel nella come senza chiedere',
-  'zie staat bij het de geen patrz jest viz je см',
+  'zie staat bij het de geen patrz jest viz je см в хранится хранятся في محفوظة xem trong 见 見',
 );
 
 /** Prefixes of the API's error messages. For example `value must be longer`, `invalid_grant`, `connection refused`. */
@@ -49,8 +49,8 @@ const MAX_LENGTH = 256;
 const MAX_REMARK_CHARS = 500;
 
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
-/** Matches `see` in `see wiki`, but not in `see4me`. */
-const FIRST_WORD = /^[\p{L}']+(?=[\s.,;)]|$)/u;
+/** Matches `see` in `see wiki`, but not in `see4me`. Chinese puts no space after its word for "see". */
+const FIRST_WORD = /^[见見]|^[\p{L}']+(?=[\s.,;)]|$)/u;
 
 /** Whether a value is safe to show. `restOfLine` starts at the value. */
 export function isHarmless(value: string, restOfLine: string = value): boolean {

@@ -8,7 +8,7 @@ const START = '(?<![a-zß-žа-я])';
 export const PASSWORD_LABEL =
   '(?:pass(?:word|wd|phrase|wort|code)s?|passwörter|kennw(?:ort|örter)|contrase(?:n|ñ|Ã±)as?|wachtwoord(?:en)?|lösenord(?:et)?|jelsz(?:[óo]|ava)|salasana' +
   '|парол(?:[ьяиа]|ем)|密[码碼]|口令|パスワード|비밀번호|암호(?!화)|κωδικός|mật khẩu|kata sandi|รหัสผ่าน|पासवर्ड' +
-  '|كلمة (?:ال)?(?:مرور|سر)|رمز عبور|סיסמה' +
+  '|كلمة (?:ال)?(?:مرور|سر)|باسورد|رمز عبور|סיסמה' +
   // As in `rootpw`, but not at the end of a key in base64.
   '|(?<![a-z\\d+/])[a-z]{1,10}pw' +
   `|${START}(?:pass|psk|pwd|pw|mdp|mots? de passe|senhas?|palavra-passe|parola|paswoord|clave de (?:acceso|admin|root)|has[łl]o|heslo|geslo|lozinka|adgangskoden?|kodeord` +

@@ -7,7 +7,7 @@ import { hideSpans, type Span } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';
 import { isHarmless } from './harmless.ts';
 import { PASSWORD_LABEL, PASSWORD_NAME } from './labels.ts';
-import { looksRandom } from './looks.ts';
+import { looksLikeToken, looksRandom } from './looks.ts';
 
 /**
  * Matches a word in Latin or Cyrillic script, without the punctuation around it. Any other script ends the word, because Chinese
@@ -17,6 +17,7 @@ const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-;=?-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-
 /** Without a digit, or a symbol as in `My$ecret`, a password can't be told from prose. */
 const DIGIT_OR_SYMBOL = /\d|[a-z][!#$%@^]{1,2}[a-z]/i;
 const MIN_WORD_CHARS = 6;
+const MIN_GENERATED_CHARS = 10;
 const MAX_WORD_CHARS = 64;
 
 /** How much of the text on each side of a word is read. The limit keeps the time linear. */
@@ -28,18 +29,24 @@ const FEW_WORDS = '(?:(?![.!?] |\\[redacted)[^\\n。！？]){0,50}';
 /** After a colon, the password can be on the next line. */
 const ENDS_NEAR_LABEL = new RegExp(`${LABEL}${FEW_WORDS}(?:[:：]\\s{1,8})?$`, 'i');
 
+/** Matches if the next word names an account, as in sshd's `Failed password for ansible100`. */
+const ENDS_BEFORE_ACCOUNT = /\bfor (?:user )?["'([]?$/;
+/** Matches `database:` in `database:Winter2024`, but not the start of a URL, a drive or a task id. */
+const LEADING_NAME = /^[\p{L}()]+:(?=[^/\\:][^:]*$)/u;
+
+/** Matches URLs, absolute paths, task ids, and domains or files such as `db01.example.com` and `Keys2024.kdbx`. */
+const LOCATION = /:\/\/|^~?\/|^(?:\\|\w:)\\|^UPID:|^[\w.@+-]+\.[a-z]{2,8}(?:$|[:/])/;
+
 /** Words that have digits or symbols for another reason. */
 const ORDINARY_WORDS: readonly RegExp[] = [
-  // URLs, paths and task ids
-  /:\/\/|^~?\/|\\|^[\w.:-]+\/[\w./-]+$|^UPID:/,
-  // Domains and files: `db01.example.com`, `Keys2024.kdbx`
-  /^[\w.@+-]+\.[a-z]{2,8}(?:$|[:/])/,
+  // Relative paths: `Servers/web01`, `CORP\admin2`
+  /\\|^[\w.:-]+\/[\w./-]+$/,
   // Accounts: `backup01@pbs`, `root@pam!ci2`
   /^[A-Za-z][\w.-]+@(?:(?:[a-z][a-z\d-]+|[A-Z]+)(?:![\w-]+)?$|\d+\.\d)/,
-  // Hosts: `nas01`, `k3s-node1`, `Backup-DC01`
-  /^[a-z]+0\d+$|^[a-z\d]+(?:[-_][a-z\d]+)+$|^(?:[A-Za-z]+-)+[A-Za-z]*\d{1,2}$/,
+  // Hosts: `nas01`, `web101`, `k3s-node1`, `Backup-DC01`
+  /^[a-z]+(?:0\d+|\d0\d)$|^[a-z\d]+(?:[-_][a-z\d]+)+$|^(?:[A-Za-z]+-)+[A-Za-z]*\d{1,2}$/,
   // Versions and amounts: `nginx1.24`, `90days`
-  /^[\p{L}-]*\d+[.:]\d|^\d{1,4}[+%-]?\p{L}+$/u,
+  /^[\p{L}-]*\d+[.:]\d|^\d{1,4}[+%-]?(?:\p{L}\p{Ll}*|\p{Lu}+)$/u,
   // Dates: `15Mar2025`, `March2024`
   /^(?:\d\d?-?)?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?:r?uary|ch|il|e|y|ust|t?ember|ober)?-?\d+$/i,
   // Products and algorithms: `KeePass2`, `Office365`, `Fail2ban`, `sha512`
@@ -50,14 +57,15 @@ const ORDINARY_WORDS: readonly RegExp[] = [
 
 /** Matches a symbol that names lack. A final `!` or `?` may only end the sentence, and `DS920+` is a model. */
 const SYMBOL = /[$%&*@^§€£]|.#|[!?+]./;
-/** Matches `Winter2024`, `qwe123456` and `Winter24!`. A host's number is usually shorter. */
-const WORD_AND_NUMBER = /^\p{L}+\p{Ll}{2}[._-]?\d{3,}[!?+]?$|^\p{Lu}\p{Ll}+\d+!$/u;
+/** Matches `Winter2024`, `Aa123456` and `Winter24!`. A host's number is usually shorter. */
+const WORD_AND_NUMBER = /^\p{L}+\p{Ll}{2}[._-]?\d{3,}[!?+]?$|^\p{L}*\p{Ll}\d{6,}$|^\p{Lu}\p{Ll}+\d+!$/u;
 /** Matches `Blue7Horse` and `Pr1vet`, but not `win2k22` or `R730xd`. */
 const DIGITS_INSIDE = /^(?=.*\p{Lu})(?=.*\p{Ll}{2})\p{L}+\d+\p{L}{3}/u;
 /** Matches `kX9mPq` and `aB3xyz`, but not `PostgreSQL15`, nor models and digests, whose letters have only one case. */
 const CASE_SWITCHES = /[a-z]\d*[A-Z][A-Z\d]*[a-z]/;
 
-const ENDS_IN_SEPARATOR = /(?:[:：=→–—]|[-=]>| -)[\s"'`*«„“「]{0,8}$/;
+/** Matches a colon, dash or arrow, or the word "is". */
+const ENDS_IN_SEPARATOR = /(?:[:：=→–—是为為は]|[-=]>| -| ist?| lautet)[\s"'`*«„“「]{0,8}$/;
 /** Matches if only punctuation comes before the end of the line, the next clause or a remark in brackets. */
 const STARTS_WITH_BREAK = /^["'`*»”“」 ]{0,4}(?:$|[\n.,;()<，。；（])/;
 
@@ -67,7 +75,7 @@ function isOrdinary(word: string): boolean {
 }
 
 /** Whether a word looks like a password, even in the middle of a sentence. */
-function isUnlikeName(word: string): boolean {
+function isClearlyPassword(word: string): boolean {
   if (SYMBOL.test(word)) return /\p{L}/u.test(word);
   if (WORD_AND_NUMBER.test(word) || DIGITS_INSIDE.test(word)) return true;
   return CASE_SWITCHES.test(word) && looksRandom(word);
@@ -75,19 +83,26 @@ function isUnlikeName(word: string): boolean {
 
 function isPassword(word: string, before: string, after: string): boolean {
   if (word.length < MIN_WORD_CHARS || word.length > MAX_WORD_CHARS) return false;
-  if (!DIGIT_OR_SYMBOL.test(word) || word.includes('redacted')) return false;
-  if (!ENDS_NEAR_LABEL.test(before) || isOrdinary(word)) return false;
-  if (isUnlikeName(word)) return true;
-  // `hunter2` could be a name, so it counts only if it stands alone after a colon or dash. `INC4711` and `errno=13` never count.
+  if (word.includes('redacted') || LOCATION.test(word)) return false;
+  const isGenerated = looksLikeToken(word, MIN_GENERATED_CHARS);
+  if (!isGenerated && !DIGIT_OR_SYMBOL.test(word)) return false;
+  if (!ENDS_NEAR_LABEL.test(before) || ENDS_BEFORE_ACCOUNT.test(before)) return false;
   const standsAlone = ENDS_IN_SEPARATOR.test(before) && STARTS_WITH_BREAK.test(after);
+  // Where the value belongs, `k8Jd/2mQx9Lp` is no path, and `Server2024!` no host.
+  if (standsAlone && (isGenerated || word.endsWith('!'))) return true;
+  if (isOrdinary(word) || !DIGIT_OR_SYMBOL.test(word)) return false;
+  if (isClearlyPassword(word)) return true;
+  // `hunter2` could be a name, so it counts only if it stands alone. `INC4711` and `errno=13` never count.
   return standsAlone && /\p{Ll}/u.test(word) && !/[:=]./.test(word);
 }
 
 export function scrubNearLabels(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
   const passwords: Span[] = [];
-  for (const { index: start, 0: word } of text.matchAll(WORD)) {
-    const end = start + word.length;
+  for (const { index, 0: match } of text.matchAll(WORD)) {
+    const word = match.replace(LEADING_NAME, '');
+    const end = index + match.length;
+    const start = end - word.length;
     const before = text.slice(Math.max(0, start - CONTEXT_CHARS), start);
     const after = text.slice(end, end + CONTEXT_CHARS);
     if (isPassword(word, before, after)) passwords.push({ start, end });
