@@ -162,7 +162,7 @@ it('handles huge input in linear time', () => {
   const list = Array.from({ length: 100_000 }, (_, i) => i);
   expect(redactPve('/x', { data: list }).value.data).toBe(list);
   const units =
-    'x|token=|password: |password="|-----BEGIN PRIVATE KEY-----|PVEAPIToken=a!b=|http://a:b|chpasswd:\n|\n|password\t|admin/|(root:|ipmitool -P '.split(
+    'x|token=|password: |password="|-----BEGIN PRIVATE KEY-----|PVEAPIToken=a!b=|http://a:b|chpasswd:\n|\n|password\t|pw for nas001 |admin/|(root:|ipmitool -P '.split(
       '|',
     );
   for (const unit of units) {

@@ -30,7 +30,7 @@ describe('taskEvents', () => {
       [-900, 'info', 101, 'start of 101 by root@pam ran for 5 s'],
       [-60, 'info', undefined, 'disk move by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'clone by root@pam started and is still running'],
-      [-40, 'warning', undefined, 'x by root@pam ended with an unknown result: unexpected status'],
+      [-40, 'warning', undefined, 'task x by root@pam ended with an unknown result: unexpected status'],
     ]);
   });
 
