@@ -155,5 +155,5 @@ it("before 9.2.31, an auditor sees the updates of Proxmox VE's own packages", as
   expect(structured?.['areas']).toContainEqual(
     expect.objectContaining({ area: 'updates', sees: 'some', why: "only Proxmox VE's own packages" }),
   );
-  expect(JSON.stringify(structured)).not.toContain('only part of the cluster');
+  expect(JSON.stringify(structured)).not.toContain('would let it see every guest');
 });
