@@ -21,7 +21,7 @@ const NOTES: readonly string[] = [
   'Password for the database: ⟪123qweASD⟫',
   'Password for the database:⟪Winter2024⟫',
   'Password for the database is ⟪Welcome1⟫',
-  'The password we gave them, ⟪xkQz9wJp⟫, still works',
+  'The password we gave them, ⟪xkQzwJp9⟫, still works',
   'Das Root-Passwort lautet ⟪Passw0rd⟫',
   '密码是⟪1qaz2wsx⟫',
   '密码改成⟪Aa123456⟫了',
@@ -69,7 +69,7 @@ const NOTES: readonly string[] = [
   'Password same as on: db2',
   'Password for the database: see vault, host web101',
   'Password kept in: Servers/Web01',
-  'password="⟪x⟫" and then Apollo2030',
+  'Started with --password ⟪k1osk9⟫ on Apollo2030',
   'pam_unix(passwd:chauthtok): password changed for student123',
   'Failed password for ansible100 from 203.0.113.9 port 51234 ssh2',
 ];
