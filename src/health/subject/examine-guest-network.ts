@@ -54,13 +54,14 @@ export async function examineGuestNetwork(
   const trustingCall = assumingVisibleBridges(call);
   const { data: traced } = await readDependencies(trustingCall, inventory, directDependencies);
   const bridges = [...directDependencies.bridges, ...pendingBridges];
+  const needsNoVnets = subject.skipsOtherGuests && bridges.every((bridge) => isUp(bridge, traced));
+  if (needsNoVnets) return examineWithGaps(trustingCall, inventory, withoutSdn(subject));
   if (bridges.every((bridge) => isListed(bridge, traced))) return examineWithGaps(trustingCall, inventory, subject);
   const { data: hasSdnAudit = true } = await attempt({}, () => call.rights.hasWithin('SDN.Audit', '/sdn'));
   if (hasSdnAudit) return examineWithGaps(call, inventory, subject);
 
   // Without the VNets, no check can take a hidden bridge for a missing one.
-  const withoutSdn = { ...subject, preloadedFacts: { ...subject.preloadedFacts, sdn: NOT_READ } };
-  const examination = await examineWithGaps(trustingCall, inventory, withoutSdn);
+  const examination = await examineWithGaps(trustingCall, inventory, withoutSdn(subject));
   return withGaps(examination.data, examination, HIDDEN_BRIDGES);
 }
 
@@ -74,9 +75,17 @@ function preloadFacts(detail: GuestDetail, { readsJournal }: Depth): Partial<Hea
   };
 }
 
+function withoutSdn(subject: Subject): Subject {
+  return { ...subject, preloadedFacts: { ...subject.preloadedFacts, sdn: NOT_READ } };
+}
+
 async function examineWithGaps(call: Call, inventory: Inventory, subject: Subject): Promise<Reading<SubjectExamination>> {
   const { data: examination, ...gaps } = await examineSubject(call, inventory, subject);
   return withGaps(examination, gaps, toAnswerGaps(examination.checkGaps, gaps));
+}
+
+function isUp(bridge: string, { nodeLayout: { network } }: TracedDependencies): boolean {
+  return network?.interfaces.some(({ name, active }) => name === bridge && active) === true;
 }
 
 /** Whether the API has listed this bridge, or this VNet with its zone and that zone's bridge. */

@@ -118,6 +118,11 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(linesOf(text, 'Note').join()).toContain('no IP address on net0');
   });
 
+  test("reads no VNets for a fault of a running guest's ordinary bridge", async () => {
+    const { sent } = await ask((lab) => useBridge(lab, LOST_PORT));
+    expect(sent.filter(({ path }) => path.includes('/sdn/'))).toEqual([]);
+  });
+
   test('runs no checks for several guests', async () => {
     const { sent, isError } = await labWith(useVnet).ask(tool, { ...args, vmid: [100, 101] });
     expect(isError).toBe(false);
