@@ -25,6 +25,9 @@ const NOTES: readonly string[] = [
   'Das Root-Passwort lautet ⟪Passw0rd⟫',
   '密码是⟪1qaz2wsx⟫',
   '密码改成⟪Aa123456⟫了',
+  'Password for the database: ⟪kQz7JdwX4mQxvLp9ZrT2hNb8WcY5sFg3⟫',
+  'Password for the wiki - ⟪hunter2⟫',
+  'Password for the wiki -> ⟪hunter2⟫',
   // Labels
   'Токен: хранится в Vault',
   '密钥：见保险箱',
@@ -45,6 +48,9 @@ const NOTES: readonly string[] = [
   'Password in the safe\nApollo2030',
   'The password of this machine is kept by the people who used to work on Apollo2030',
   'GPU passthrough for Apollo2030',
+  'The password is in the safe. The project is Apollo2030',
+  '密码在保险箱里。项目是Apollo2030',
+  'Run passwd as root on Apollo2030',
   // Ordinary words near a label
   'Password last changed: 2024-03-01T10:00:00Z',
   'Password last changed: 15Mar2025',
@@ -72,6 +78,13 @@ const NOTES: readonly string[] = [
   'Started with --password ⟪k1osk9⟫ on Apollo2030',
   'pam_unix(passwd:chauthtok): password changed for student123',
   'Failed password for ansible100 from 203.0.113.9 port 51234 ssh2',
+  'FATAL: password authentication failed for user "App01user"',
+  'Password prompt blocked UPID:pve1:0000A1B2:00C3D4E5:65A0B1C2:qmstart:100:root@pam:',
+  'Password belongs to: CORP\\admin2',
+  'Password expires in: 90days',
+  'Password comes from: $DB_PASS2',
+  'Password manager costs $12000',
+  'Password reset in: CHG0012345',
 ];
 
 test.each(NOTES)('hides only the marked parts of %j, and no more in a second pass', (note) => {
