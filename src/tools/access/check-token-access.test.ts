@@ -156,4 +156,5 @@ it("before 9.2.31, an auditor sees the updates of Proxmox VE's own packages", as
     expect.objectContaining({ area: 'updates', sees: 'some', why: "only Proxmox VE's own packages" }),
   );
   expect(JSON.stringify(structured)).not.toContain('would let it see every guest');
+  expect(structured?.['summary']).toContain('the full list of updates');
 });

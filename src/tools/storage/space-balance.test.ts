@@ -48,6 +48,34 @@ test.each([
   expect(await balanceOf(lab, { storage: 'tank' })).toEqual(balance);
 });
 
+test('the step that runs du says what it costs and what it misses', async () => {
+  const lab = new HomeLab();
+  lab.storages[0].used = 80 * GIB;
+  lab.responses['/nodes/{node}/storage/{storage}/content'] = [{ volid: 'local:iso/a.iso', content: 'iso', size: GIB }];
+  const { text } = await lab.ask('list_storage_content', { storage: 'local' });
+  expect(linesOf(text, 'Note').join('\n')).toMatch(/du -xh.*\n.*du walks .* misses files hidden under a mount point/);
+});
+
+test.each([
+  [1, true],
+  [0, false],
+])("with %i backups of hidden size, it says that they can't be added up: %s", async (count, isSaid) => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  Object.assign(lab.storages[0], { used: 80 * GIB, content: 'iso,backup' });
+  const backup = {
+    volid: 'local:backup/vzdump-qemu-100-2026_01_01-01_00_00.vma.zst',
+    vmid: 100,
+    ctime: 1767229200,
+    type: 'qemu',
+  };
+  lab.responses['/nodes/{node}/storage/{storage}/content'] = [];
+  lab.responses['/nodes/{node}/storage/{storage}/prunebackups'] = Array(count).fill(backup);
+  const { text } = await lab.ask('list_storage_content', { storage: 'local' });
+  expect(text).toContain('The unexplained space may hold');
+  expect(text.includes("can't be added up")).toBe(isSaid);
+});
+
 test("a full pool's finding says how much lies outside its storages", async () => {
   const lab = new HomeLab();
   lab.pools[0].alloc = 900 * GIB;

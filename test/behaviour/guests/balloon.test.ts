@@ -57,6 +57,15 @@ test.each([
   expect(answer['summary']).toContain('Of 1 active guest, none looks oversized and 1 looks undersized (100).');
 });
 
+test.each([
+  [8, 0.1, '1 looks oversized (100) and none looks undersized'],
+  [8, 80, 'none looks oversized or undersized'],
+])('with %d GiB left and %d GiB swapped out, the first line says that %s', async (left, swapped, verdict) => {
+  const cluster = { vms: [vmWith(left, swapped)], responses: { '/nodes/{node}/qemu/{vmid}/rrddata': history } };
+  const { answer } = await askLive(cluster, 'check_capacity', { deep: true });
+  expect(answer['summary']).toContain(`Of 1 active guest, ${verdict}.`);
+});
+
 test('swapping that has added up over months raises no alarm', async () => {
   const vm = vmWith(2, 10);
   const { answer } = await askLive({ vms: [{ ...vm, live: { ...vm.live, uptime: 100 * DAY } }] }, 'check_health', {

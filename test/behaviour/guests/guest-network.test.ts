@@ -35,6 +35,13 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(linesOf(text, 'Next').join()).toContain('check_health check=');
   });
 
+  test.each([
+    ['Bridge vmbr1', (lab) => useBridge(lab, LOST_PORT)],
+    ['Bond bond0', (lab) => useBond(lab, 'eno7 eno8')],
+  ])('puts a noun before the name of what has lost its port: %s', async (subject, plant) => {
+    expect(headlineOf((await ask(plant)).text)).toContain(`${subject} on pve1 has lost`);
+  });
+
   test('names lost redundancy after the address', async () => {
     expect(headlineOf((await ask((lab) => useBond(lab, 'eno2 eno8'))).text)).toMatch(/10\.0\.0\.100.*eno8/);
   });
