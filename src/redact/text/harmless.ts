@@ -9,7 +9,7 @@ const STATES = words(
   '0 1 true false yes no on off none null nil undefined empty unset set unknown missing required optional invalid wrong incorrect bad expired',
   'mismatch denied failed failure success ok enabled disabled changed unchanged updated reset rotated removed deleted revoked hidden masked redacted',
   'rejected accepted valid never daily weekly monthly yearly n/a tbd todo option options flag argument parameter authentication encryption mode',
-  'sso ldap kerberos saml oidc oauth oauth2 pam radius mfa 2fa totp vpn key keys',
+  'sso ldap kerberos saml oidc oauth oauth2 pam radius mfa 2fa totp vpn key keys rsa ecdsa ed25519 истёк истек 已过期',
   'keepass keepassxc bitwarden vaultwarden 1password lastpass passbolt vault wiki tresor ansible',
 );
 
@@ -23,7 +23,7 @@ const SENTENCE_WORDS = words(
   'too siehe ist sind wird im am bei beim liegt steht wie nur vom von auf über unter für und oder kein keine nicht laut mit ohne der die das den',
   'voir est dans chez le la les au aux du et ou sur avec sans même demander pas',
   'ver está en el los las por para como sin con mismo pedir consultar vedi nel nella come senza chiedere',
-  'zie staat bij het de geen patrz jest viz je см в хранится хранятся في محفوظة xem trong 见 見',
+  'zie staat bij het de geen patrz jest viz je см хранится хранятся في محفوظة xem trong lihat 见 見',
 );
 
 /** Prefixes of the API's error messages. For example `value must be longer`, `invalid_grant`, `connection refused`. */
@@ -49,8 +49,11 @@ const MAX_LENGTH = 256;
 const MAX_REMARK_CHARS = 500;
 
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
-/** Matches `see` in `see wiki`, but not in `see4me`. Chinese puts no space after its word for "see". */
-const FIRST_WORD = /^[见見]|^[\p{L}']+(?=[\s.,;)]|$)/u;
+/**
+ * Matches `see` in `see wiki`, but not in `see4me`. Chinese puts no space after its word for "see", so that counts only if no
+ * long number follows.
+ */
+const FIRST_WORD = /^[见見](?!.{0,64}\d{4})|^[\p{L}']+(?=[\s.,;)]|$)/u;
 
 /** Whether a value is safe to show. `restOfLine` starts at the value. */
 export function isHarmless(value: string, restOfLine: string = value): boolean {

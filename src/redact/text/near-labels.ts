@@ -13,7 +13,9 @@ import { looksLikeToken, looksRandom } from './looks.ts';
  * Matches a word in Latin or Cyrillic script, without the punctuation around it. Any other script ends the word, because Chinese
  * and Japanese put no spaces around a password.
  */
-const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-;=?-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-ӿ!#$%&@^~/\\§€£+=?])?/g;
+const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-ӿ!#$%&@^~/\\§€£+=?])?/g;
+/** Matches HTML tags and arrows, which separate words. Any other `<` or `>` can be part of a password. */
+const TAG_OR_ARROW = /<\/?[a-z][a-z\d]{0,9}(?: [^<>]{0,200})?\/?>|[-=]>/gi;
 /** Without a digit, or a symbol as in `My$ecret`, a password can't be told from prose. */
 const DIGIT_OR_SYMBOL = /\d|[a-z][!#$%@^]{1,2}[a-z]/i;
 const MIN_WORD_CHARS = 6;
@@ -26,8 +28,9 @@ const CONTEXT_CHARS = 80;
 const LABEL = `(?!pass |passwd)${PASSWORD_LABEL}(?![a-z_./=-])`;
 /** Matches up to 50 characters of one sentence. A value that is already hidden ends them, because the label was for that value. */
 const FEW_WORDS = '(?:(?![.!?] |\\[redacted)[^\\n。！？]){0,50}';
-/** After a colon, the password can be on the next line. */
-const ENDS_NEAR_LABEL = new RegExp(`${LABEL}${FEW_WORDS}(?:[:：]\\s{1,8})?$`, 'i');
+/** After a colon, the password can be on the next line, also behind Markdown's emphasis, a bullet or a code fence. */
+const COLON_AND_MARKUP = '[:：][\\s*_`>-]{1,12}(?:(?<=```)\\w{1,12}\\s{1,8})?';
+const ENDS_NEAR_LABEL = new RegExp(`${LABEL}${FEW_WORDS}(?:${COLON_AND_MARKUP})?$`, 'i');
 
 /** Matches if the next word names an account, as in sshd's `Failed password for ansible100`. */
 const ENDS_BEFORE_ACCOUNT = /\bfor (?:user )?["'([]?$/;
@@ -41,8 +44,12 @@ const LOCATION = /:\/\/|^~?\/|^(?:\\|\w:)\\|^UPID:|^[\w.@+-]+\.[a-z]{2,8}(?:$|[:
 const ORDINARY_WORDS: readonly RegExp[] = [
   // Relative paths: `Servers/web01`, `CORP\admin2`
   /\\|^[\w.:-]+\/[\w./-]+$/,
-  // Accounts: `backup01@pbs`, `root@pam!ci2`
-  /^[A-Za-z][\w.-]+@(?:(?:[a-z][a-z\d-]+|[A-Z]+)(?:![\w-]+)?$|\d+\.\d)/,
+  // Accounts in a usual realm, or at an address: `Backup01@pbs`, `root@pam!ci2`, `admin@10.0.0.5`
+  /^[A-Za-z][\w.-]+@(?:(?:pam|pve|pbs|ldap|ad|[A-Z]+)(?:![\w-]+)?$|\d+\.\d)/,
+  // Other accounts, in lower case: `root@nas01`, but not `MyP@ssw0rd`
+  /^[a-z][a-z\d._-]+@[a-z][a-z\d-]+(?:![\w-]+)?$/,
+  // IPv6 addresses with their interface: `fe80::1%vmbr0`
+  /^fe80:[\da-f:]+%/i,
   // Hosts: `nas01`, `web101`, `k3s-node1`, `Backup-DC01`
   /^[a-z]+(?:0\d+|\d0\d)$|^[a-z\d]+(?:[-_][a-z\d]+)+$|^(?:[A-Za-z]+-)+[A-Za-z]*\d{1,2}$/,
   // Versions and amounts: `nginx1.24`, `90days`
@@ -64,10 +71,10 @@ const DIGITS_INSIDE = /^(?=.*\p{Lu})(?=.*\p{Ll}{2})\p{L}+\d+\p{L}{3}/u;
 /** Matches `kX9mPq` and `aB3xyz`, but not `PostgreSQL15`, nor models and digests, whose letters have only one case. */
 const CASE_SWITCHES = /[a-z]\d*[A-Z][A-Z\d]*[a-z]/;
 
-/** Matches a colon, dash or arrow, or the word "is". */
-const ENDS_IN_SEPARATOR = /(?:[:：=→–—是为為は]|[-=]>| -| ist?| lautet)[\s"'`*«„“「]{0,8}$/;
-/** Matches if only punctuation comes before the end of the line, the next clause or a remark in brackets. */
-const STARTS_WITH_BREAK = /^["'`*»”“」 ]{0,4}(?:$|[\n.,;()<，。；（])/;
+/** Matches a colon, dash, arrow or table cell's border, or the word "is". */
+const ENDS_IN_SEPARATOR = /(?:[:：=|→–—是为為は]|[-=]>| -| ist?| lautet)[\s"'`*«„“「]{0,8}$/;
+/** Matches if only punctuation comes before the end of the line or cell, the next clause or a remark in brackets. */
+const STARTS_WITH_BREAK = /^["'`*»”“」 ]{0,4}(?:$|[\n.,;()<|，。；（])/;
 
 function isOrdinary(word: string): boolean {
   const bare = word.replace(/[!?]{1,3}$/, '');
@@ -99,7 +106,8 @@ function isPassword(word: string, before: string, after: string): boolean {
 export function scrubNearLabels(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
   const passwords: Span[] = [];
-  for (const { index, 0: match } of text.matchAll(WORD)) {
+  const plainText = text.replace(TAG_OR_ARROW, (markup) => ' '.repeat(markup.length));
+  for (const { index, 0: match } of plainText.matchAll(WORD)) {
     const word = match.replace(LEADING_NAME, '');
     const end = index + match.length;
     const start = end - word.length;
