@@ -260,7 +260,7 @@ function summaryLines({ args, matching, nonTemplates, guestsToCheck }: Selection
     !isOnePage && totalsText(counted(nonTemplates.length, noun), coverageData.withoutJob),
     maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
     orphansText(orphans),
-    templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
+    templates > 0 && `The counts leave out ${counted(templates, 'template')}`,
   );
 }
 

@@ -191,7 +191,7 @@ function problemSentences(verdicts: readonly GuestCoverage[]): Sentence[] {
     failedVerification.length > 0 && `The newest backup of ${vmidsText(failedVerification)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,
     failedLastRun.length > 0 && `The last run failed for ${vmidsText(failedLastRun)}`,
-    withoutSecondCopy.length > 0 && `${counted(withoutSecondCopy.length, 'guest has', 'guests have')} no second copy`,
+    withoutSecondCopy.length > 0 && `There is no second copy of ${counted(withoutSecondCopy.length, 'guest')}`,
   ];
 }
 

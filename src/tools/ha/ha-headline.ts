@@ -43,7 +43,7 @@ export function haLines(
   const allClear = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
   return firstLines(
     problems.length === 0 ? [allClear] : problems,
-    `${counted(managedCount, 'managed resource')}${ignoredClause}${stateClause}`,
+    `HA has ${counted(managedCount, 'managed resource')}${ignoredClause}${stateClause}`,
     status.quorate && 'Quorum is OK',
   );
 }
