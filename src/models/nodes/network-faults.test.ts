@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseInterfaces } from '../../pve/nodes/read-node-network.ts';
-import { networkFaults } from './network-faults.ts';
+import { parseInterfaces, parsePendingNetwork } from '../../pve/nodes/read-node-network.ts';
+import { findAbsentNics, networkFaults, unusedNics } from './network-faults.ts';
 
 const up = { active: 1, autostart: 1 };
 const nic = (iface: string, more = {}) => ({ iface, type: 'eth', active: 1, exists: 1, ...more });
@@ -73,4 +73,28 @@ test.each([
 ])('hidden bridges are no excuse for a NIC that %s', (_, row, kind) => {
   const faults = networkFaults({ interfaces: parseInterfaces([nic('eno1'), row]), pending: undefined, hidesBridges: true });
   expect(faults.map((fault) => [fault.iface.name, fault.kind])).toEqual([['eno2', kind]]);
+});
+
+const withChanges = (rows: readonly object[], lines: readonly string[]) => ({
+  interfaces: parseInterfaces(rows),
+  pending: parsePendingNetwork(lines.join('\n')),
+});
+const NEW_PORT = [' iface vmbr0 inet manual', '-bridge-ports eno9', '+bridge-ports nic0'];
+
+test.each([
+  ['a new port', bridge('nic0'), NEW_PORT, ['nic0']],
+  ['a new port of a bridge that is switched off', { ...bridge('nic0'), active: 0, autostart: 0 }, NEW_PORT, []],
+  ['a port that was gone before', bridge('eno9'), ['+#uplink'], []],
+  [
+    'a NIC with an address that was gone before',
+    { iface: 'eno9', type: 'eth', autostart: 1, cidr: '10.5.0.1/24' },
+    ['+#uplink'],
+    [],
+  ],
+])('an absent NIC counts against the pending changes only if they bring it into use: %s', (_, row, lines, names) => {
+  expect(findAbsentNics(withChanges([row], lines))).toEqual(names);
+});
+
+test('a NIC that only the pending changes use is still unused', () => {
+  expect(unusedNics(withChanges([bridge('nic0'), nic('nic0', { active: 0 })], NEW_PORT))).toEqual(['nic0']);
 });

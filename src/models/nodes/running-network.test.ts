@@ -20,6 +20,12 @@ test.each([
   ['one that is named', [' iface vmbr1 inet manual', ...WIDENING], ['2-4094', '10'], false],
   ['one that is not named', WIDENING, ['2-4094', '2-4094'], true],
   ['both', ['@@ -9 +9 @@', ...WIDENING, '@@ -19 +19 @@', ...WIDENING], ['10', '10'], true],
+  [
+    'both, but not alike',
+    ['@@ -9 +9 @@', ...WIDENING, '@@ -19 +19 @@', '-bridge-vids 20', WIDENING[1]],
+    ['2-4094', '2-4094'],
+    true,
+  ],
 ])('of two bridges with the same VLANs, the diff edits %s', (_, lines, vids, mayFirstBeEdited) => {
   const bridges = ['vmbr0', 'vmbr1'].map((iface) => ({ iface, bridge_vids: '2-4094' }));
   const network = networkOf(bridges, lines);
@@ -34,4 +40,13 @@ test('a removed stanza comes back with its type, unless it is a NIC', () => {
 
 test('an interface that only now gets its autostart awaits the changes', () => {
   expect(awaitsChanges('vmbr1', networkOf([], ['+auto vmbr1', ' iface vmbr1 inet manual']))).toBe(true);
+});
+
+test('a removed bridge without autostart comes back as inactive', () => {
+  const lines = ['-iface vmbr1 inet manual', '-bridge-ports eno9'];
+  expect(runningInterfaces(networkOf([], lines))).toMatchObject([{ name: 'vmbr1', active: false }]);
+});
+
+test("a bridge that the token can't see isn't taken for a removed one", () => {
+  expect(runningInterfaces(networkOf([], [' iface vmbr1 inet manual', ' bridge-ports eno2', '+mtu 9000']))).toEqual([]);
 });
