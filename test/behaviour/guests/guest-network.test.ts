@@ -130,6 +130,56 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(sent.filter(({ path }) => path.includes('/sdn/'))).toEqual([]);
   });
 
+  test("grades a stopped guest's lost port by the guests that reach it through a VNet", async () => {
+    const { viewData } = await ask((lab) => {
+      useVnet(lab, { bridge: LOST_PORT });
+      connect(lab, 'vmbr1');
+      lab.guests[0].status = 'stopped';
+      lab.addGuest(102, { config: { net0: 'virtio=BC:24:11:00:00:02,bridge=office' } });
+    });
+    expect(rows(viewData, 'findings')).toMatchObject([{ id: 'PVE-W06', severity: 'critical' }]);
+  });
+
+  test('calls no bridge missing if the token can see only a zone', async () => {
+    const answer = await ask((lab) => {
+      connect(lab, 'vmbr9');
+      lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+      const held = Object.fromEntries(lab.privileges.map((name) => [name, 1]));
+      lab.responses['/access/permissions'] = ({ query }) =>
+        query.path === undefined ? { '/': held, '/sdn/zones/lan': { ...held, 'SDN.Audit': 1 } } : { [query.path]: held };
+    });
+    expect(idsOf(answer)).toEqual([]);
+  });
+
+  test("ignores a disconnected card's VLAN", async () => {
+    expect(idsOf(await ask((lab) => useBridge(lab, FEW_VLANS, ',tag=20,link_down=1')))).toEqual(['PVE-G34']);
+  });
+
+  test("shows the waiting changes of its VNet's zone", async () => {
+    expect(idsOf(await ask((lab) => useVnet(lab, { zone: { state: 'changed', pending: { mtu: 9000 } } })))).toEqual(['PVE-W02']);
+  });
+
+  test("doesn't end a tunnel at an address that only begins like a peer's", async () => {
+    const zone = { type: 'vxlan', bridge: undefined, peers: '10.9.0.1,10.9.0.2' };
+    expect(idsOf(await ask((lab) => useVnet(lab, { zone, bridge: { ...LOST_PORT, cidr: '10.9.0.10/24' } })))).toEqual([]);
+  });
+
+  test("leads with a guest's use of its node's address", async () => {
+    const answer = await ask((lab) => {
+      Object.assign(lab.guests[0].config, { ide2: 'tank:vm-100-cloudinit,media=cdrom', ipconfig0: 'ip=10.0.0.11/24' });
+    });
+    expect(rows(answer.viewData, 'findings')).toMatchObject([{ severity: 'critical' }]);
+    expect(answer.text.split('\n')[1]).toContain('10.0.0.100');
+  });
+
+  test('runs no checks for a template', async () => {
+    const { sent } = await ask((lab) => {
+      useVnet(lab);
+      Object.assign(lab.guests[0], { status: 'stopped', row: { template: 1 } });
+    });
+    expect(sent.filter(({ path }) => path.includes('/sdn/'))).toEqual([]);
+  });
+
   test('runs no checks for several guests', async () => {
     const { sent, isError } = await labWith(useVnet).ask(tool, { ...args, vmid: [100, 101] });
     expect(isError).toBe(false);
@@ -193,4 +243,24 @@ test("get_guest says nothing of the addresses of a VM that it can't ask", async 
 test('plain get_guest leads with a bond that has no member left', async () => {
   const { text } = await labWith((lab) => useBond(lab, 'eno7 eno8')).ask('get_guest', { vmid: 100 });
   expect(headlineOf(text)).toContain('bond0');
+});
+
+test("get_guest finds a missing bridge that only the guest's pending changes name", async () => {
+  const lab = healthyLab();
+  const { config } = lab.guests[0];
+  const pending = { net0: config.net0.replace('vmbr0', 'vmbr9') };
+  lab.responses['/nodes/{node}/qemu/{vmid}/pending'] = Object.entries(config).map(([key, value]) => ({
+    key,
+    value,
+    pending: pending[key],
+  }));
+  expect(idsOf(await lab.ask('get_guest', { vmid: 100, sections: ['network'] }))).toEqual(['PVE-G22']);
+});
+
+test('the journal is read for a guest whose address is only configured', async () => {
+  const lab = healthyLab();
+  lab.guests[0].address = '169.254.1.1';
+  Object.assign(lab.guests[0].config, { ide2: 'tank:vm-100-cloudinit,media=cdrom', ipconfig0: 'ip=10.0.0.100/24' });
+  logInKernel(lab, 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:');
+  expect(idsOf(await lab.ask('get_guest_network', { vmid: 100 }))).toEqual(['PVE-N18']);
 });
