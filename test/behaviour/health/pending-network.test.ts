@@ -1,7 +1,7 @@
 /** While changes are pending, the API lists the edited network. The checks must judge the one that runs. */
 import { expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
-import { healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
 import { FEW_VLANS, LOST_PORT, useBridge, useVnet } from '../../support/lab-networks.ts';
 import { linesOf, tableOf } from '../../support/read-answer.ts';
 
@@ -70,6 +70,7 @@ test("a guest is shown with its bridge's present port", async () => {
 
 test.each([
   ['no node has changes', healthyLab(), true],
+  ['a node is offline', Object.assign(healthyLab(), { nodes: ['pve1', 'pve2', 'pve3'], offlineNodes: ['pve3'] }), true],
   ['a node has pinned names', pinned(), false],
   [
     "a node's network can't be read",
@@ -177,4 +178,11 @@ test('G22 says that a new VNet only waits to be applied', async () => {
 
 test('a bridge that is up exists, even if only the pending changes define it', async () => {
   expect(await alarmsOf(edited({}, ['+auto vmbr1', '+iface vmbr1 inet manual']))).toEqual([]);
+});
+
+test("a guest's journal has the lines about its bridge's present port", async () => {
+  const lab = pinned();
+  logInKernel(lab, 'igb 0000:03:00.0 eno2: NIC Link is Down');
+  const { viewData } = await lab.ask('get_guest', { vmid: 100 });
+  expect(JSON.stringify(rows(viewData, 'journal'))).toContain('eno2');
 });

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parseRelease } from '../../../src/api/release.ts';
 import { failoverChecks } from '../../../src/health/ha/failover.ts';
 import { describeZoneStatus } from '../../../src/models/dependencies/vnet-text.ts';
-import { planReboot } from '../../../src/models/placement/reboot.ts';
+import { mayLackVnet, planReboot } from '../../../src/models/placement/reboot.ts';
 import { describeReboot } from '../../../src/tools/nodes/reboot-headline.ts';
 import { rows } from '../../../src/view/answers.ts';
 import { healthyLab } from '../../contract/agreement/planted-faults.ts';
@@ -56,6 +56,19 @@ test('another risk beside that one still rules the move out', () => {
   const target = { zoneStatus: 'pending', vmbr0: { active: 0 } };
   const cluster = { ...onVnet({}), nodes: { n1: {}, n2: target, n3: target } };
   expect(reboot(cluster).steps).toMatchObject([{ action: 'shut down' }]);
+  expect(reboot(cluster).steps.map(mayLackVnet)).toEqual([false]);
+});
+
+const CONTAINER = { type: 'lxc', config: { onboot: 1, net0: 'name=eth0,bridge=office' } };
+const PREFERS_N1 = { rule: 'home', type: 'node-affinity', resources: 'vm:100', nodes: 'n1:2,n2:1,n3:1' };
+
+test.each([
+  ['migrate offline', CONTAINER, []],
+  ['maintenance mode', UNDER_HA, [PREFERS_N1]],
+])('the step "%s" keeps that risk too', (action, guest, rules) => {
+  const { steps } = reboot({ ...onVnet({ n2: 'pending', n3: 'pending', guest }), rules });
+  expect(steps).toMatchObject([{ action }]);
+  expect(steps.map(mayLackVnet)).toEqual([true]);
 });
 
 test("a reboot plan says if the node itself hasn't loaded a zone", async () => {
