@@ -3,7 +3,14 @@
 import { shortList } from '../../answer/units.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { awaitsChanges, isNewlyDefined, runningInterfaces, runningPortsOf } from './running-network.ts';
+import {
+  awaitsChanges,
+  isNewlyDefined,
+  listAddedPorts,
+  listAddedVlanDevices,
+  runningInterfaces,
+  runningPortsOf,
+} from './running-network.ts';
 
 /** `missing`: the node has no NIC of that name, often because it was renamed. `down`: it isn't switched on. */
 type NicProblem = 'missing' | 'down';
@@ -11,6 +18,8 @@ type NicProblem = 'missing' | 'down';
 export interface LostNic {
   readonly name: string;
   readonly problem: NicProblem;
+  /** For a VLAN interface such as `vlan20`, the NIC below it, which has the problem. */
+  readonly device?: string;
 }
 
 export interface NetworkFault {
@@ -67,7 +76,9 @@ export function findAbsentNics(network: NodeNetwork): readonly string[] {
   );
   const otherDevices = usedInterfaces.flatMap((iface) => iface.vlanDevice ?? (hasAddresses(iface) ? iface.name : []));
   const newDevices = otherDevices.filter((name) => isNewlyDefined(name, network));
-  return unique([...newPorts, ...newDevices].map(withoutVlan)).filter((name) => nicProblem(name, interfaces) === 'missing');
+  const portsOfHiddenBridges = network.hidesBridges === true ? listAddedPorts(network) : [];
+  const newNames = [...newPorts, ...portsOfHiddenBridges, ...newDevices, ...listAddedVlanDevices(network)];
+  return unique(newNames.map(withoutVlan)).filter((name) => nicProblem(name, interfaces) === 'missing');
 }
 
 export function absentNicsText(names: readonly string[]): string {
@@ -81,11 +92,8 @@ function withoutVlan(name: string): string {
 function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   if (!iface.autostart && !iface.active) return undefined;
   const interfaces = runningInterfaces(network);
-  const uplinks = iface.ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
-  const lostNics = uplinks.flatMap((name) => {
-    const problem = nicProblem(name, interfaces);
-    return problem === undefined ? [] : [{ name, problem }];
-  });
+  const uplinks = uplinksOf(iface, interfaces);
+  const lostNics = uplinks.flatMap((name) => findLostNic(name, interfaces) ?? []);
   if (lostNics.length > 0)
     return { iface, kind: isBond(iface) ? 'members' : 'ports', lost: lostNics, isCutOff: lostNics.length === uplinks.length };
 
@@ -95,6 +103,21 @@ function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | u
   if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
   const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, interfaces) : 'down';
   return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };
+}
+
+/** Returns an interface's ports, without the node's own ports on a bridge of Open vSwitch, which lead nowhere else. */
+function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInterface[]): readonly string[] {
+  return ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
+}
+
+/** Judges a port or, if it is a VLAN interface that hasn't come up, the NIC below it. */
+function findLostNic(name: string, interfaces: readonly NodeInterface[]): LostNic | undefined {
+  const ownProblem = nicProblem(name, interfaces);
+  if (ownProblem !== undefined) return { name, problem: ownProblem };
+  const port = findInterface(name, interfaces);
+  if (port?.vlanDevice === undefined || port.active) return undefined;
+  const problem = nicProblem(port.vlanDevice, interfaces);
+  return problem && { name, problem, device: port.vlanDevice };
 }
 
 /** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */
@@ -131,7 +154,9 @@ export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: 
   if (kind === 'missing' || kind === 'down') return words[kind];
   const part = kind === 'members' ? 'member' : 'port';
   const remainingPorts = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
-  const lostText = shortList(shown.map(({ name, problem }) => `${part} ${name} ${words[problem]}`));
+  const subjectOf = ({ name, device }: LostNic): string =>
+    device === undefined ? `${part} ${name}` : `NIC ${device} of ${part} ${name}`;
+  const lostText = shortList(shown.map((nic) => `${subjectOf(nic)} ${words[nic.problem]}`));
   return `${lostText}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(remainingPorts)}`}`;
 }
 
@@ -151,7 +176,8 @@ export function stackOf(name: string, interfaces: readonly NodeInterface[]): rea
     const iface = findInterface(currentName, interfaces) ?? findInterface(withoutVlan(currentName), interfaces);
     if (iface === undefined || stack.has(iface)) return;
     stack.add(iface);
-    for (const lower of [...iface.ports, iface.vlanDevice, iface.bridge]) if (lower !== undefined) descend(lower);
+    for (const lower of [...uplinksOf(iface, interfaces), iface.vlanDevice, iface.bridge])
+      if (lower !== undefined) descend(lower);
   };
   descend(name);
   return [...stack];

@@ -15,6 +15,8 @@ interface FileExcerpt {
   readonly started: Set<string>;
   /** The ports or members of each interface. If a hunk begins below the `iface` line, its header stands in for the name. */
   readonly ports: Map<string, readonly string[]>;
+  /** The device below each VLAN interface, with the same keys. */
+  readonly vlanDevices: Map<string, string>;
   /** The VLANs that each bridge allows, with the same keys. */
   readonly vids: Map<string, string>;
   /** The type of each bridge, bond and part of Open vSwitch, with the same keys. */
@@ -23,11 +25,19 @@ interface FileExcerpt {
 
 const HUNK_MARK = '@@';
 const PORTS_KEYWORD = /^(?:bridge[-_]ports|(?:bond[-_])?slaves|ovs_ports|ovs_bonds)$/;
+const VLAN_DEVICE_KEYWORD = /^vlan[-_]raw[-_]device$/;
 const VIDS_KEYWORD = /^bridge[-_]vids$/;
 
 /** @param sign `-` for the running file, and `+` for the edited one */
 function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
-  const excerpt: FileExcerpt = { defined: new Set(), started: new Set(), ports: new Map(), vids: new Map(), types: new Map() };
+  const excerpt: FileExcerpt = {
+    defined: new Set(),
+    started: new Set(),
+    ports: new Map(),
+    vlanDevices: new Map(),
+    vids: new Map(),
+    types: new Map(),
+  };
   let stanza = HUNK_MARK;
   for (const line of diff.split('\n')) {
     if (line.startsWith(HUNK_MARK)) stanza = line;
@@ -43,6 +53,7 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
     }
     if (keyword === 'auto') for (const name of values) excerpt.started.add(name);
     if (PORTS_KEYWORD.test(keyword)) excerpt.ports.set(stanza, values.filter(isPortName));
+    if (VLAN_DEVICE_KEYWORD.test(keyword)) excerpt.vlanDevices.set(stanza, values.join(' '));
     if (VIDS_KEYWORD.test(keyword)) excerpt.vids.set(stanza, values.join(' '));
     const type = keyword === 'ovs_type' ? values[0] : typeImpliedBy(keyword);
     if (type !== undefined) excerpt.types.set(stanza, type);
@@ -86,6 +97,26 @@ export function runningPortsOf({ name, ports }: NodeInterface, network: NodeNetw
   return stanza === undefined ? ports : (running.ports.get(stanza) ?? []);
 }
 
+/** Returns the device that a listed VLAN interface is on now. */
+function runningVlanDeviceOf({ name, vlanDevice }: NodeInterface, network: NodeNetwork): string | undefined {
+  const { running, edited } = derive(network, parseDiff);
+  const [unnamedStanza] = findUnnamedStanzas(edited.vlanDevices, (device) => device === vlanDevice);
+  const stanza = edited.defined.has(name) ? name : unnamedStanza;
+  return running.vlanDevices.get(stanza ?? name) ?? vlanDevice;
+}
+
+/** Returns the ports that the diff adds, also those of bridges that the token can't see. */
+export function listAddedPorts(network: NodeNetwork): readonly string[] {
+  const { running, edited } = derive(network, parseDiff);
+  return [...edited.ports].flatMap(([stanza, ports]) => ports.filter((port) => !running.ports.get(stanza)?.includes(port)));
+}
+
+/** Returns the devices that the diff puts below VLAN interfaces. */
+export function listAddedVlanDevices(network: NodeNetwork): readonly string[] {
+  const { running, edited } = derive(network, parseDiff);
+  return [...edited.vlanDevices].flatMap(([stanza, device]) => (running.vlanDevices.get(stanza) === device ? [] : device));
+}
+
 /** Returns the VLANs that a listed bridge allows now or, if the diff doesn't show which bridge was edited, the listed ones. */
 function runningVidsOf({ name, vids }: NodeInterface, network: NodeNetwork): string | undefined {
   const { running, edited } = derive(network, parseDiff);
@@ -121,6 +152,7 @@ function undoChanges(network: NodeNetwork): readonly NodeInterface[] {
   const listed = network.interfaces.map((iface) => ({
     ...iface,
     ports: runningPortsOf(iface, network),
+    vlanDevice: runningVlanDeviceOf(iface, network),
     vids: runningVidsOf(iface, network),
   }));
   return [...listed, ...restoreRemovedInterfaces(network)];
@@ -130,7 +162,9 @@ function undoChanges(network: NodeNetwork): readonly NodeInterface[] {
 function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[] {
   const { running, edited } = derive(network, parseDiff);
   const keptNames = new Set([...edited.defined, ...network.interfaces.map(({ name }) => name)]);
-  const removedNames = [...running.defined].filter((name) => running.types.has(name) && !keptNames.has(name));
+  // An `OVSPort` is a NIC. The API lists it as long as it exists, with a stanza or without.
+  const isVirtual = (name: string): boolean => running.types.has(name) && running.types.get(name) !== 'OVSPort';
+  const removedNames = [...running.defined].filter((name) => isVirtual(name) && !keptNames.has(name));
   const rows = removedNames.map((name) => ({
     iface: name,
     type: running.types.get(name),

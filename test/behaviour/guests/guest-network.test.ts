@@ -42,6 +42,34 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(headlineOf((await ask(plant)).text)).toContain(`${subject} on pve1 has lost`);
   });
 
+  test('follows a VLAN to its NIC, and names the NIC if it is gone', async () => {
+    const askAbout = (vlan) =>
+      ask((lab) => {
+        useBridge(lab, { bridge_ports: 'vlan20' });
+        lab.interfaces.push({ iface: 'vlan20', type: 'vlan', autostart: 1, ...vlan });
+      });
+    const { viewData } = await askAbout({ 'vlan-raw-device': 'eno9' });
+    expect(rows(viewData, 'findings')).toMatchObject([
+      { id: 'PVE-W06', severity: 'critical', evidence: expect.stringContaining('eno9') },
+    ]);
+    expect(idsOf(await askAbout({ 'vlan-raw-device': 'eno2', active: 1 }))).toEqual([]);
+    // A VLAN that is up has its NIC, whatever the file says.
+    expect(idsOf(await askAbout({ 'vlan-raw-device': 'eno9', active: 1 }))).toEqual([]);
+  });
+
+  test('says only once that a bond has lost all its members', async () => {
+    const [, subline] = (await ask((lab) => useBond(lab, 'eno7 eno8'))).text.split('\n');
+    expect(subline).not.toMatch(/bond0|finding/);
+  });
+
+  test("ignores the node's own port on its bridge of Open vSwitch", async () => {
+    const answer = await ask((lab) => {
+      useBridge(lab, { type: 'OVSBridge', bridge_ports: undefined, ovs_ports: 'eno2 stor' });
+      lab.interfaces.push({ iface: 'stor', type: 'OVSIntPort', ovs_bridge: 'vmbr1', autostart: 1, cidr: '10.7.0.1/24' });
+    });
+    expect(idsOf(answer)).toEqual([]);
+  });
+
   test('names lost redundancy after the address', async () => {
     expect(headlineOf((await ask((lab) => useBond(lab, 'eno2 eno8'))).text)).toMatch(/10\.0\.0\.100.*eno8/);
   });

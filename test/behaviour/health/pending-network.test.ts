@@ -186,3 +186,55 @@ test("a guest's journal has the lines about its bridge's present port", async ()
   const { viewData } = await lab.ask('get_guest', { vmid: 100 });
   expect(JSON.stringify(rows(viewData, 'journal'))).toContain('eno2');
 });
+
+test('pinned names get no step either if the token sees no bridge', async () => {
+  const lab = pinned();
+  lab.interfaces = lab.interfaces.filter(({ type }) => type !== 'bridge');
+  lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+  const advice = await adviceOf(lab, 'W01');
+  expect(advice).toContain('nic1');
+  expect(advice).not.toContain('pvesh set');
+});
+
+test("a missing NIC of a hidden bridge doesn't withhold the step, unless the changes add it", async () => {
+  const lab = edited({}, [STANZA, ' \tbridge-ports eno9', '+\tmtu 9000']);
+  lab.interfaces = lab.interfaces.filter(({ type }) => type !== 'bridge');
+  lab.privileges = lab.privileges.filter((name) => name !== 'SDN.Audit');
+  expect(await adviceOf(lab, 'W01')).toContain('pvesh set');
+});
+
+test('a port of Open vSwitch that is gone stays critical while its replacement is pending', async () => {
+  const lines = [
+    '-auto eno9',
+    '-iface eno9 inet manual',
+    '-\tovs_type OVSPort',
+    STANZA,
+    '-\tovs_ports eno9',
+    '+\tovs_ports eno2',
+  ];
+  const lab = edited({ type: 'OVSBridge', bridge_ports: undefined, ovs_ports: 'eno2' }, lines);
+  expect(await alarmsOf(lab)).toEqual(['PVE-W06 critical']);
+});
+
+/** vmbr1 on vlan20, whose NIC the pending changes replace. */
+function withVlanMoved(from, to, vlan, stanza = [' iface vlan20 inet manual']) {
+  const lines = [...stanza, `-\tvlan-raw-device ${from}`, `+\tvlan-raw-device ${to}`];
+  const interfaces = [{ iface: 'vlan20', type: 'vlan', 'vlan-raw-device': to, autostart: 1, ...vlan }];
+  return edited({ bridge_ports: 'vlan20' }, lines, { interfaces });
+}
+
+test.each([
+  ['in', undefined],
+  ['above', []],
+])(
+  "a VLAN's NIC that is gone stays critical while its replacement is pending, with the stanza %s the hunk",
+  async (_, stanza) => {
+    expect(await alarmsOf(withVlanMoved('eno9', 'eno2', {}, stanza))).toEqual(['PVE-W06 critical']);
+  },
+);
+
+test("a VLAN's new NIC that doesn't exist raises no alarm, and gets no step", async () => {
+  const lab = withVlanMoved('eno2', 'eno9', { active: 1 });
+  expect(await alarmsOf(lab)).toEqual([]);
+  expect(await adviceOf(lab, 'W01')).not.toContain('pvesh set');
+});
