@@ -2,7 +2,7 @@
 
 import type { StateAdvice } from '../../findings/finding.ts';
 import { isBridge } from '../../models/nodes/network-faults.ts';
-import { isNewlyDefined, runningInterfaces } from '../../models/nodes/running-network.ts';
+import { isUnapplied, runningInterfaces } from '../../models/nodes/running-network.ts';
 import { carriesVlan } from '../../models/placement/obstacles/network.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -31,7 +31,7 @@ export function findMissingBridge(
   const unapplied = { fault: key, evidence: `${key} on ${bridge}, which isn't applied yet`, remark: REVIEW_CHANGES };
 
   const listed = network.interfaces.find(({ name }) => name === bridge);
-  if (listed !== undefined) return !listed.active && isNewlyDefined(bridge, network) ? unapplied : undefined;
+  if (listed !== undefined) return isUnapplied(listed, network) ? unapplied : undefined;
   if (runningInterfaces(network).some(({ name }) => name === bridge)) return { ...missing, ...REMOVAL_IS_PENDING };
 
   const vnet = findVnet(bridge, sdn);

@@ -81,6 +81,11 @@ export function isNewlyDefined(name: string, network: NodeNetwork): boolean {
   return edited.defined.has(name) && !running.defined.has(name);
 }
 
+/** Whether a listed interface doesn't exist yet: only the pending changes define it, and it isn't up. */
+export function isUnapplied({ name, active }: NodeInterface, network: NodeNetwork): boolean {
+  return !active && isNewlyDefined(name, network);
+}
+
 /** Whether only the pending changes define this interface or switch it on, so that it needn't be active yet. */
 export function awaitsChanges(name: string, network: NodeNetwork): boolean {
   const { running, edited } = derive(network, parseDiff);

@@ -22,14 +22,14 @@ import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';
-import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { type NodeInterface, type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { hasZfs } from '../nodes/node-memory.ts';
-import { runningInterfaces } from '../nodes/running-network.ts';
+import { isUnapplied, runningInterfaces } from '../nodes/running-network.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
@@ -150,7 +150,7 @@ async function readNetworks(call: Call, inventory: Inventory): Promise<PartialFa
   ]);
   const networkReadings: readonly Gaps[] = [sdn, ...results.map(({ data }) => data)];
   const data = {
-    interfaces: new Map(results.map(({ item, data }) => [item, runningInterfaces(data.data)])),
+    interfaces: new Map(results.map(({ item, data }) => [item, existingInterfaces(data.data)])),
     interfacesAtBoot: new Map(results.map(({ item, data }) => [item, data.data.interfaces])),
     zones: sdn.data?.zones,
     vnets: sdn.data?.vnets,
@@ -261,4 +261,8 @@ async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promis
     `only ${MAX_SNAPSHOT_READS} of ${allSnapshots.length} snapshots were read`,
   );
   return withGaps({ snapshots }, lists.gaps, snapshotConfigs.gaps, skippedGaps);
+}
+
+function existingInterfaces(network: NodeNetwork): readonly NodeInterface[] {
+  return runningInterfaces(network).filter((iface) => !isUnapplied(iface, network));
 }

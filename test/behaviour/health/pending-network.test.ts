@@ -238,3 +238,13 @@ test("a VLAN's new NIC that doesn't exist raises no alarm, and gets no step", as
   expect(await alarmsOf(lab)).toEqual([]);
   expect(await adviceOf(lab, 'W01')).not.toContain('pvesh set');
 });
+
+test.each([
+  ['only written down', 0, 'no'],
+  ['up already', 1, 'yes'],
+])("if the target's new bridge is %s, the verdict on a migration follows suit", async (_, active, verdict) => {
+  const lab = edited({ active, bridge_ports: undefined }, ['+auto vmbr1', '+iface vmbr1 inet manual', '+\tbridge-ports none']);
+  lab.nodes.push('pve2', 'pve3');
+  const { viewData } = await lab.ask('get_guest', { vmid: 100, sections: ['migration'] });
+  expect(rows(viewData, 'targets')[0]).toMatchObject({ live_migration: verdict });
+});
