@@ -98,3 +98,13 @@ test.each([
 test('a NIC that only the pending changes use is still unused', () => {
   expect(unusedNics(withChanges([bridge('nic0'), nic('nic0', { active: 0 })], NEW_PORT))).toEqual(['nic0']);
 });
+
+test("a VLAN's NIC that was gone before doesn't count against the pending changes", () => {
+  const vlan = { iface: 'vlan20', type: 'vlan', 'vlan-raw-device': 'eno9', autostart: 1 };
+  expect(findAbsentNics(withChanges([vlan], [' iface vlan20 inet manual', '+mtu 9000', ' vlan-raw-device eno9']))).toEqual([]);
+});
+
+test("the node's own port on a bridge of Open vSwitch is no way out", () => {
+  const ovsBridge = { iface: 'vmbr0', type: 'OVSBridge', ovs_ports: 'eno9 mgmt', ...up };
+  expect(faultsOf(ovsBridge, { iface: 'mgmt', type: 'OVSIntPort', ...up })).toEqual([['vmbr0', 'ports', ['eno9 missing'], true]]);
+});

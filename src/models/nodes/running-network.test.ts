@@ -50,3 +50,17 @@ test('a removed bridge without autostart comes back as inactive', () => {
 test("a bridge that the token can't see isn't taken for a removed one", () => {
   expect(runningInterfaces(networkOf([], [' iface vmbr1 inet manual', ' bridge-ports eno2', '+mtu 9000']))).toEqual([]);
 });
+
+const moveFrom = (device: string, keyword = 'vlan-raw-device') => [`-${keyword} ${device}`, `+${keyword} eno2`];
+
+test.each([
+  ['one, with underscores', [' iface vlan20 inet manual', ...moveFrom('eno1', 'vlan_raw_device')], 'eno3', ['eno1', 'eno3']],
+  ['one that is not named', moveFrom('eno1'), 'eno3', ['eno1', 'eno3']],
+  ['both to one NIC', [...moveFrom('eno1'), ' iface vlan30 inet manual', ...moveFrom('eno3')], 'eno2', ['eno1', 'eno3']],
+])('of two VLAN interfaces, the diff moves %s', (_, lines, secondDevice, devices) => {
+  const vlans = [
+    { iface: 'vlan20', 'vlan-raw-device': 'eno2' },
+    { iface: 'vlan30', 'vlan-raw-device': secondDevice },
+  ];
+  expect(runningInterfaces(networkOf(vlans, lines)).map(({ vlanDevice }) => vlanDevice)).toEqual(devices);
+});
