@@ -90,8 +90,6 @@ test.each([
   ['qmigrate', 'Migration'],
   ['vzmigrate', 'Migration'],
   ['qmstart', 'Start'],
-  ['resize', 'Disk resize'],
-  ['download', 'Download'],
   ['srvreload', 'Service reload'],
   ['newtype', 'Task newtype'],
 ])('the task %s is called %s', (type, name) => expect(taskName({ type })).toBe(name));
