@@ -51,9 +51,9 @@ const MAX_REMARK_CHARS = 500;
 const TRAILING_PUNCTUATION = /[.,;:!?)\]]{1,8}$/;
 /**
  * Matches `see` in `see wiki`, but not in `see4me`. Chinese puts no space after its word for "see", so that counts only if no
- * long number follows.
+ * long number follows in the same clause.
  */
-const FIRST_WORD = /^[见見](?!.{0,64}\d{4})|^[\p{L}']+(?=[\s.,;)]|$)/u;
+const FIRST_WORD = /^[见見](?![^，。]{0,64}\d{4})|^[\p{L}']+(?=[\s.,;)]|$)/u;
 
 /** Whether a value is safe to show. `restOfLine` starts at the value. */
 export function isHarmless(value: string, restOfLine: string = value): boolean {

@@ -13,9 +13,9 @@ import { looksLikeToken, looksRandom } from './looks.ts';
  * Matches a word in Latin or Cyrillic script, without the punctuation around it. Any other script ends the word, because Chinese
  * and Japanese put no spaces around a password.
  */
-const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-ӿ!#$%&@^~/\\§€£+=?])?/g;
-/** Matches HTML tags and arrows, which separate words. Any other `<` or `>` can be part of a password. */
-const TAG_OR_ARROW = /<\/?[a-z][a-z\d]{0,9}(?: [^<>]{0,200})?\/?>|[-=]>/gi;
+const WORD = /[\wÀ-žЀ-ӿ!#$%&@^~/\\](?:[!-;=?-~À-žЀ-ӿ§€£]*[\wÀ-žЀ-ӿ!#$%&@^~/\\§€£+=?])?/g;
+/** Matches the rest of a password after a `<` or `>`, which end a word. `Xy7$kq<29Lm` has one, but `Winter2024<br>` hasn't. */
+const REST_AFTER_BRACKET = /^(?:(?:>|<(?![/!]|[a-z][\w:-]*(?:\/?>| \w+=)))[!-;=?-~]*\w[!#$%&@^]*)*/i;
 /** Without a digit, or a symbol as in `My$ecret`, a password can't be told from prose. */
 const DIGIT_OR_SYMBOL = /\d|[a-z][!#$%@^]{1,2}[a-z]/i;
 const MIN_WORD_CHARS = 6;
@@ -48,6 +48,8 @@ const ORDINARY_WORDS: readonly RegExp[] = [
   /^[A-Za-z][\w.-]+@(?:(?:pam|pve|pbs|ldap|ad|[A-Z]+)(?:![\w-]+)?$|\d+\.\d)/,
   // Other accounts, in lower case: `root@nas01`, but not `MyP@ssw0rd`
   /^[a-z][a-z\d._-]+@[a-z][a-z\d-]+(?:![\w-]+)?$/,
+  // Other accounts, without digits: `Alice@authentik`
+  /^[A-Z][a-z.]+@[a-z-]+$/,
   // IPv6 addresses with their interface: `fe80::1%vmbr0`
   /^fe80:[\da-f:]+%/i,
   // Hosts: `nas01`, `web101`, `k3s-node1`, `Backup-DC01`
@@ -106,14 +108,17 @@ function isPassword(word: string, before: string, after: string): boolean {
 export function scrubNearLabels(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
   const passwords: Span[] = [];
-  const plainText = text.replace(TAG_OR_ARROW, (markup) => ' '.repeat(markup.length));
-  for (const { index, 0: match } of plainText.matchAll(WORD)) {
+  for (const { index, 0: match } of text.matchAll(WORD)) {
+    const isHiddenAlready = index < (passwords.at(-1)?.end ?? 0);
+    if (isHiddenAlready) continue;
     const word = match.replace(LEADING_NAME, '');
     const end = index + match.length;
     const start = end - word.length;
     const before = text.slice(Math.max(0, start - CONTEXT_CHARS), start);
     const after = text.slice(end, end + CONTEXT_CHARS);
-    if (isPassword(word, before, after)) passwords.push({ start, end });
+    if (!isPassword(word, before, after)) continue;
+    const [rest = ''] = REST_AFTER_BRACKET.exec(after) ?? [];
+    passwords.push({ start, end: end + rest.length });
   }
   return hideSpans(text, passwords);
 }
