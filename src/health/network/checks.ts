@@ -152,7 +152,7 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, use.vmids),
-          remark: isRemovalPending(fault, nic, network) ? REMOVAL_IS_PENDING : undefined,
+          remark: remarkOnLoss(fault, nic, network),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
         }));
@@ -163,8 +163,17 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
 const REMOVAL_IS_PENDING =
   "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
 
+/** Returns undefined if the check's own remark fits. */
+function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string | undefined {
+  if (isRemovalPending(fault, nic, network)) return REMOVAL_IS_PENDING;
+  if (nic.device === undefined) return undefined;
+  return `check the cable and switch port and, if the NIC was renamed, make its new name the raw device of ${nic.name}`;
+}
+
 function isRemovalPending({ iface }: NetworkFault, nic: LostNic, { interfaces }: NodeNetwork): boolean {
-  return !interfaces.some(({ name, ports }) => name === iface.name && ports.includes(nic.name));
+  const staysPort = interfaces.some(({ name, ports }) => name === iface.name && ports.includes(nic.name));
+  if (!staysPort) return true;
+  return nic.device !== undefined && !interfaces.some(({ name, vlanDevice }) => name === nic.name && vlanDevice === nic.device);
 }
 
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {

@@ -19,7 +19,7 @@ interface FileExcerpt {
   readonly vlanDevices: Map<string, string>;
   /** The VLANs that each bridge allows, with the same keys. */
   readonly vids: Map<string, string>;
-  /** The type of each bridge, bond and part of Open vSwitch, with the same keys. */
+  /** The type of each bridge, bond, VLAN interface and part of Open vSwitch, with the same keys. */
   readonly types: Map<string, string>;
 }
 
@@ -63,6 +63,7 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
 
 function typeImpliedBy(keyword: string): string | undefined {
   if (keyword.endsWith('slaves')) return 'bond';
+  if (VLAN_DEVICE_KEYWORD.test(keyword)) return 'vlan';
   return /^bridge[-_]ports$/.test(keyword) ? 'bridge' : undefined;
 }
 
@@ -163,7 +164,7 @@ function undoChanges(network: NodeNetwork): readonly NodeInterface[] {
   return [...listed, ...restoreRemovedInterfaces(network)];
 }
 
-/** Rebuilds the bridges and bonds whose removal is pending. The API no longer lists them, but they still run. */
+/** Rebuilds the bridges, bonds and VLAN interfaces whose removal is pending. The API no longer lists them, but they still run. */
 function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[] {
   const { running, edited } = derive(network, parseDiff);
   const keptNames = new Set([...edited.defined, ...network.interfaces.map(({ name }) => name)]);
@@ -173,8 +174,10 @@ function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[
   const rows = removedNames.map((name) => ({
     iface: name,
     type: running.types.get(name),
-    active: running.started.has(name),
+    // Whether a VLAN interface is up depends on its NIC, which is judged in its place.
+    active: running.started.has(name) && !running.vlanDevices.has(name),
     bridge_ports: running.ports.get(name),
+    'vlan-raw-device': running.vlanDevices.get(name),
   }));
   return parseInterfaces(rows);
 }

@@ -248,3 +248,19 @@ test.each([
   const { viewData } = await lab.ask('get_guest', { vmid: 100, sections: ['migration'] });
   expect(rows(viewData, 'targets')[0]).toMatchObject({ live_migration: verdict });
 });
+
+test.each([
+  ['is pending', withVlanMoved('eno9', 'eno2', {}), /pending/],
+  ['is not', withVlanMoved('eno9', 'eno9', {}), /vlan20/],
+])("if the fix of a VLAN's lost NIC %s, the remark follows suit", async (_, lab, remark) => {
+  expect(tableOf(await adviceOf(lab, 'W06'))[0].remark).toMatch(remark);
+});
+
+test.each([
+  ['eno9', ['PVE-W06 critical']],
+  ['eno2', []],
+])('a VLAN on %s, whose removal is pending, raises %j', async (device, alarms) => {
+  const vlan = ['-auto vlan20', '-iface vlan20 inet manual', `-\tvlan-raw-device ${device}`];
+  const lines = [...vlan, STANZA, '-\tbridge-ports vlan20', '+\tbridge-ports eno2.20'];
+  expect(await alarmsOf(edited({ bridge_ports: 'eno2.20' }, lines))).toEqual(alarms);
+});
