@@ -61,6 +61,7 @@ test('a renamed storage is named as it is today', async () => {
 
 test('a backup in a plain directory has no volume id', async () => {
   world.jobs = [];
+  world.addJob('dump', world.local);
   world.override = (path) =>
     path === '/cluster/backup' ? [{ id: 'dump', enabled: 1, all: 1, schedule: '02:00', dumpdir: '/mnt/usb/dump' }] : undefined;
   const { log } = world.backUpNow(world.guest(101), { ...world.local, name: 'usb', path: '/mnt/usb' });
