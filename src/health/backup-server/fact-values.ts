@@ -9,7 +9,7 @@ import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isCopy } from './backups.ts';
 import { findingName } from './check.ts';
-import { allJobs, jobName } from './jobs.ts';
+import { allJobs, jobName, listUnreadCollections } from './jobs.ts';
 
 export function hostValues({ survey: { server }, host }: ServerReport): readonly ObjectValues[] {
   const { status, certificateExpires, zfsPools, services } = host ?? {};
@@ -37,12 +37,8 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
  */
 export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
-  const storesWithoutGcStatus = report.datastores.filter(({ garbageCollection }) => garbageCollection === undefined);
   return [
-    ...storesWithoutGcStatus.map(({ datastore }) => ({
-      name: findingName(server, jobName({ kind: 'gc', id: datastore })),
-      state: undefined,
-    })),
+    ...listUnreadCollections(report).map((job) => ({ name: findingName(server, jobName(job)), state: undefined })),
     ...allJobs(report).map(({ job, state }) => ({
       name: findingName(server, jobName(job)),
       state,

@@ -10,6 +10,7 @@ import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/su
 import { groupBy } from '../../util/collections/group-by.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { defineCheck } from '../engine/define-check.ts';
+import { GUEST_IN_JOB_OR_RUN } from './protections.ts';
 
 const MAX_QUOTED_CHARS = 100;
 
@@ -24,6 +25,7 @@ export const backupErrorsCheck = defineCheck({
   why: "whatever the task's result, the guest may hang or its backup may be inconsistent",
   remark: "read the errors in the backup's log, make sure that the guest still responds, and back it up again",
   needs: ['lastRuns', 'guests'],
+  protections: [GUEST_IN_JOB_OR_RUN],
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
       const run = recentRunsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);

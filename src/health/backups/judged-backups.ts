@@ -8,7 +8,7 @@ import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
-import type { FactData } from '../all-facts.ts';
+import type { FactData, HealthFacts } from '../all-facts.ts';
 
 /** The facts that coverage is computed from, as a check declares them. */
 export const COVERAGE_FACTS = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
@@ -50,6 +50,19 @@ export function coverageByVmid(
   return new Map(coverages.map((coverage) => [coverage.guest.vmid, coverage]));
 }
 
+/** Like `coverageByVmid`, for code that has all facts, and not those of one check. */
+export function listCoverage(facts: HealthFacts, context: CheckContext): readonly GuestCoverage[] {
+  const coverageFacts = {
+    jobs: facts.jobs.data,
+    guests: facts.guests.data,
+    nodes: facts.nodes.data,
+    backups: facts.backups.data,
+    definitions: facts.definitions.data,
+    allStorages: facts.allStorages.data,
+  };
+  return [...coverageByVmid(coverageFacts, context).values()];
+}
+
 /**
  * Whether each of these guests is known to have a recent backup. Templates are ignored, and the answer for no guests is
  * false.
@@ -89,14 +102,17 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
   };
 }
 
-/** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
+/** The guests that are neither late nor known to have a recent backup, such as one whose backups can't be listed. */
 export function unprovenGuests(facts: CoverageFacts, context: CheckContext): readonly FindingTarget[] {
   const withoutFinding = coverageOfGuests(facts, context).filter(
     (coverage) => !lacksBackup(coverage) && coverage.state !== 'template',
   );
-  // For a guest without a job, `isRecent` allows a much older backup, so only one from the last day counts here.
-  const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
-  return withoutFinding.filter((coverage) => !isSaved(coverage)).map(({ guest }) => onGuest(guest));
+  return withoutFinding.filter((coverage) => !isKnownToBeSaved(coverage)).map(({ guest }) => onGuest(guest));
+}
+
+/** For a guest without a job, `isRecent` allows a much older backup, so only one from the last day counts here. */
+export function isKnownToBeSaved({ state, isRecent, age = 0 }: GuestCoverage): boolean {
+  return isRecent && (state !== 'no-job' || age < DAY);
 }
 
 export function lacksBackup({ state }: GuestCoverage): boolean {

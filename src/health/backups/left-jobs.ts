@@ -4,10 +4,10 @@
  */
 
 import { formatDuration } from '../../answer/units.ts';
-import { type Finding, type FindingTarget, onObject, onStorage } from '../../findings/finding.ts';
+import { type Finding, onStorage } from '../../findings/finding.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import type { LostCopy } from '../../models/backups/lost-copies.ts';
-import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 import { onJob } from './judged-backups.ts';
@@ -33,20 +33,4 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
         evidence: `job ${backupJobTitle(job)} has made no backup of ${vmid} for ${formatDuration(age)}: ${why}`,
       };
     });
-}
-
-/**
- * Returns the jobs that may still be missing this guest, named like the `fault` in `leftJobFindings`. Such a finding
- * disappears once the last backup is too old, which a report mustn't take for a repair.
- */
-export function unresolvedLeftJobs(
-  { guest: { vmid }, usableCopies, targets: currentTargets = [] }: GuestCoverage,
-  jobs: readonly BackupJob[],
-): FindingTarget[] {
-  const holdsBackup = (job: BackupJob): boolean => usableCopies.some(({ storage }) => storage === job.storage);
-  const getsNewBackups = (job: BackupJob): boolean => currentTargets.some(({ storage }) => storage === job.storage);
-  const excludesGuest = ({ selection }: BackupJob): boolean => selection.kind === 'all' && selection.exclude.includes(vmid);
-  return jobs
-    .filter((job) => holdsBackup(job) && !getsNewBackups(job) && !excludesGuest(job))
-    .map((job) => onObject(`${onJob(job).name} ${vmid}`));
 }

@@ -20,6 +20,7 @@ import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { CUTS_OFF_GUEST, GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT } from './firewall-advice.ts';
 import { judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.ts';
+import { DATACENTER_FIREWALL, GUEST_FIREWALL, NODE_FIREWALL } from './protections.ts';
 
 export const policyChecks: readonly Check[] = [
   defineCheck({
@@ -34,6 +35,7 @@ export const policyChecks: readonly Check[] = [
     change: { steps: [`pvesh set ${GUEST_OPTIONS} --policy_in DROP`], risk: CUTS_OFF_GUEST },
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
+    protections: GUEST_FIREWALL,
     undecided: ({ guestFirewalls, securityGroups }) =>
       [...guestFirewalls.values()].flatMap(({ guest, firewall }) => {
         if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
@@ -66,6 +68,7 @@ export const policyChecks: readonly Check[] = [
     change: { steps: ['pvesh set /cluster/firewall/options --policy_in DROP'], risk: LOCKS_OUT },
     needs: ['clusterFirewall'],
     uses: ['nodeFirewalls', 'securityGroups', 'firewallNames', 'networks'],
+    protections: [DATACENTER_FIREWALL, NODE_FIREWALL],
     undecided: ({ clusterFirewall, nodeFirewalls, securityGroups }) => {
       if (!acceptsByDefault('cluster', clusterFirewall)) return [];
       const enabledNodeFirewalls = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));

@@ -14,6 +14,16 @@ export function hasFirewallOn({ firewall }: GuestDetail): boolean {
   return firewall !== undefined && levelEnabled('guest', firewall.options);
 }
 
+/** Whether the guest has NICs, and the firewall is disabled on each of them. */
+export function hasOnlyUnfilteredNics(config: GuestDetail['config']): boolean {
+  const nics = config?.nics ?? [];
+  return nics.length > 0 && nics.every(({ firewall }) => !firewall);
+}
+
+export function onSecurityGroup(group: string): FindingTarget {
+  return { name: `group ${group}`, object: group };
+}
+
 export function isOff({ status, template }: Guest): boolean {
   return template || status === 'stopped';
 }

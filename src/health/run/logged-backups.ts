@@ -12,7 +12,7 @@ import { findUnlistedPlace } from '../../models/backups/read-coverage.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
-import { coverageByVmid } from '../backups/judged-backups.ts';
+import { listCoverage } from '../backups/judged-backups.ts';
 import type { Check } from '../engine/define-check.ts';
 
 /**
@@ -27,14 +27,8 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, co
   if (backups === undefined) return undefined;
   const { data: guests = [] } = facts.guests;
   const unlistedPlaces = findUnlistedPlaces(backups.places, guests);
-  const otherFacts = {
-    jobs: facts.jobs.data,
-    nodes: facts.nodes.data,
-    definitions: facts.definitions.data,
-    allStorages: facts.allStorages.data,
-  };
   const reliesOnLogs = unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
-  const coverage = reliesOnLogs ? [...coverageByVmid({ ...otherFacts, backups, guests }, context).values()] : [];
+  const coverage = reliesOnLogs ? listCoverage(facts, context) : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
   const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   return {

@@ -1,9 +1,13 @@
 import { test } from 'vitest';
 import { storyCount } from '../../support/story-count.ts';
-import { playFaultsThatComeAndGo, playMornings } from './random-mornings.ts';
+import { playFaultsThatComeAndGo, playMornings, playSwitches } from './random-mornings.ts';
 
 test.each([2, 3, 4, 5])('every lasting alarm is announced once, and ends with a word, with seed %i', (seed) =>
   playMornings(seed, storyCount(10)),
+);
+
+test.each([2, 3])('switching off a firewall, a job, HA or replication resolves nothing, with seed %i', (seed) =>
+  playSwitches(seed, storyCount(10)),
 );
 
 test('a warning that comes and goes costs four messages, or five if its job fails often', () =>

@@ -34,19 +34,71 @@ const EVENTS = {
   'accept what is away': (world) => world.accept('Q02', 'Q03', 'S01'),
 };
 
-const event = fc.tuple(fc.constantFrom(...Object.keys(EVENTS)), fc.nat(4), fc.nat(59));
-const days = fc.array(fc.array(event, { maxLength: 2 }), { minLength: 12, maxLength: 12 });
+/** The faults of a firewall, a job, HA and replication, and the ways to switch those off and on. */
+const SWITCH_EVENTS = {
+  'break a backup': EVENTS['break a backup'],
+  'switch a volume': EVENTS['switch a volume'],
+  'switch a job': (world, _, n) => toggle(pick(world.allJobs, n), 'enabled'),
+  'remove or restore a job'(world, _, n) {
+    toggle(pick(world.allJobs, n), 'isRemoved');
+    world.jobs = world.allJobs.filter(({ isRemoved }) => !isRemoved);
+  },
+  'leave or join the jobs'(world, guest) {
+    toggle(guest, 'isLeftOut');
+    selectGuests(world);
+  },
+  "switch the datacenter's firewall": (world) => toggle(world, 'isFirewallOn'),
+  "switch a guest's firewall": (_, { firewall }) => toggle(firewall, 'isOn'),
+  'open or close a port': (_, { firewall }) => toggle(firewall, 'isExposed'),
+  'change HA': (_, guest, n) => Object.assign(guest, { ha: pick(['error', 'started', 'ignored', 'disabled', undefined], n) }),
+  'change replication': (_, guest, n) => Object.assign(guest, { replica: pick(REPLICAS, n) }),
+};
+const REPLICAS = [{ isEnabled: true }, { isEnabled: true, fails: true }, { isEnabled: false, fails: true }, undefined];
+
+function toggle(object, key) {
+  object[key] = !object[key];
+}
+
+function selectGuests({ allJobs: [all, some], guests }) {
+  all.exclude = guests.filter(({ isLeftOut }) => isLeftOut).map(({ vmid }) => vmid);
+  // A job can't have an empty list, so a guest that doesn't exist stays on it.
+  some.vmids = [100, 101, 999].filter((vmid) => !all.exclude.includes(vmid));
+}
+
+/** Begins with an alarm about every protection, so that each switch matters. */
+function plantFaults(world) {
+  for (const guest of world.guests) {
+    Object.assign(guest, { ha: 'error', replica: REPLICAS[1], firewall: { isOn: true, isExposed: true } });
+    Object.assign(guest, { fails: guest.vmid % 2 === 0, savesData: guest.vmid % 2 === 0 });
+  }
+}
+
+function storiesOf(events, maxPerDay) {
+  const event = fc.tuple(fc.constantFrom(...Object.keys(events)), fc.nat(4), fc.nat(59));
+  return fc.array(fc.array(event, { maxLength: maxPerDay }), { minLength: 12, maxLength: 12 });
+}
 
 /** @param path where to begin among the stories of this seed, as a failure prints it */
 export function playMornings(seed, numRuns, path = '') {
-  return fc.assert(fc.asyncProperty(days, play), { seed, numRuns, path, endOnFailure: true, unbiased: true });
+  const property = fc.asyncProperty(storiesOf(EVENTS, 2), (days) => play(days));
+  return fc.assert(property, { seed, numRuns, path, endOnFailure: true, unbiased: true });
 }
 
+export function playSwitches(seed, numRuns) {
+  const property = fc.asyncProperty(storiesOf(SWITCH_EVENTS, 4), (days) => play(days, plantFaults));
+  return fc.assert(property, { seed, numRuns, endOnFailure: true, unbiased: true });
+}
+
+const ALL_EVENTS = { ...EVENTS, ...SWITCH_EVENTS };
+
 const identify = ({ check, on, fault }) => `${check} ${on} ${fault ?? ''}`;
+const isEvent = ({ check }) => healthChecks.find(({ id }) => id === check)?.resolves === 'silently';
 const isAsSevere = (finding, other) => rankOf(finding.severity) <= rankOf(other.severity);
 
-async function play(days) {
+async function play(days, prepare = undefined) {
   const world = new ReportWorld();
+  world.allJobs = world.jobs;
+  prepare?.(world);
   // What the owner takes to be open. The first message names or counts every alarm.
   const told = new Map();
   // The recurring warnings that are back without a message, each with the day of its return.
@@ -55,10 +107,10 @@ async function play(days) {
   let yesterday = listAlarms(await world.morning());
   for (const finding of yesterday) told.set(identify(finding), finding);
   // The announced alarms whose end the owner hasn't heard of.
-  const unended = new Map(told);
+  const unended = new Map([...told].filter(([, finding]) => !isEvent(finding)));
 
   for (const [day, events] of days.entries()) {
-    for (const [name, guest, number] of events) await EVENTS[name](world, world.guests[guest], number);
+    for (const [name, guest, number] of events) await ALL_EVENTS[name](world, world.guests[guest], number);
     for (const guest of world.guests.filter(({ alternates }) => alternates)) guest.fails = !guest.fails;
     const report = await world.morning();
     const isUnchanged = (finding) => yesterday.some((old) => identify(old) === identify(finding) && isAsSevere(old, finding));
@@ -78,6 +130,7 @@ async function play(days) {
     away = report.comparison.heldOpen.map(identify);
     const untold = alarms.filter((finding) => isUnchanged(finding) && !isKnown(finding, [...told.values()]));
     expect(untold.map(identify), `day ${day}: never announced`).toEqual([]);
+    expectNoFalseAllClear(world, sent, `day ${day}`);
     forgetEnded(told, report);
     expectNoneVanished(unended, report, `day ${day}`);
     yesterday = alarms;
@@ -95,7 +148,49 @@ function repairAll(world) {
   EVENTS['fix all guests'](world);
   world.offline = new Set();
   for (const storage of [...world.storages, world.archive]) storage.state = 'on';
-  for (const guest of world.guests) guest.savesData = true;
+  for (const guest of world.guests) {
+    Object.assign(guest, { savesData: true, isLeftOut: false, ha: undefined, replica: undefined });
+    guest.firewall &&= { isOn: true };
+  }
+  Object.assign(world, { isFirewallOn: true, jobs: world.allJobs.map((job) => Object.assign(job, { enabled: true })) });
+  if (world.allJobs[0].exclude !== undefined) selectGuests(world);
+}
+
+/** No alarm is called resolved, or turns into an info, while the firewall, job, HA or replication that it is about is off. */
+function expectNoFalseAllClear(world, sent, when) {
+  const isAllClear = ({ kind, finding }) => kind === (finding.severity === 'info' ? 'better' : 'resolved');
+  const untrue = sent.filter(isAllClear).filter(({ finding }) => !isProtected(world, finding));
+  expect(
+    untrue.map(({ kind, finding }) => `${kind} ${identify(finding)}`),
+    `${when}: switched off, not fixed`,
+  ).toEqual([]);
+}
+
+function isProtected(world, { check, on, vmid, fault = '' }) {
+  const guest = world.guest(vmid ?? Number(fault.split(' ').at(-1)));
+  const jobs = world.jobs.filter((job) => job.enabled && (guest === undefined || world.guestsOf(job).includes(guest)));
+  switch (check) {
+    case CHECK.datacenterFirewallOff:
+      return world.isFirewallOn;
+    case CHECK.guestFirewallOff:
+    case CHECK.guestPortExposed:
+      return world.isFirewallOn && guest.firewall.isOn;
+    case CHECK.haResourceInError:
+      return guest.ha === 'started';
+    case CHECK.replicationFailing:
+      return guest.replica?.isEnabled === true;
+    case CHECK.backupJobFailing:
+    case CHECK.backupJobFailsOften:
+      return jobs.some(({ id }) => id === on);
+    case CHECK.backupJobMakesNoBackups:
+      return jobs.some(({ id }) => id === fault.split(' ')[0]);
+    case CHECK.diskExcludedFromBackups:
+    case CHECK.backupTooOld:
+    case CHECK.noUsableBackup:
+      return jobs.length > 0;
+    default:
+      return true;
+  }
 }
 
 /** An announced alarm must stay saved until a message has said that it has ended, is accepted or is no alarm any more. */
@@ -103,8 +198,7 @@ function expectNoneVanished(unended, { isNews, comparison, news: { saved } }, wh
   for (const [finding, old] of comparison.earlierFindings)
     if (unended.delete(identify(old))) unended.set(identify(finding), finding);
   for (const { kind, finding } of isNews ? comparison.changes : []) {
-    const isEvent = healthChecks.find(({ id }) => id === finding.check)?.resolves === 'silently';
-    if (BAD_NEWS.includes(kind) && finding.severity !== 'info' && !isEvent) unended.set(identify(finding), finding);
+    if (BAD_NEWS.includes(kind) && finding.severity !== 'info' && !isEvent(finding)) unended.set(identify(finding), finding);
     if (ENDINGS.includes(kind) || (kind === 'better' && finding.severity === 'info')) unended.delete(identify(finding));
   }
   const remembered = [...saved.findings, ...saved.carried, ...saved.owedAllClears].map(identify);

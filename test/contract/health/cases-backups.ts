@@ -83,6 +83,7 @@ const firstFaults: Cases = {
         storages: [storage('store')],
       },
     ],
+    repaired: { jobs: [job('dead', { storage: 'dead' })], allStorages: [definition('dead')], storages: [storage('dead')] },
   },
   'PVE-B05': {
     fires: { jobs: [job('a', { selection: { kind: 'guests', vmids: [100, 999] } })], allGuests: [guest(100)] },

@@ -70,6 +70,7 @@ export const cases: Cases = {
         clusterFirewall: level({ enable: 0 }),
       },
     ],
+    repaired: { nodeFirewalls: new Map([['n1', level({}, ssh)]]), clusterFirewall: level({ enable: 1 }) },
   },
   'PVE-F03': {
     fires: { guestFirewalls: fw({}, [ssh]) },

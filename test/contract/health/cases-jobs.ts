@@ -66,6 +66,7 @@ export const cases: Cases = {
     second: { ...secondCopy, jobs: [job('a'), disabled('away'), disabled('old'), disabled('far')] },
     on: ['away', 'old:info'],
     near: [{ jobs: [job('a')] }],
+    repaired: { ...secondCopy, jobs: [job('a'), job('away', { storage: 'away' })] },
   },
   'PVE-B07': {
     fires: stranded,

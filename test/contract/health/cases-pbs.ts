@@ -126,7 +126,10 @@ const repaired = changed(({ survey, datastores, jobs, groups }) => {
       damaged: [],
       verified: new Map(),
       failedTask: undefined,
-      copies: { ...verdict.copies, synced: [] },
+      copies: {
+        ...verdict.copies,
+        synced: verdict.copies.synced.map((copy) => ({ ...copy, state: 'current', isOverdue: false })),
+      },
     })),
   };
 });

@@ -52,11 +52,6 @@ const keptStopped = {
   allGuests: [100, 101, 102, 103].map((vmid) => guest(vmid, { haState: 'stopped' })),
 };
 
-function disabled(id: string): GivenFacts {
-  const replication = firing(id).replication ?? expect.unreachable();
-  return { replication: { ...replication, jobs: replication.jobs.map((r) => ({ ...r, job: { ...r.job, disabled: true } })) } };
-}
-
 function queued(): GivenFacts {
   const ha = firing('PVE-H01').ha ?? expect.unreachable();
   return { ha: { ...ha, status: { ...ha.status, resources: ha.status.resources.map((r) => ({ ...r, state: 'queued' })) } } };
@@ -72,9 +67,9 @@ function backedUp(ages: Readonly<Record<string, readonly number[]>>): GivenFacts
   return { ...firing('PVE-B15'), backups: { ...found, backups } };
 }
 
-const noFailures = (age: number, enabled = true): GivenFacts => ({
+const noFailures = (age: number): GivenFacts => ({
   ...backedUp({ store: [age] }),
-  jobs: [job('a', { enabled }), job('b', { enabled })],
+  jobs: [job('a'), job('b')],
   failedRuns: [],
 });
 
@@ -93,19 +88,15 @@ test.each<[string, string, GivenFacts, string]>([
   ['PVE-G29', "the storage isn't listed", { volumes: unlisted }, 'unchecked'],
   ['PVE-B04', "the storage's state is unknown", notReported('PVE-B04'), 'unchecked'],
   ['PVE-H10', "the guest's state is unknown", { guests: [guest(100, { status: 'unknown' })] }, 'unchecked'],
-  ['PVE-B09', 'the job is removed', { jobs: [] }, 'unchecked'],
   ['PBS-S01', 'the job runs again', { serverJobs: jobsRunning }, 'unchecked'],
   ['PBS-S01', 'the datastore is removed', withoutDatastores('PBS-S01'), 'no_longer_listed'],
   ['PBS-S02', 'the datastore is removed', withoutDatastores('PBS-S02'), 'no_longer_listed'],
   ['PVE-Q02', 'the node is removed', { nodes: [node('n1')] }, 'no_longer_listed'],
   ['PVE-S05', 'the pool is inactive', { thinPools: new Map([['n1', inactivePools ?? []]]) }, 'unchecked'],
-  ['PVE-R01', 'the job is disabled', disabled('PVE-R01'), 'unchecked'],
-  ['PVE-R04', 'the job is disabled', disabled('PVE-R04'), 'resolved'],
   ['PVE-H01', 'the manager has lost its state', queued(), 'unchecked'],
   ['PVE-H13', 'the guest is off', keptStopped, 'unchecked'],
   ['PVE-W20', 'the guest is off', { details: details(detail(guest(100, { status: 'stopped' }), {})) }, 'unchecked'],
   ['PVE-B14', 'the failed runs have gone without a new backup', noFailures(9), 'unchecked'],
-  ['PVE-B14', 'the job is disabled', noFailures(0, false), 'unchecked'],
   ['PVE-B14', 'the job has made a backup', noFailures(0), 'resolved'],
   ['PVE-B15', 'the other job stops too', backedUp({ store: [20], away: [60] }), 'unchecked'],
   ['PVE-N08', "the service's state is unknown", { services: new Map([['n1', muteServices ?? []]]) }, 'unchecked'],
@@ -130,14 +121,15 @@ test('the storage on a pool that has gone is news at once, and stays full', () =
   });
 });
 
-test('a guest that has left its second job is resolved by a decision, not by time', () => {
+test('a guest that has left its second job is resolved by its return, and neither by time nor by an exclusion', () => {
   const after = (days: number, away: Parameters<typeof job>[1]): GivenFacts => ({
     ...backedUp({ store: [0, 90, 91], away: [days, days + 1, days + 2, days + 3] }),
     jobs: [job('nightly'), job('second', { storage: 'away', ...away })],
   });
   const changes = changesAfter(only('PVE-B15'), after(20, { node: 'n2' }));
-  expect(changes(after(60, { node: 'n2' }))).toMatchObject([{ kind: 'unchecked' }]);
-  expect(changes(after(21, { selection: { kind: 'all', exclude: [100] } }))).toMatchObject([{ kind: 'resolved' }]);
+  expect(changes(after(60, { node: 'n2' }))).toMatchObject([{ kind: 'no_longer_listed' }]);
+  expect(changes(after(21, { selection: { kind: 'all', exclude: [100] } }))).toMatchObject([{ kind: 'no_longer_listed' }]);
+  expect(changes(after(0, {}))).toMatchObject([{ kind: 'resolved' }]);
 });
 
 test('a storage that hung on a node stays open while that node is cut off from it', () => {
