@@ -9,8 +9,12 @@ const MIN_HEADER_SECRET_CHARS = 8;
  * Returns every connection's token secret and secret header values. A client certificate's key isn't listed, because private
  * keys are recognised by their format.
  */
-export function configuredSecrets({ clusters, backupServers }: Pick<Settings, 'clusters' | 'backupServers'>): readonly Secret[] {
-  return [...clusters.values(), ...backupServers.values()].flatMap((server) => [server.tokenSecret, ...headerSecrets(server)]);
+export function configuredSecrets(settings: Pick<Settings, 'clusters' | 'otherClusters' | 'backupServers'>): readonly Secret[] {
+  const { clusters, otherClusters, backupServers } = settings;
+  return [...clusters.values(), ...(otherClusters?.values() ?? []), ...backupServers.values()].flatMap((server) => [
+    server.tokenSecret,
+    ...headerSecrets(server),
+  ]);
 }
 
 /** Returns the values of a reverse proxy's extra headers that are long enough to redact. */

@@ -8,7 +8,7 @@ import { asClause } from '../../util/words/phrase.ts';
 import type { ExpectedBackups, ServerFacts } from './check.ts';
 
 /** The one check about servers that gave no report. */
-export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>> = {
+export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited' | 'shareOut'>> = {
   id: CHECK.pbsUnreadable,
   area: 'backups',
   about: 'cluster',
@@ -21,7 +21,11 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   headline: "Backup server <label> can't be read",
   why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',
   remark: `make sure that the server is up, and test the token with ${clusterCommand('check')}; accept this if it is off on purpose`,
-  judge: ({ unread, awaited: expectedBackupsOn }) => unread.map((server) => findingOn(server, expectedBackupsOn?.(server))),
+  judge: ({ unread, awaited: expectedBackupsOn, shareOut }) =>
+    unread.map((server) => {
+      const finding = findingOn(server, expectedBackupsOn?.(server));
+      return shareOut?.(CHECK.pbsUnreadable, finding, { server: server.server }) ?? finding;
+    }),
 };
 
 const HOW_TO_UPDATE = `update the settings as ${clusterCommand('check')} advises, and then restart your AI client`;

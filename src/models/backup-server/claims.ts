@@ -1,4 +1,5 @@
 /** What the clusters say about a backup group. The server itself records neither clusters nor guests. */
+
 import type { ServerGroup } from './read-survey.ts';
 
 /** A cluster that backs up into a group's namespace, with a user that owns the group. */
@@ -11,11 +12,11 @@ export interface Claim {
 
 export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
 
-/** Why a group needs no more backups, if every cluster that writes to it says so. */
-export function whyRetired(claims: readonly Claim[]): 'gone' | 'template' | undefined {
-  if (claims.length === 0 || claims.some(({ guest }) => guest === 'exists' || guest === 'unseen')) return undefined;
-  return claims.some(({ guest }) => guest === 'template') ? 'template' : 'gone';
-}
+/**
+ * Why a group needs no more backups. `perhaps gone` means that the clusters which write to it lack its guest, but that some
+ * other cluster wasn't read.
+ */
+export type Retirement = 'gone' | 'perhaps gone' | 'template';
 
 export function claimText({ cluster, guest, name }: Claim): string {
   const state = {

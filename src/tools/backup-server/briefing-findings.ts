@@ -15,7 +15,6 @@ import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { serverChecks } from '../../health/backup-server/catalog.ts';
 import { onEveryServer, type ServerFacts } from '../../health/backup-server/check.ts';
 import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
-import { type ClaimsOn, whyRetired } from '../../models/backup-server/claims.ts';
 import type { Reports } from '../../models/backup-server/read-reports.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -34,15 +33,15 @@ export const findingsTable = table({
 
 const CHECKS: readonly CheckOn<ServerFacts>[] = [...serverChecks.map(onEveryServer), unreadServerCheck];
 
-/** @param claimsOn returns the clusters that back up into a group, which know whether its guest still exists */
+/** @param retired says whether a group's guest is gone or a template, which only the clusters know */
 export async function judgeReports(
   { reports, unread }: Pick<Reports, 'reports' | 'unread'>,
   health: HealthSettings,
   now: number,
-  claimsOn: ClaimsOn,
+  retired: ServerFacts['retired'],
 ): Promise<Judgement<CheckOn<ServerFacts>>> {
   const { acceptances } = await entriesFor(health, undefined);
-  const facts: ServerFacts = { reports, unread, retired: (group) => whyRetired(claimsOn(group)) };
+  const facts: ServerFacts = { reports, unread, retired };
   return runChecks(CHECKS, facts, {
     context: checkContext(now * 1000, health.thresholds),
     acceptances,

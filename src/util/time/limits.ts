@@ -42,6 +42,8 @@ export const LIMIT_MS = {
   previewRefusal: 500,
   /** Reading the cluster for an answer about backups. People look at their backups when the cluster is down. */
   clusterOfBackups: 3_000,
+  /** Asking another cluster which backups are its own. One that hangs must not hold up this cluster's report. */
+  otherCluster: 10_000,
   /** Reading a backup server's privileges. The server may be down, which must not hold up an answer about the cluster. */
   backupServerRights: 2_000,
   /** Reading the time zone. A server that hangs must leave the call time for its answer. */
