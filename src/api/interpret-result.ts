@@ -6,6 +6,7 @@ import { type Dependency, relayTargetOf, SILENCE_MS } from './breaker.ts';
 import type { Result } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import type { HostResponse, Product, Route } from './product.ts';
+import { settingName } from './settings-advice.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 
 /** Returns the response, or an error if there is none or its status would mislead. */
@@ -23,6 +24,6 @@ export function interpretResult(product: Product, route: Route, result: Result, 
 }
 
 function noResponseError(product: Product, { label, outage }: Dependency, cause: TransportError): ApiError {
-  const retryHint = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
+  const retryHint = `It won't be tried again for ${SILENCE_MS / 1000} s. ${settingName(product.help, 'TIMEOUT')} sets the timeout for each request.`;
   return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? retryHint, outage, cause });
 }

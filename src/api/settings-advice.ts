@@ -1,8 +1,37 @@
-/** Tells the user how to correct a connection's token or certificate, which depends on where it was configured. */
+/** Tells the user how to correct a connection's settings, which depends on where it was configured. */
 
-import type { SettingsOrigin } from '../config/settings.ts';
+import type { ConnectionSettings, SettingsOrigin } from '../config/settings.ts';
 import { configFileWord, isServingRemotely, setupCommand } from '../util/words/own-command.ts';
+import type { ConnectionHelp, SettingsSource } from './connection-help.ts';
 import { ApiError } from './errors.ts';
+
+/** For each variable of a connection, without its prefix, the field that replaces it in a configuration file. */
+const FIELDS = {
+  URL: 'urls',
+  TOKEN_ID: 'tokenId',
+  TOKEN_SECRET: 'tokenSecret, tokenSecretFile or tokenSecretEnv',
+  VERIFY_TLS: 'verifyTls',
+  CA_FILE: 'caFile',
+  TLS_FINGERPRINT: 'fingerprints',
+  TLS_SERVERNAME: 'servername',
+  HEADERS_FILE: 'headersFile',
+  CLIENT_CERT_FILE: 'clientCertFile',
+  CLIENT_KEY_FILE: 'clientKeyFile',
+  TIMEOUT: 'timeoutSeconds',
+} as const;
+
+/** Adds to a product's help where one of its connections was configured. */
+export function helpFor(help: ConnectionHelp, { name, origin }: Pick<ConnectionSettings, 'name' | 'origin'>): ConnectionHelp {
+  return { ...help, origin, fileEntry: origin === 'configuration file' ? `${help.section}.${name}` : undefined };
+}
+
+/**
+ * Names a connection's setting as its owner writes it: `PROXMOX_URL`, or `clusters.prod.urls`. Beside a configuration file that
+ * defines the connection, its variables are refused.
+ */
+export function settingName({ prefix, fileEntry }: SettingsSource, setting: keyof typeof FIELDS): string {
+  return fileEntry === undefined ? `${prefix}_${setting}` : `${fileEntry}.${FIELDS[setting]}`;
+}
 
 /**
  * Appends to a hint how to update the settings. A running server never reads them again, so that includes a restart.

@@ -2,6 +2,7 @@ import { capitalise } from '../util/words/capitalise.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
 import type { Product } from './product.ts';
+import { settingName } from './settings-advice.ts';
 import type { Phase, TransportError } from './transport-error.ts';
 
 interface UrlFailure {
@@ -41,15 +42,17 @@ export function unreachableError({ name, help }: Product, failures: readonly Url
   });
 }
 
-function noResponseHint({ url, error }: UrlFailure, { prefix, host, service }: ConnectionHelp): string {
+function noResponseHint({ url, error }: UrlFailure, help: ConnectionHelp): string {
+  const { host, service } = help;
   // A TLS port closes the connection when it receives plain HTTP.
   if (error.phase === 'lost' && url.protocol === 'http:')
-    return `Use https:// in ${prefix}_URL, unless a proxy serves plain HTTP on this port.`;
+    return `Use https:// in ${settingName(help, 'URL')}, unless a proxy serves plain HTTP on this port.`;
   return `Try again in a minute: the ${host}'s API service (${service}) may be restarting. Otherwise check its log, and any proxy in between.`;
 }
 
-function noConnectionHint(failures: readonly UrlFailure[], { prefix, port, host }: ConnectionHelp): string {
-  const generalHint = `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
+function noConnectionHint(failures: readonly UrlFailure[], help: ConnectionHelp): string {
+  const { port, host } = help;
+  const generalHint = `Check ${settingName(help, 'URL')} (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
   const urls = failures.map(({ url }) => url);
   const specificHint = failures.find(({ error }) => error.hint !== undefined)?.error.hint;
   return [generalHint, suggestProxyPort(urls, port), specificHint].filter((sentence) => sentence !== undefined).join(' ');

@@ -118,7 +118,7 @@ export class HomeLab {
       timeoutMs: 10_000,
     });
     const runtime = createRuntime({ ...settings, health: this.health }, clock, () => ({ get, close: async () => undefined }));
-    return { clock, runtime, traffic };
+    return { clock, runtime, traffic, get };
   }
 
   /** Starts a server that stays up. An answer's `sent` and `ms` are those of its own call. */
@@ -154,7 +154,7 @@ export class HomeLab {
 }
 
 function usualFailure(lab: HomeLab, job: Job) {
-  if (job.path.includes('/ceph/')) return NO_CEPH;
+  if (job.path.includes('/ceph/') && lab.responses[job.template] === undefined) return NO_CEPH;
   return job.path.includes('/agent/') && lab.guestOf(job).agent === 'silent' ? NO_AGENT : undefined;
 }
 

@@ -28,6 +28,7 @@ export function stubCall(answer: StubAnswer, release = '9.3.1', clock: Clock = c
   return createCall({
     product: pve,
     name: 'stub',
+    help: pve.help,
     address: { urls: [], fingerprints: [] },
     ledger: createNodeLedger({ urls: ['stub'], tls: { fingerprints: [] } }, clock),
     identity: 'tester@pve!t',

@@ -1,5 +1,6 @@
 /** The text that `mcp-proxmox check` prints for a backup server. */
 
+import type { SettingsSource } from '../../api/connection-help.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import type { Area, Remedy, ServerAccess } from '../../models/backup-server/token-access.ts';
 import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
@@ -16,6 +17,7 @@ import {
   type ReportOptions,
   releaseText,
   renderBlocks,
+  settingLine,
   skewText,
   timingBlock,
   titled,
@@ -34,7 +36,7 @@ export function renderServerReport(report: ServerReport, options: ReportOptions)
   }
   return renderBlocks([
     title,
-    connectionBlock(report, { help: pbs.help, trustAdvice: trustAdvice(options) }, options),
+    connectionBlock(report, { help: pbs.help, adviseOnTrust }, options),
     ...(report.failure === undefined
       ? [titled('Server', serverLines(report, options), options), timingBlock(report, options)]
       : []),
@@ -43,13 +45,13 @@ export function renderServerReport(report: ServerReport, options: ReportOptions)
   ]);
 }
 
-function trustAdvice(options: ReportOptions): readonly string[] {
+function adviseOnTrust(source: SettingsSource, options: ReportOptions): readonly string[] {
   return [
     ...paragraph(
       'Compare this fingerprint with the one the server itself shows (Dashboard > Show Fingerprint, or on its console: proxmox-backup-manager cert info). If they are the same, pin it:',
       options,
     ),
-    `${INDENT}PBS_TLS_FINGERPRINT=<the fingerprint above>`,
+    settingLine(source, 'TLS_FINGERPRINT', '<the fingerprint above>'),
   ];
 }
 

@@ -5,9 +5,12 @@
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { endpointIn, type Params } from '../../api/allow-list.ts';
+import type { SettingsSource } from '../../api/connection-help.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { HostResponse } from '../../api/product.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import { settingName } from '../../api/settings-advice.ts';
+import { BACKUP_SERVER } from '../../config/products.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { scrubEnds } from '../../redact/long-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
@@ -23,6 +26,7 @@ const MAX_MESSAGE_CHARS = 300;
 export function errorFromResponse(
   { path, params }: { path: string; params: Params },
   { status, body, host }: HostResponse,
+  source: SettingsSource = BACKUP_SERVER,
 ): ApiError {
   const isHtmlPage = /<html|<!doctype/i.test(body.slice(0, HTML_SEARCH_CHARS));
   const message = isHtmlPage ? '' : redactedMessage(body);
@@ -50,7 +54,7 @@ export function errorFromResponse(
   if (status === 404 && message.startsWith('Path ')) {
     return new ApiError('unsupported-by-this-release', `This release of Proxmox Backup Server has no ${path}.`, { status });
   }
-  const hint = 'Check that PBS_URL points to a Proxmox Backup Server (port 8007), and that any proxy in between can reach it.';
+  const hint = `Check that ${settingName(source, 'URL')} points to a Proxmox Backup Server (port 8007), and that any proxy in between can reach it.`;
   // A proxy in front of a server that is switched off responds with one of these.
   if ([502, 503, 504].includes(status)) {
     return new ApiError('unreachable', `${host} can't reach the backup server (HTTP ${status}).`, { hint, status });

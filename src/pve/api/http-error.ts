@@ -1,9 +1,12 @@
 import type { Params } from '../../api/allow-list.ts';
+import type { SettingsSource } from '../../api/connection-help.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { HostResponse } from '../../api/product.ts';
 import { markVariables } from '../../api/quoting.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import { settingName } from '../../api/settings-advice.ts';
+import { PROXMOX_VE } from '../../config/products.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { cleanText, oneLine, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
@@ -15,7 +18,13 @@ import { daemonDown, daemonDownText, NO_QUORUM, silentNode } from './outages.ts'
  * Converts an error response to an ApiError. The API may describe the error in the reason phrase, the body's `message`, both or
  * neither, and most "not found" errors have status 500.
  */
-export function errorFromResponse(path: string, params: Params, response: HostResponse, release: Release | undefined): ApiError {
+export function errorFromResponse(
+  path: string,
+  params: Params,
+  response: HostResponse,
+  release: Release | undefined,
+  source: SettingsSource = PROXMOX_VE,
+): ApiError {
   const { message, errors } = errorBody(response.body);
   const apiMessage = tidy(message ?? response.reason);
   const { status } = response;
@@ -24,7 +33,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
   if (status === 401) {
     return new ApiError('unauthenticated', `Proxmox VE refused the token${apiMessage === '' ? '' : ` (${apiMessage})`}.`, {
       ...detail,
-      hint: `Check PROXMOX_TOKEN_ID (user@realm!name) and PROXMOX_TOKEN_SECRET, and that the token exists, has not expired and belongs to an enabled user. A node cut off from its cluster refuses every token, too: run pvecm status there.`,
+      hint: `Check ${settingName(source, 'TOKEN_ID')} (user@realm!name) and ${settingName(source, 'TOKEN_SECRET')}, and that the token exists, has not expired and belongs to an enabled user. A node cut off from its cluster refuses every token, too: run pvecm status there.`,
     });
   }
   if (status === 403) {

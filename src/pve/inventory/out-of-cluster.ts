@@ -9,6 +9,7 @@
 import { attempt } from '../../api/attempt.ts';
 import { withTimeout } from '../../api/call.ts';
 import { type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { settingName } from '../../api/settings-advice.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -44,15 +45,15 @@ async function probeUnlessOnline(call: Call, node: string): Promise<void> {
   corrections.set(node, {
     ...corrections.get(node),
     responds: failure === undefined,
-    silence: failure && describeFailedProbe(failure),
+    silence: failure && describeFailedProbe(failure, call),
   });
 }
 
-function describeFailedProbe({ kind, reason = '', message }: ReadProblem): Words {
+function describeFailedProbe({ kind, reason = '', message }: ReadProblem, { session }: Call): Words {
   if (kind === 'timeout') return `It didn't respond within ${LIMIT_MS.nodeOutOfCluster / 1000} s.`;
   // A failed lookup is no sign of an outage: the entry node learns another's address only once that has joined it.
   if (!reason.startsWith('hostname lookup')) return message;
-  return "The node in PROXMOX_URL doesn't know its address, so it may well be up.";
+  return `The node in ${settingName(session.help, 'URL')} doesn't know its address, so it may well be up.`;
 }
 
 /**
