@@ -20,7 +20,7 @@ import { TOOL_INDEX } from './tool-index.ts';
  * @param runtime as limited to the caller
  * @param cluster the one that is answering, if any
  */
-export function missingTools({ settings, isLimited }: Runtime, cluster?: string): MissingTools {
+export function missingTools({ settings, isLimited, lacksClusters }: Runtime, cluster?: string): MissingTools {
   const clusterToolsets = cluster === undefined ? undefined : settings.clusters.get(cluster)?.toolsets;
   const clusterTools = TOOL_INDEX.filter(({ toolset }) => toolset !== BACKUP_SERVER_TOOLSET);
   const missing = [
@@ -32,7 +32,9 @@ export function missingTools({ settings, isLimited }: Runtime, cluster?: string)
   const couldBeEnabled = isRestrictedOnPurpose
     ? []
     : missing.filter(({ toolset }) => OPT_IN_TOOLSETS.some((name) => name === toolset));
-  const needClusterArgument = cluster !== undefined && settings.clusters.size > 1 ? clusterTools : [];
+  // Tools take `cluster=` whenever several are configured, even if this caller or command has only one of them.
+  const hasSeveral = settings.clusters.size + (settings.otherClusters?.size ?? 0) > 1 || lacksClusters === true;
+  const needClusterArgument = cluster !== undefined && hasSeveral ? clusterTools : [];
   return {
     names: new Set(missing.map(({ name }) => name)),
     everywhere: settings.small === true,

@@ -26,7 +26,7 @@ export function suggestedCalls(text: string): { readonly line: string; readonly 
 
 /** A tool that is named without the arguments that it can't do without is a pointer, not a call. */
 function isPointer([, args]: ToolCall, { errorKind }: ToolOutcome): boolean {
-  return errorKind === 'bad-argument' && Object.keys(args).length === 0;
+  return errorKind === 'bad-argument' && Object.keys(args).every((key) => key === 'cluster');
 }
 
 /** The call succeeds, but its token sees nothing of what the line promises. */

@@ -34,7 +34,10 @@ export async function tryEachSubject(args: Arguments, subjectNames: readonly str
 }
 
 /** Whether the word isn't meant for this parameter. Any other error, such as two guests of one name, is the answer. */
-function rejectsWord(parameter: string, { errorKind }: ToolOutcome): boolean {
+function rejectsWord(parameter: string, outcome: ToolOutcome): boolean {
+  if (!outcome.isError) return false;
+  // A cluster that can't be read must not keep the word from being found on the others.
+  const errorKind = outcome.kindWhereRead ?? outcome.errorKind;
   if (errorKind === 'not-found') return true;
   // The word may have characters that no node has, or the tool may need a guest too.
   return parameter === 'node' && errorKind === 'bad-argument';

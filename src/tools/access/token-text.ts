@@ -4,6 +4,7 @@
  * - `held` says where the token has that privilege: `some` means only on `paths`, and `except` everywhere but there.
  */
 
+import { priorityOf } from '../../answer/priority.ts';
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
@@ -63,15 +64,20 @@ export function tokenLines(access: TokenAccess) {
   const optionalAreas = access.areas
     .filter((area) => !isCore(area) && area.sees !== 'all')
     .map(({ area, isOwnPackagesOnly }) => (isOwnPackagesOnly ? 'the full list of updates' : area));
-  return firstLines(
+  const lines = firstLines(
     [`${access.identity.id} ${writeText(access)}`, visibility],
     optionalAreas.length > 0 && `It would need extra privileges for ${inSentence(optionalAreas)}`,
     access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',
   );
+  return { ...lines, priority: priorityOf({ warning: [!access.holdsAny, countWritePrivileges(access), limitedAreas.length] }) };
+}
+
+function countWritePrivileges({ excess }: TokenAccess): number {
+  return excess.filter(({ effect }) => effect === 'write').length;
 }
 
 function writeText(access: TokenAccess): string {
-  const writeCount = access.excess.filter((excess) => excess.effect === 'write').length;
+  const writeCount = countWritePrivileges(access);
   if (writeCount > 0) return `is not read-only: ${writeCount} of its privileges ${writeCount === 1 ? 'allows' : 'allow'} changes`;
   return access.holdsAny ? 'is read-only' : 'has no privileges';
 }

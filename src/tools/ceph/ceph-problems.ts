@@ -1,5 +1,6 @@
 /** What get_ceph_status says is wrong, and what to do about it. */
 
+import { priorityOf } from '../../answer/priority.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { changeText } from '../../findings/advice.ts';
@@ -57,6 +58,9 @@ function checkProblem(map: CephMap, check: CephCheck): Problem {
   return { ...advice, key: check.check, names: check.muted ? ['muted', ...names] : names };
 }
 
+/** Outranks every priority of `cephHeadline`. */
+export const MONITORS_DOWN_PRIORITY = priorityOf({ critical: [Number.MAX_SAFE_INTEGER] });
+
 export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
   const { status, pools = [] } = map;
   const reported = [...groupBy(problems, ({ happened: description }) => description)].map(([description, group]) => {
@@ -75,6 +79,12 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
   const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : statusSentence;
   return {
     headline: worst === undefined ? withoutProblem : `${worst}. ${statusSentence}`,
+    priority: priorityOf({
+      critical: [status.health === 'HEALTH_ERR', status.checks.filter(isSevereCephCheck).length],
+      warning: [problems.length, worst !== undefined],
+      // A cluster with a healthy Ceph says more than one without Ceph.
+      info: [true],
+    }),
     subline: sentences([...sublineProblems, ...usageSentences(status)]),
   };
 }

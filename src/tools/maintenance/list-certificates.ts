@@ -1,3 +1,4 @@
+import { priorityOf } from '../../answer/priority.ts';
 import { int, list, namedBy, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
 import { namesOrCount } from '../../answer/unread-words.ts';
@@ -59,6 +60,8 @@ export const listCertificates = defineTool({
     const warnDays = thresholdOf(call.session.health.thresholds, 'certificate-warning');
     const byNode = reads.results.map(({ item, data }) => ({ node: item, certificates: data }));
     const rows = mergeIdentical(byNode).map((group) => toRow(group.certificate, group.nodes, now));
+    const expiresWithin = (days: number): boolean =>
+      rows.some(({ expires }) => expires !== undefined && expires - now <= days * DAY);
     return {
       ...(reads.results.length === 0
         ? { headline: `The certificates of ${namesOrCount(nodes, 'node')} could not be read.` }
@@ -66,6 +69,7 @@ export const listCertificates = defineTool({
             ...expirySentences(rows, now, warnDays),
             `Found ${counted(rows.length, 'certificate')} on ${counted(reads.results.length, 'node')}`,
           ])),
+      priority: priorityOf({ critical: [expiresWithin(0)], warning: [expiresWithin(warnDays)] }),
       sections: {
         certificates: { rows, key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, row.nodes?.join() ?? '', row.file ?? ''] },
       },
