@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { entriesAccepting } from '../../../src/cli/accept/entries.ts';
 import { createAcceptContext } from '../../../src/cli/accept/open-context.ts';
+import { readForReport } from '../../../src/report/read-for-report.ts';
 import { scopeRuntime } from '../../../src/server/caller.ts';
 import { createProvider } from '../../support/provider.ts';
 
@@ -134,4 +135,14 @@ test('backups that vanish are announced by the cluster that has the guest, and b
   provider.group('main/a', 'vm/102').snapshots.splice(1);
   expect((await provider.report('north')).changed).toBe(false);
   expect((await provider.report('south')).changed).toBe(true);
+});
+
+test('the command that accepts unreadable data names the cluster', async () => {
+  const provider = await createProvider(APART);
+  provider.clusters.north.faults.add({ kind: 'status-500', match: '/nodes/pve1/disks/list' });
+  const { blindSpots } = await provider.clusters.north.clock
+    .run(readForReport(provider.runtimeFor('north'), false))
+    .then(({ checked }) => checked);
+  expect(blindSpots.length).toBeGreaterThan(0);
+  for (const { finding } of blindSpots) expect(JSON.stringify(finding)).toContain('--reason WHY --cluster north');
 });
