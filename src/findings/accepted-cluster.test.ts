@@ -59,3 +59,25 @@ test("if the cluster's identity can't be read, only the address counts", () => {
   const entries = [node('lab', marks.identity), node('old', marks.identity)];
   expect(entries.map(createClusterMatcher(entries, here(), NO_CLUSTER_FEATURES))).toEqual(['own', 'unsure']);
 });
+
+const BOTH_ON_THIS_MACHINE = new Map([
+  ['new', ['localhost']],
+  ['lab', ['localhost']],
+]);
+
+test.each([
+  ['its own', marks.identity, 'own'],
+  ['another', { name: 'home', ca: 'BB' }, 'other'],
+  ['none that can be read', { name: 'home' }, 'unsure'],
+])('at a host that clusters share, the certificate authority decides: %s', (_, identity, expected) => {
+  const entry = node('localhost', marks.identity);
+  expect(createClusterMatcher([entry], { name: 'lab', hosts: BOTH_ON_THIS_MACHINE }, { ...marks, identity })(entry)).toBe(
+    expected,
+  );
+});
+
+test('another name for this machine stands for only one of its clusters', () => {
+  const entry = node('127.0.0.1');
+  const matchIn = (name: string) => createClusterMatcher([entry], { name, hosts: BOTH_ON_THIS_MACHINE }, marks)(entry);
+  expect(['new', 'lab'].map(matchIn)).toEqual(['own', 'unsure']);
+});

@@ -25,10 +25,12 @@ export async function runAccept(words: readonly string[], flags: AcceptFlags): P
     const runtime = createRuntime(settings);
     try {
       for (const warning of settings.warnings) printLine(`warning: ${warning}`);
-      return await performAcceptRequest(
-        request,
-        createAcceptContext(runtime, { file: settings.acceptedFile, say: printLine, isConfirmed: flags.yes === true }),
-      );
+      const context = createAcceptContext(runtime, {
+        file: settings.acceptedFile,
+        say: printLine,
+        isConfirmed: flags.yes === true,
+      });
+      return await performAcceptRequest(request, { ...context, formerFile: settings.formerAcceptedFile });
     } finally {
       await runtime.close();
       await close();

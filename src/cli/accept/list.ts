@@ -17,10 +17,10 @@ import { readStoredEntries } from './stored-entries.ts';
 
 export async function listAcceptedEntries(context: AcceptContext): Promise<ExitCode> {
   const { file, configured } = context;
-  const { own: ownEntries, other: otherClusterEntries, unsure: uncertainEntries } = await readStoredEntries(context);
-  if (otherClusterEntries.length > 0)
-    context.say(`${file} also has ${counted(otherClusterEntries.length, 'entry', 'entries')} for other clusters`);
-  if (uncertainEntries.length > 0) context.show([unsureText(uncertainEntries, file)]);
+  const { own: ownEntries, other: otherClusterEntries, unsure: uncertainEntries, byFile } = await readStoredEntries(context);
+  for (const [path, entries] of byFile(otherClusterEntries))
+    context.say(`${path} also has ${counted(entries.length, 'entry', 'entries')} for other clusters`);
+  for (const [path, entries] of byFile(uncertainEntries)) context.show([unsureText(entries, path)]);
   if (ownEntries.length + configured.length === 0) {
     context.show([`No findings are accepted for this cluster in ${file}.`]);
     return EXIT.ok;
@@ -43,7 +43,7 @@ export async function listAcceptedEntries(context: AcceptContext): Promise<ExitC
     const marks = [broadKeys.has(replacementKey(entry)) && '(broad)', lapse && `(${lapse})`];
     return [`  ${entryName(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
   };
-  if (ownEntries.length > 0) context.show([`In ${file}:`, ...ownEntries.map(lineOf)]);
+  for (const [path, entries] of byFile(ownEntries)) context.show([`In ${path}:`, ...entries.map(lineOf)]);
   if (configured.length > 0) context.show(['Under health.ignore in the configuration file:', ...configured.map(lineOf)]);
   const { command } = narrowingAdvice(context.cluster);
   if (broad.length > 0)

@@ -50,10 +50,10 @@ async function removeWithOrphans(
 ): Promise<ExitCode> {
   const toRemove = [...entries, ...findOrphans(new Set(entries), stored.own)];
   await stored.change([], toRemove);
-  context.show([
-    `Removed ${counted(toRemove.length, 'entry', 'entries')} from ${context.file}:`,
-    ...toRemove.map((entry) => `  ${entryText(entry)}`),
-  ]);
+  for (const [path, removed] of stored.byFile(toRemove)) {
+    const lines = removed.map((entry) => `  ${entryText(entry)}`);
+    context.show([`Removed ${counted(removed.length, 'entry', 'entries')} from ${path}:`, ...lines]);
+  }
   return EXIT.ok;
 }
 
