@@ -4,13 +4,13 @@ import type { ExitCode } from './exit-codes.ts';
 import type { ReportFlags } from './report/flags.ts';
 import type { ViewFlags } from './view.ts';
 
-export function withClusterOptions(command: Command): Command {
+export function withClusterOptions(command: Command, clusterHelp = 'the cluster to show, if several are configured'): Command {
   return command
     .option('--demo', 'use the demo cluster; needs no settings')
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--settings <path>', 'read the settings from this file')
     .option('--config <path>', 'JSON file with one or more clusters')
-    .option('--cluster <name>', 'the cluster to show, if several are configured');
+    .option('--cluster <name>', clusterHelp);
 }
 
 /**
@@ -39,7 +39,7 @@ export function addViewCommands(program: Command, setExitCode: (code: ExitCode) 
       setExitCode(await runView(flags));
     });
 
-  withClusterOptions(program.command('report'))
+  withClusterOptions(program.command('report'), 'report on this cluster only; by default, on each')
     .summary('Write a report and say what changed, by mail or on a phone.')
     .description('Write the state of the cluster or backup server as one HTML page, for cron and mail.')
     .option('--out <file>', 'write the page to this file, and a summary to standard output', expandTilde)
@@ -62,8 +62,9 @@ export function addViewCommands(program: Command, setExitCode: (code: ExitCode) 
     .option('--deep', 'allow 30 minutes instead of 5, for a very large or slow cluster')
     .addHelpText(
       'after',
-      '\nThe command of --send gets a title in MCP_PROXMOX_TITLE, and a priority from 2 to 5 in MCP_PROXMOX_PRIORITY.\n' +
-        '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',
+      '\nWith several clusters, the first uses the files of --out and --previous, and the others add their names, as in report.lab.html.\n' +
+        '\nThe command of --send gets a title in MCP_PROXMOX_TITLE, and a priority from 2 to 5 in MCP_PROXMOX_PRIORITY.\n' +
+        '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer. With several clusters: 2 if any gave 2, else 1, else 3, else 4.',
     )
     .action(async (flags: ReportFlags) => {
       const { runReport } = await import('./report/report.ts');

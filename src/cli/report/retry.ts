@@ -19,6 +19,7 @@ export async function retryUntilSettled<T>(
   attempt: Attempt<T>,
   isUnsettled: (result: T) => boolean,
   budgetMs: number,
+  printLine: (line: string) => void = linePrinter('report'),
 ): Promise<T> {
   const deadline = clock.now() + budgetMs;
   let started = clock.now();
@@ -29,7 +30,7 @@ export async function retryUntilSettled<T>(
     const pause = Math.min(maxPause, deadline - clock.now() - 2 * lastDuration);
     if (!isUnsettled(result) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
-      linePrinter('report')(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
+      printLine(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
     await clock.sleep(pause);
     started = clock.now();
     result = (await attemptUntilAborted(abortAfter(clock, deadline - started), attempt)) ?? result;

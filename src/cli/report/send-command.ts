@@ -8,10 +8,10 @@ import { once } from 'node:events';
 import { codeOf } from '../../config/read-file.ts';
 import type { Environment } from '../../config/variables.ts';
 import type { Secret } from '../../redact/secret.ts';
-import { closeOnSignal } from '../../server/close-on-signal.ts';
 import { abortAfter, systemClock } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Message, withoutTildeEscapes } from './message.ts';
+import { runStoppable } from './stopping.ts';
 
 export interface SendFailure {
   /** What went wrong, worded to follow "the command", e.g. `exited with code 1`. */
@@ -33,12 +33,22 @@ export function createCommandSender(command: string, secrets: readonly Secret[] 
   return async ({ text, title, priority }) => {
     const env = { ...withoutTokens(process.env, secrets), MCP_PROXMOX_TITLE: title, MCP_PROXMOX_PRIORITY: String(priority) };
     try {
-      return await writeAndAwaitExit(spawnInShell(command, env, showsErrors), withoutTildeEscapes(text));
+      let child: ChildProcess | undefined;
+      const run = (): Promise<SendFailure | undefined> => {
+        child = spawnInShell(command, env, showsErrors);
+        return writeAndAwaitExit(child, withoutTildeEscapes(text));
+      };
+      return await runStoppable(run, async () => child && stop(child));
     } catch (thrown) {
       // Node's own error quotes the command.
       return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
     }
   };
+}
+
+export function describeSendFailure({ what }: SendFailure, wereErrorsShown = false): string {
+  const line = `not delivered: the command of --send ${what}`;
+  return wereErrorsShown ? line : `${line}. Its errors may hold a key, so only --test on a terminal shows them`;
 }
 
 /**
@@ -70,15 +80,12 @@ async function writeAndAwaitExit(child: ChildProcess, message: string): Promise<
   // The pipe breaks if the command leaves its input unread. Its exit code alone says whether it has done its job.
   child.stdin?.on('error', () => undefined).end(message);
   const timeout = abortAfter(systemClock, LIMIT_MS.sendCommand);
-  const restoreSignals = closeOnSignal(async () => stop(child));
   try {
     await once(child, 'exit', { signal: timeout });
   } catch (thrown) {
     if (!timeout.aborted) throw thrown;
     stop(child);
     return { what: `took over ${LIMIT_MS.sendCommand / 1000} s`, hasHung: true };
-  } finally {
-    restoreSignals();
   }
   const { exitCode, signalCode } = child;
   if (exitCode === 0) return undefined;

@@ -1,6 +1,6 @@
 /**
  * Reads a cluster's marks: the name, certificate authority, addresses and guests that tell it from another cluster. They
- * show whether an accepted finding was meant for this one. A mark that can't be read proves nothing, either way.
+ * show whether an accepted finding or a saved report is this one's. A mark that can't be read proves nothing, either way.
  */
 
 import { attempt } from '../../api/attempt.ts';
@@ -12,6 +12,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
 
 const CA_FINGERPRINT_DIGITS = 16;
@@ -32,6 +33,12 @@ export async function readClusterMarks(
     readGuestIdentities(call, inventory, expectedGuests),
   ]);
   return { identity, addresses, guests };
+}
+
+/** Returns the beginning of the fingerprint of the cluster's certificate authority. */
+export async function readAuthority(call: Call): Promise<string | undefined> {
+  const { identity } = await readIdentityAndAddresses(call, await readInventory(call));
+  return identity.ca;
 }
 
 async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promise<Omit<ClusterFeatures, 'guests'>> {

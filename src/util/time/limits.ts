@@ -124,4 +124,8 @@ export const LIMIT_MS = {
   sendCommand: 60_000,
   /** The pauses before a failed command is run again. They outlast a service's restart, or ntfy's rate limit. */
   beforeResend: [2_000, 8_000],
+  /** A cluster's report, or its message, holds up the next cluster's this long if it makes no progress. */
+  stalledTurn: 2_000,
+  /** A finished report waits this long for those of the clusters before it, so that they are printed in order. */
+  printInOrder: 10_000,
 } as const;

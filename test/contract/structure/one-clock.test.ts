@@ -27,7 +27,8 @@ test("below the commands and the server, the system's clock is only a default", 
 
 test('readers stop waiting through their call', () => {
   const readers = sources.filter((file) => !file.includes('/api/'));
-  expect(namesWith(/\bwaitAtMost\b/, readers)).toEqual(['clock.ts']);
+  // The last two wait for whole reports, outside any call.
+  expect(namesWith(/\bwaitAtMost\b/, readers)).toEqual(['clock.ts', 'each-cluster.ts', 'turns.ts']);
 });
 
 test("the harness's clock moves by simulated delays, and by nothing else", async () => {
