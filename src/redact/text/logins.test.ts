@@ -33,6 +33,19 @@ const TEXTS: readonly string[] = [
   'user bob, password plainword and more',
   'user name, password ⟪plainword⟫',
   'community ⟪k1osk9⟫',
+  // After a hyphen
+  'Admin-Kennwort ⟪k1osk9⟫',
+  'db-root-password is ⟪changeme⟫',
+  '口令-password ⟪7be01f3a⟫',
+  'password-口令 ⟪7be01f3a⟫',
+  'Büro-Passwort "⟪all ducks⟫" and more',
+  'Сервер-пароль ⟪k1osk9⟫',
+  'SSH/Root-Passwort ⟪k1osk9⟫',
+  'user bob, 口令-password ⟪plainword⟫',
+  'db-password rotated 2025-01-31',
+  'mysql-community 8.0.36-1debian12',
+  'tool --reset-password k8s-node',
+  '/usr/bin/systemd-ask-password "Unlock the disk"',
   'a plain text',
 ];
 

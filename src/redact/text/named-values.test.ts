@@ -6,6 +6,8 @@ const TEXTS: readonly string[] = [
   // Where a value begins and ends
   'password: ⟪x1y2⟫',
   'password:⟪x1y2⟫',
+  '口令-password: ⟪all ducks⟫',
+  'Büro-Passwort: ⟪all ducks⟫',
   'password = ⟪x1y2⟫ and more',
   'a=1,password=⟪x1y2⟫,b=2',
   'a=1&password=⟪x1y2⟫&b=2',

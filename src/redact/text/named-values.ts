@@ -50,8 +50,8 @@ const FILE_PATH = /^\/(?:[\w.$@+-]+\/)+[\w.$@+-]+[.,;:)]*$/;
 /** Matches the `|` or `>` that starts a multi-line value in YAML. */
 const BLOCK_SCALAR = /^[|>][+-]?\d?[+-]?[ \t]*(?:#.*)?$/;
 
-/** A label counts as starting its line if it is preceded only by punctuation and at most three words. */
-const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[A-Za-z\d.)][\w.)-]*(?: [\w.)-]+){0,2} ?)?$/;
+/** A label counts as starting its line if it is preceded only by punctuation and at most three words, or one and a hyphen. */
+const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[A-Za-z\d.)][\w.)-]*(?: [\w.)-]+){0,2} ?|\p{L}+-)?$/u;
 
 /** Finds the end of a YAML block scalar, whose lines are indented further than its key. */
 function indentedBlockEnd(text: string, nameAt: number, lineEnd: number): number {
