@@ -7,6 +7,7 @@ import {
   proxyUrl,
   realmTfa,
   secret,
+  storageUser,
   subscriptionKey,
   userKeys,
   webhookHeader,
@@ -26,8 +27,8 @@ export const redaction = redactionRules([
   ['/nodes/{}/vzdump/extractconfig', { text: 'guest-config' }],
 
   // Storage: `key` may be a credential of a third-party plugin
-  ['/storage/*', { fields: fields(['options', mountOptions], ['key', secret]) }],
-  ['/storage', { fields: fields(['options', mountOptions], ['key', secret]) }],
+  ['/storage/*', { fields: fields(['options', mountOptions], ['username', storageUser], ['key', secret]) }],
+  ['/storage', { fields: fields(['options', mountOptions], ['username', storageUser], ['key', secret]) }],
 
   // Access
   ['/access/domains/{}', { fields: fields(['tfa', realmTfa]) }],

@@ -123,6 +123,10 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
   ['/storage', 'options', 'vers=3,cred=/root/x,pass=a', `vers=3,cred=${HIDDEN},pass=${HIDDEN}`, 2],
   ['/storage', 'options', 'vers%3D3%2Cpassword%3Da', `vers=3,password=${HIDDEN}`, 1],
   ['/storage', 'options', 'vers%3D3', 'vers%3D3', 0],
+  ['/storage', 'options', 'user=ann%40ducks,vers=3,pass=a', `user=ann%${HIDDEN},vers=3,pass=${HIDDEN}`, 2],
+  ['/storage', 'options', 'username=ann%vault', `username=ann%${HIDDEN}`, 1],
+  ['/storage', 'username', 'ann%vault', `ann%${HIDDEN}`, 1],
+  ['/storage', 'username', 'ann@pbs!pve', 'ann@pbs!pve', 0],
   // SMBIOS
   [QEMU, 'smbios1', 'uuid=u,serial=ds=nocloud;s=http://h/x?token', `uuid=u,serial=ds=nocloud;s=http://h/x?${HIDDEN}`, 1],
   [QEMU, 'smbios1', 'sku=io.systemd.credential.binary:a=b', `sku=io.systemd.credential.binary:a=${HIDDEN}`, 1],

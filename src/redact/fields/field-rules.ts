@@ -4,7 +4,9 @@
  */
 
 import { decodeBase64Text, decodePercent, encodeBase64Text } from '../encodings.ts';
+import { applyScrubbers, hideMatches } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
+import { scrubMountLogins } from '../text/percent-logins.ts';
 import { scrubFreeText } from '../text/scrub-text.ts';
 import { scrubConfigText } from './config-text.ts';
 import { scrubLxcCommand } from './lxc-commands.ts';
@@ -270,15 +272,26 @@ export const base64FreeText: FieldRule = perString((text, countHidden) => {
   return decoded === undefined ? result.text : encodeBase64Text(result.text);
 });
 
+function redactSecretOptions(options: string): Scrubbed {
+  return redactPropertyString(options, (name) => isSecretName(name) || name === 'cred');
+}
+
 /** Mount options. Unlike most property strings, they may be percent-encoded. */
 export const mountOptions: FieldRule = perString((text, countHidden) => {
   for (const options of [text, decodePercent(text)]) {
-    const result = redactPropertyString(options, (name) => isSecretName(name) || name === 'cred');
+    const result = applyScrubbers(options, [redactSecretOptions, scrubMountLogins]);
     if (result.redacted === 0) continue;
     countHidden(result.redacted);
     return result.text;
   }
   return text;
 });
+
+/** A storage's `username`: hides what follows a percent sign, which mount.cifs takes for the password. */
+export const storageUser: FieldRule = scrubbedBy((text) => applyScrubbers(text, [hideAfterPercent, scrubFreeText]));
+
+function hideAfterPercent(login: string): Scrubbed {
+  return hideMatches(login, /^([^%]*%).+/s);
+}
 
 export const dropped: FieldRule = () => DROPPED;

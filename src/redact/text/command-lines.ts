@@ -8,6 +8,7 @@ import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
 import type { Scrubbed } from '../marker.ts';
 import { REST_OF_ARGUMENT } from '../shell-words.ts';
 import { isHarmless } from './harmless.ts';
+import { scrubPercentLogins } from './percent-logins.ts';
 
 /** Matches `--password x` and `-cipassword x`. `scrubNamedValues` handles `--password=x`. */
 const LONG_OPTION = new RegExp(String.raw`((?<!\S)--?[A-Za-z][\w-]{1,60}[ \t]+["']?)(?!-)(${REST_OF_ARGUMENT})`, 'g');
@@ -24,10 +25,6 @@ const PROGRAMS: readonly (readonly [programs: string, beforePassword: string])[]
   ['redis-cli', '-a[ =]?'],
   ['snmp(?:get|walk|bulkwalk|bulkget|set|table|status|trap)', '-[cAX][ =]?'],
   ['openssl', '(?:-[kK]|-pass(?:in|out)?) (?:pass:)?'], // openssl rsa -passin pass:x
-  [
-    'smb\\w+|rpcclient|net|winexe|samba-tool|mount(?:\\.cifs)?',
-    '(?:-U ?|--user[ =]|(?:\\S{0,200},)?user(?:name)?=)["\']?[^\\s%"\']{1,128}%', // smbclient -U bob%x
-  ],
   ['curl|wget', '(?:-u|--user|-U|--proxy-user)[ =]?["\']?[^\\s:"\']{1,128}:'], // curl -u bob:x
   ['lftp', '-u ?[^\\s,]{1,64},'], // lftp -u bob,x
   ['xfreerdp\\d?|wlfreerdp', '/p:'],
@@ -93,6 +90,7 @@ export function scrubCommandLines(text: string): Scrubbed {
     (all) => hideAfterPrefix(all, POSITIONAL, isPassword),
     (all) => (all.includes('|') ? hideAfterPrefix(all, PIPED, isPassword) : { text: all, redacted: 0 }),
     (all) => (all.includes('<<<') ? hideAfterPrefix(all, HERE_STRING, isPassword) : { text: all, redacted: 0 }),
+    scrubPercentLogins,
     scrubKnownPrograms,
   ]);
 }
