@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { decodeBase64Text, decodePercent, encodeBase64Text } from './encodings.ts';
+import { decodeBase64Text, decodePercent } from './encodings.ts';
 
 test.each([
   ['plain', 'plain'],
@@ -27,8 +27,4 @@ test.each([
   ['', undefined],
 ])('base64: %j decodes to %j', (text, plain) => {
   expect(decodeBase64Text(text)).toBe(plain);
-});
-
-test('text is encoded as base64 of its UTF-8 bytes', () => {
-  expect(encodeBase64Text('grüße')).toBe('Z3LDvMOfZQ==');
 });

@@ -31,7 +31,3 @@ export function decodeBase64Text(text: string): string | undefined {
   const decoded = BASE64.test(compact) ? decodeUtf8(Buffer.from(compact, 'base64')) : undefined;
   return decoded !== undefined && PRINTABLE.test(decoded) ? decoded : undefined;
 }
-
-export function encodeBase64Text(text: string): string {
-  return Buffer.from(text).toString('base64');
-}

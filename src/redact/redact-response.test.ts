@@ -261,7 +261,7 @@ const CASES: Case[] = [
       smbios1: `uuid=4c4c4544-0042-3510-8051-b4c04f4e3432,manufacturer=${base64('Example')},serial=${base64(`ds=nocloud;s=http://u:${C}@h/`)},base64=1`,
     },
     shown: {
-      smbios1: `uuid=4c4c4544-0042-3510-8051-b4c04f4e3432,manufacturer=${base64('Example')},serial=${base64(`ds=nocloud;s=http://${HIDDEN}@h/`)},base64=1`,
+      smbios1: `uuid=4c4c4544-0042-3510-8051-b4c04f4e3432,manufacturer=${base64('Example')},serial=${HIDDEN},base64=1`,
     },
     redacted: 1,
     where: ['config.smbios1'],
@@ -347,7 +347,7 @@ const CASES: Case[] = [
     name: 'a raw configuration extracted from a backup',
     template: '/nodes/{node}/vzdump/extractconfig',
     data: `#password%3A ${C}\narch: amd64\ncipassword: ${C}\nargs: -vnc :1,password=${C}\nsshkeys: ${encodeURIComponent(`ssh-ed25519 ${PUBLIC_KEY} ops@example.com`)}\nenv: A=${C}\nlxc.environment: B=${C}\nsmbios1: serial=${base64(`http://u:${C}@h/`)},base64=1\nmemory: 512\n`,
-    shown: `#password: ${HIDDEN}\narch: amd64\ncipassword: ${HIDDEN}\nargs: -vnc :1,password=${HIDDEN}\nsshkeys: ssh-ed25519 ${KEY_SUMMARY.fingerprint} ops@example.com\nenv: ${HIDDEN}\nlxc.environment: ${HIDDEN}\nsmbios1: serial=${base64(`http://${HIDDEN}@h/`)},base64=1\nmemory: 512\n`,
+    shown: `#password: ${HIDDEN}\narch: amd64\ncipassword: ${HIDDEN}\nargs: -vnc :1,password=${HIDDEN}\nsshkeys: ssh-ed25519 ${KEY_SUMMARY.fingerprint} ops@example.com\nenv: ${HIDDEN}\nlxc.environment: ${HIDDEN}\nsmbios1: serial=${HIDDEN},base64=1\nmemory: 512\n`,
     redacted: 6,
     where: ['extractconfig'],
   },
@@ -466,7 +466,7 @@ const CASES: Case[] = [
     shown: {
       http_proxy: `http://${HIDDEN}@proxy.example:3128`,
       description: `pw: ${HIDDEN}`,
-      'consent-text': base64(`Welcome. Password: ${HIDDEN}`),
+      'consent-text': `Welcome. Password: ${HIDDEN}`,
       keyboard: 'de',
     },
     redacted: 3,
@@ -753,6 +753,7 @@ describe('redactResponse', () => {
     const result = redact(template, data, extra);
     expect(result.value.data).toEqual(shown);
     expect(result.redacted).toBe(redacted);
+    if (redacted > 0) expect(JSON.stringify(result.value), 'no marker shows the change').toContain(HIDDEN);
     expect(result.where).toEqual(where);
     const all = JSON.stringify(result);
     for (const form of FORMS) expect(all).not.toContain(form);

@@ -117,7 +117,7 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
   ['/x', 'otel-headers', base64('["a"]'), HIDDEN, 1],
   ['/x', 'otel-headers', 'X-Key: a', HIDDEN, 1],
   ['/x', 'otel-headers', base64('null'), HIDDEN, 1],
-  ['/x', 'consent-text', base64('password: hunter2'), base64(`password: ${HIDDEN}`), 1],
+  ['/x', 'consent-text', base64('password: hunter2'), `password: ${HIDDEN}`, 1],
   ['/x', 'consent-text', 'password: hunter2', `password: ${HIDDEN}`, 1],
   // Mount options, plain or percent-encoded
   ['/storage', 'options', 'vers=3,cred=/root/x,pass=a', `vers=3,cred=${HIDDEN},pass=${HIDDEN}`, 2],
@@ -134,9 +134,10 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
     QEMU,
     'smbios1',
     `base64=1,x,sku=${base64('io.systemd.credential.binary:a=b')},family=${base64('f')},uuid=u`,
-    `base64=1,x,sku=${base64(`io.systemd.credential.binary:a=${HIDDEN}`)},family=${base64('f')},uuid=u`,
+    `base64=1,x,sku=${HIDDEN},family=${base64('f')},uuid=u`,
     1,
   ],
+  [QEMU, 'args', '-vnc  :1', '-vnc  :1', 0],
   [QEMU, 'args', '-vnc :1 -unknown-thing x --daemonize "-a b"', `-vnc :1 ${HIDDEN} --daemonize ${HIDDEN}`, 2],
 ];
 

@@ -3,7 +3,7 @@
  * rest.
  */
 
-import { decodeBase64Text, decodePercent, encodeBase64Text } from '../encodings.ts';
+import { decodeBase64Text, decodePercent } from '../encodings.ts';
 import { applyScrubbers, hideMatches } from '../hide.ts';
 import { REDACTED, type Scrubbed } from '../marker.ts';
 import { scrubMountLogins } from '../text/percent-logins.ts';
@@ -263,13 +263,12 @@ export const subscriptionKey: FieldRule = perString((text, countHidden) => {
   return `${/^p(?:ve|bs|mg)\d?[a-z]?-/i.exec(text)?.[0] ?? ''}${REDACTED}`;
 });
 
-/** Scrubs base64-encoded free text (the consent banner). */
+/** Scrubs base64-encoded free text (the consent banner). A changed text stays decoded, so that its marker shows. */
 export const base64FreeText: FieldRule = perString((text, countHidden) => {
-  const decoded = decodeBase64Text(text);
-  const result = scrubFreeText(decoded ?? text);
+  const result = scrubFreeText(decodeBase64Text(text) ?? text);
   if (result.redacted === 0) return text;
   countHidden(result.redacted);
-  return decoded === undefined ? result.text : encodeBase64Text(result.text);
+  return result.text;
 });
 
 function redactSecretOptions(options: string): Scrubbed {

@@ -59,7 +59,9 @@ function redactOptions(args: string, redact: (option: string, word: string) => s
     optionAwaitingValue = isOption && !SWITCHES.has(name) ? name : undefined;
   }
   const text = mergeMarkers(shown).join(' ');
-  return { text, redacted: text.split(REDACTED).length - 1 };
+  const redacted = text.split(REDACTED).length - 1;
+  // Joining the words changes the spacing, which no marker would show.
+  return { text: redacted === 0 ? args : text, redacted };
 }
 
 /** Matches a string in JSON. Captures its key if it has one, its content, and the colon after it if it is itself a key. */

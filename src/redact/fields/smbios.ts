@@ -1,6 +1,6 @@
-import { decodeBase64Text, encodeBase64Text } from '../encodings.ts';
+import { decodeBase64Text } from '../encodings.ts';
 import { applyScrubbers, hideAfterPrefix } from '../hide.ts';
-import type { Scrubbed } from '../marker.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
 import { scrubFreeText } from '../text/scrub-text.ts';
 import { redactPropertyString } from './property-string.ts';
 
@@ -19,7 +19,7 @@ function scrubPart(text: string): Scrubbed {
 
 /**
  * Scrubs URL credentials, query strings and systemd credentials from a guest's `smbios1` (`uuid=..,serial=..,base64=1`). With
- * `base64=1`, every part except the uuid is decoded, scrubbed and re-encoded, which preserves the format.
+ * `base64=1`, a part that holds a secret is hidden whole: encoded again, it would pass for the exact value.
  */
 export function scrubSmbios(text: string): Scrubbed {
   if (!/(?:^|,)base64=1(?:,|$)/.test(text)) {
@@ -32,10 +32,9 @@ export function scrubSmbios(text: string): Scrubbed {
     if (equals < 0 || name === 'uuid' || name === 'base64') return part;
     const decoded = decodeBase64Text(part.slice(equals + 1));
     if (decoded === undefined) return part;
-    const result = scrubPart(decoded);
-    if (result.redacted === 0) return part;
-    redacted += result.redacted;
-    return `${name}=${encodeBase64Text(result.text)}`;
+    if (scrubPart(decoded).redacted === 0) return part;
+    redacted += 1;
+    return `${name}=${REDACTED}`;
   });
   return { text: parts.join(','), redacted };
 }
