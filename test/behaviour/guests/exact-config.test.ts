@@ -206,6 +206,30 @@ test('raw=true keeps the order of lxc lines, and notes stay opt-in and delimited
   expect(text).toMatch(/<upstream-text-\w+>\nAsk Ops first\n/);
 });
 
+test.each([
+  ['qemu', { hookscript: 'local:snippets/a\u200b.sh', cores: 1 }, ['hookscript']],
+  ['lxc', { swap: 0, lxc: [['lxc.mount.entry', '/srv/a\tmnt/a none bind']] }, ['lxc.mount.entry']],
+  ['lxc', { swap: 0, description: 'one\n\ttwo', lxc: [['lxc.mount.entry', '/srv/ä  mnt/a none bind']] }, []],
+])('raw=true names the values that have lost a tab or an invisible character (%#)', async (type, config, keys) => {
+  const { structured } = await labWith({ type, config }).ask(
+    'get_guest_config',
+    { vmid: 100, raw: true },
+    { form: 'structured' },
+  );
+  const named = structured.lines.filter(({ key }) => String(structured.notes).includes(key));
+  expect(named.map(({ key }) => key)).toEqual(keys);
+});
+
+test('raw=true marks a secret that was hidden inside base64, in text and in structured output', async () => {
+  const product = `product=${btoa('Rack 4')}`;
+  const smbios1 = `base64=1,serial=${btoa(`ds=nocloud;s=https://seed.example/?${SECRET}`)},${product}`;
+  const lab = labWith({ type: 'qemu', config: { smbios1 } });
+  const { text } = await lab.ask('get_guest_config', { vmid: 100, raw: true });
+  const { structured } = await lab.ask('get_guest_config', { vmid: 100, raw: true }, { form: 'structured' });
+  const expected = [{ key: 'smbios1', value: `base64=1,serial=[redacted],${product}` }];
+  expect([tableOf(text), structured.lines, structured.redacted]).toEqual([expected, expected, 1]);
+});
+
 test('raw=true never shows half a value', async () => {
   const lab = labWith({ type: 'qemu', config: { affinity: '1,'.repeat(1100), cores: 1 } });
   const [affinity, cores] = tableOf((await lab.ask('get_guest_config', { vmid: 100, raw: true })).text);
