@@ -388,5 +388,8 @@ test("a local ISO image keeps its alarm's identity, although HA may recover the 
   const { findings } = await ask(cluster, 'check_health', { check: ['H13'] }, ISO_LISTING);
   expect(findings).toMatchObject([{ id: 'PVE-H13', severity: 'warning', accept: expect.stringContaining('local ISO') }]);
   const pinned = { ...cluster, rules: [nodeRule('vm:100', 'n1', { strict: 1 })] };
-  expect((await ask(pinned, 'check_health', { check: ['H13'] }, ISO_LISTING)).findings).toMatchObject([{ severity: 'info' }]);
+  expect((await ask(pinned, 'check_health', { check: ['H13'] }, ISO_LISTING)).findings).toMatchObject([
+    { severity: 'info', accept: expect.stringContaining('HA rule') },
+    { severity: 'info', accept: expect.stringContaining('local ISO') },
+  ]);
 });
