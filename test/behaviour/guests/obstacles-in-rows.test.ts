@@ -1,7 +1,7 @@
 /** An obstacle is stated for the guest that has it, and a guest's advice doesn't depend on how the question was put. */
 import { describe, expect, test } from 'vitest';
 import { HomeLab } from '../../support/home-lab.ts';
-import { tableOf } from '../../support/read-answer.ts';
+import { linesOf, tableOf } from '../../support/read-answer.ts';
 
 const unusedOf = (vmid: number, storage = 'tank') => ({ unused0: `${storage}:vm-${vmid}-disk-9` });
 const OBSTACLES = { free: {}, protected: { protection: 1 }, locked: { lock: 'migrate' } };
@@ -47,5 +47,79 @@ describe.each([
   test('share a row that has no advice', async () => {
     const { structured } = await lab.ask('check_health', { area: ['guests'] }, { form: 'structured' });
     expect(structured.findings.filter(({ id }) => id === 'PVE-G25')).toHaveLength(1);
+  });
+});
+
+describe('the advice on an unused disk', () => {
+  const QUESTIONS = [{ check: ['G25'] }, { check: ['G25'], vmid: 100 }, { check: ['G25'], node: 'pve1' }, { vmid: 100 }, {}];
+  const ELSEWHERE = { row: { node: 'pve2' } };
+
+  function labWith(storage: string): HomeLab {
+    const lab = Object.assign(new HomeLab(), { nodes: ['pve1', 'pve2'] });
+    lab.storages.push({ ...lab.storages[1], storage: 'nas', type: 'nfs', pool: undefined, shared: 1 });
+    lab.addGuest(100, { config: unusedOf(100, storage) });
+    lab.addGuest(101);
+    lab.addGuest(102, ELSEWHERE);
+    return lab;
+  }
+
+  const attach = (index: number) => (lab: HomeLab) =>
+    Object.assign(lab.guests[index].config, { scsi1: lab.guests[0].config.unused0 });
+  const failAt = (ending: string) => (lab: HomeLab) =>
+    Object.assign(lab, { fails: ({ path }) => (path.endsWith(ending) ? { status: 500, reason: 'failed' } : undefined) });
+
+  function takeSnapshot(lab: HomeLab) {
+    lab.responses['/nodes/{node}/qemu/{vmid}/snapshot'] = [{ name: 'before' }];
+  }
+
+  function attachAtNextStart(lab: HomeLab) {
+    lab.responses['/nodes/{node}/qemu/{vmid}/pending'] = (job) => [
+      ...Object.entries(lab.guestOf(job).config).map(([key, value]) => ({ key, value })),
+      ...(lab.guestOf(job).vmid === 101 ? [{ key: 'scsi1', pending: lab.guests[0].config.unused0 }] : []),
+    ];
+  }
+
+  test.each([
+    ['nothing holds it', 'tank', () => undefined, true],
+    ['nothing holds it', 'nas', () => undefined, true],
+    ['a snapshot may hold it', 'tank', takeSnapshot, false],
+    ["its snapshots can't be read", 'tank', failAt('100/snapshot'), false],
+    ['a neighbour has it attached', 'tank', attach(1), false],
+    ['a neighbour is about to attach it', 'tank', attachAtNextStart, false],
+    ["a neighbour can't be read", 'tank', failAt('101/pending'), false],
+    ["another node's guest has it attached", 'nas', attach(2), false],
+    ["another node's guest has a volume of that name", 'tank', attach(2), true],
+    ["another node's guest can't be read", 'nas', failAt('102/pending'), false],
+    ["another node's guest can't be read", 'tank', failAt('102/pending'), true],
+  ])('is the same for every question if %s, on %s', async (_what, storage, plant, isDeleted) => {
+    const lab = labWith(storage);
+    plant(lab);
+    const answers = [];
+    for (const args of QUESTIONS) {
+      const { details } = (await lab.ask('check_health', args)).viewData;
+      const index = details.check.indexOf('PVE-G25');
+      answers.push({ change: details.change?.[index] ?? undefined, remark: details.remark?.[index] ?? undefined });
+    }
+    expect(answers).toEqual(QUESTIONS.map(() => answers[0]));
+    expect(answers[0].change).toEqual(isDeleted ? ['ssh pve1 qm set 100 --delete unused0'] : undefined);
+  });
+
+  test.each([
+    ['check_health', { check: ['G25'], vmid: 100 }, [100, 101]],
+    ['check_health', { check: ['G25'], vmid: 101 }, [101]],
+    ['get_guest', { vmid: 100 }, [100]],
+  ])('in %s %j costs the configurations of %j', async (tool, args, vmids) => {
+    const { sent } = await labWith('tank').ask(tool, args);
+    const read = sent.flatMap(({ path }) => /(\d+)\/pending$/.exec(path)?.[1] ?? []);
+    expect(read.map(Number)).toEqual(vmids);
+  });
+
+  test('among too many guests leads to the question that reads them all', async () => {
+    const lab = labWith('tank');
+    for (let vmid = 110; vmid < 210; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+    const { text, sent } = await lab.ask('check_health', { check: ['G25'], vmid: 100 });
+    const [row] = tableOf(text);
+    expect([row.change, sent.filter(({ path }) => path.endsWith('/pending')).length]).toEqual([undefined, 1]);
+    expect([row.next, ...linesOf(text, 'Next')]).toContainEqual(expect.stringMatching(/^check_health check=G25 (?!vmid)/));
   });
 });

@@ -6,7 +6,6 @@ import type { GuestDetail } from '../../../src/health/engine/guest-detail.ts';
 import type { Guest } from '../../../src/pve/inventory/inventory.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { DAY, definition, detail, details, GIB, type GivenFacts, guest, job, storage } from '../../support/health-facts.ts';
-import { HomeLab } from '../../support/home-lab.ts';
 import { CASES } from './all-cases.ts';
 
 type Settings = Readonly<Record<string, string | number>>;
@@ -18,6 +17,7 @@ const DATABASE = 'mp=/var/lib/mysql,size=20G';
 const MOUNT = `tank:subvol-100-disk-1,${DATABASE}`;
 const EFI = 'tank:vm-100-disk-2,efitype=4m,pre-enrolled-keys=1';
 
+const NO_SNAPSHOTS: GuestDetail['snapshots'] = { snapshots: [], parentOfCurrent: undefined };
 const snapshotsNamed = (name: string, state?: string): GuestDetail['snapshots'] => ({
   snapshots: [{ name, state, parent: undefined, depth: 0, time: undefined, vmState: false, description: undefined }],
   parentOfCurrent: name,
@@ -35,7 +35,7 @@ interface Subject {
 
 function adviceOn(id: string, subject: Subject) {
   const who = guest(100, { type: 'rootfs' in subject.config ? 'lxc' : 'qemu', uptime: 30 * DAY, ...subject.guest });
-  const all = details(detail(who, subject.config, subject.detail));
+  const all = details(detail(who, subject.config, { snapshots: NO_SNAPSHOTS, ...subject.detail }));
   const [finding] = findingsOf(id, {
     ...{ details: all, snapshots: all, guests: [who], allGuests: [who], guestStates: [who], running: [], jobs: [job('a')] },
     definitions: [definition('tank', { plugin: 'zfspool' }), definition('hdd', { plugin: 'dir' })],
@@ -207,24 +207,12 @@ describe('an unused disk', () => {
   });
 
   test.each([
-    ['unread', undefined, true, true],
-    ['none', { snapshots: [], parentOfCurrent: undefined }, true, false],
+    ['unread', undefined, false, true],
+    ['none', NO_SNAPSHOTS, true, false],
     ['one', snapshotsNamed('before'), false, true],
   ])('with the snapshots %s', (_what, snapshots, isDeleted, namesSnapshot) => {
     const { change, remark } = adviceOn('G25', { config: { ...VM, ...UNUSED }, detail: { snapshots } });
     expect([change !== undefined, /snapshot/.test(change?.risk ?? String(remark))]).toEqual([isDeleted, namesSnapshot]);
-  });
-
-  test.each([
-    [['G25'], 0, true],
-    [['G25', 'G12'], 1, false],
-  ])('costs no request for snapshots, but goes by those that %j read', async (check, requests, isDeleted) => {
-    const lab = new HomeLab();
-    lab.addGuest(100, { config: UNUSED });
-    lab.responses['/nodes/{node}/qemu/{vmid}/snapshot'] = [{ name: 'before' }];
-    const { text, sent } = await lab.ask('check_health', { check });
-    expect(sent.filter(({ path }) => path.endsWith('/snapshot'))).toHaveLength(requests);
-    expect(text.includes('--delete unused0')).toBe(isDeleted);
   });
 });
 
