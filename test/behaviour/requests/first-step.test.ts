@@ -1,0 +1,65 @@
+/** The first `Next:` belongs to the problem of the first line, whatever a lesser alarm would suggest. */
+import { expect, onTestFinished, test } from 'vitest';
+import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';
+import { linesOf } from '../../support/read-answer.ts';
+
+/** A lab with a warning that rests on a guest's configuration, which a broad question reuses. */
+function labWithUnsafeCache(): HomeLab {
+  const lab = healthyLab();
+  lab.guests[0].config.scsi0 += ',cache=unsafe';
+  return lab;
+}
+
+/** Returns the calls that the second of two like questions suggests, without their explanations. */
+async function stepsWhenAskedAgain(lab: HomeLab, tool: string, args = {}) {
+  const server = lab.serve();
+  onTestFinished(server.close);
+  await server.ask(tool, args);
+  await server.pass(20);
+  const { text } = await server.ask(tool, args);
+  return linesOf(text, 'Next').map((step) => /^\w+(?: \w+=\S+)*/.exec(step)?.[0]);
+}
+
+test("a lesser alarm's old data doesn't displace the step that explains the first line", async () => {
+  const lab = labWithUnsafeCache();
+  fill(lab, 'tank', 0.99);
+  expect(await stepsWhenAskedAgain(lab, 'check_health')).toEqual([
+    expect.stringContaining('storage=tank'),
+    'check_health check=S03',
+    'check_health check=G27',
+  ]);
+});
+
+test('one step both rereads and explains the leading problem', async () => {
+  expect(await stepsWhenAskedAgain(labWithUnsafeCache(), 'check_health')).toEqual([
+    'get_guest vmid=100',
+    'check_health check=G27',
+  ]);
+});
+
+test.each(['check_health', 'get_cluster_overview'])('%s has a step for a problem that no default tool shows', async (tool) => {
+  const lab = labWithUnsafeCache();
+  lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
+  expect(await stepsWhenAskedAgain(lab, tool)).toEqual(['check_health check=C01', 'check_health check=G27']);
+});
+
+test('so has a question that names checks, if their rows suggest calls', async () => {
+  const lab = labWithUnsafeCache();
+  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  lab.guests[1].backupAges = [];
+  const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B09', 'B10', 'G27'] });
+  expect(steps).toEqual(['check_backup_coverage vmid=101', 'check_health check=G27 vmid=100']);
+});
+
+test.each(['check_health', 'get_cluster_overview'])("%s leads to the first line's guest, not the lowest vmid", async (tool) => {
+  const lab = healthyLab();
+  lab.addGuest(102, { config: { scsi0: 'tank:vm-102-disk-0,size=8G,cache=unsafe', onboot: 0 }, status: 'stopped' });
+  lab.addGuest(103, { config: { scsi0: 'tank:vm-103-disk-0,size=8G,cache=unsafe' } });
+  const { text } = await lab.ask(tool);
+  const [firstStep] = linesOf(text, 'Next');
+  expect(
+    [text, firstStep].map((words) => /10[23]/.exec(words)?.[0]),
+    text,
+  ).toEqual(['103', '103']);
+});
