@@ -195,8 +195,9 @@ describe('get_node_status', () => {
   });
 
   test('a failed request affects only one section', async () => {
+    const withEmptyCache = h.as('auditor');
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/services' });
-    const { text } = await h.call('get_node_status', { node: 'pve1' });
+    const { text } = await withEmptyCache.call('get_node_status', { node: 'pve1' });
     off();
     expect(recordOf(text, 'status')['boot']).toBe('efi');
     expect(text).toContain('Problem: pve1 (upstream)');

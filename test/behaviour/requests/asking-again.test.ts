@@ -58,6 +58,18 @@ describe('a narrow question', () => {
     expect(ageNoteOf(answer)).toContain('30 s ago');
   });
 
+  test.each(['services', 'disks/zfs/tank', 'apt/update', 'apt/versions'])('shares %s with the next ten seconds', async (path) => {
+    const question = ['check_health', { node: 'pve1' }];
+    const isReadAfter = async (seconds: number) =>
+      pathsOf(await askAgain(healthyLab(), seconds, question)).includes(`/nodes/pve1/${path}`);
+    expect([await isReadAfter(9), await isReadAfter(11)]).toEqual([false, true]);
+  });
+
+  test("shares the services with another tool's own reader", async () => {
+    const services = ['get_node_status', { node: 'pve1', sections: ['services'] }];
+    expect(pathsOf(await askAgain(healthyLab(), 5, ['check_health'], services))).not.toContain('/nodes/pve1/services');
+  });
+
   test('reuses a listing of backups, but no other listing', async () => {
     const lab = healthyLab();
     lab.privileges.push('VM.Backup', 'VM.Config.Disk', 'Datastore.AllocateSpace');
