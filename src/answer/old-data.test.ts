@@ -10,6 +10,11 @@ test('the note names errors first, and then the data with the most responses', (
   ]);
 });
 
+test('a kind of data is named once, with the age of its oldest response', () => {
+  const [note] = withAgeNote({}, [read('disks', 0), read('guests', 0), read('disks', -90_000)], 30_000).notes;
+  expect(note.match(/disks|guests|\d+ \w+/g)).toEqual(['disks', '2 min', 'guests', '30 s']);
+});
+
 test('every shorter version of an answer keeps the note', () => {
   const answer = { notes: ['own'], shorterVersions: () => [{ notes: [] }, {}] };
   const { notes, shorterVersions } = withAgeNote(answer, [read('a', 0)], 30_000);

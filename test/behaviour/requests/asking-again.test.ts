@@ -1,6 +1,6 @@
 /** What a second question reuses, and what it says about that. asking-again.slow.test.ts plays many more changes. */
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { FAULTS, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { FAULTS, fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import type { HomeLab } from '../../support/home-lab.ts';
 import { cursorOf, linesOf } from '../../support/read-answer.ts';
 import { playChanges } from './asking-again.ts';
@@ -68,6 +68,19 @@ describe('a narrow question', () => {
   test("shares the services with another tool's own reader", async () => {
     const services = ['get_node_status', { node: 'pve1', sections: ['services'] }];
     expect(pathsOf(await askAgain(healthyLab(), 5, ['check_health'], services))).not.toContain('/nodes/pve1/services');
+  });
+
+  test.each([
+    ['get_guest', { vmid: 100 }],
+    ['list_storage', {}],
+    ['check_health', { check: ['S08'] }],
+  ])("such as %s %j doesn't date the weeks of history behind a forecast", async (...question) => {
+    const lab = healthyLab();
+    fill(lab, 'tank', 0.93);
+    const isHistory = (path: string) => path.endsWith('/tank/rrddata');
+    expect(pathsOf(await lab.ask(...question)).some(isHistory)).toBe(true);
+    const answer = await askAgain(lab, 30, question);
+    expect([pathsOf(answer).some(isHistory), ageNoteOf(answer)]).toEqual([false, undefined]);
   });
 
   test('reuses a listing of backups, but no other listing', async () => {
@@ -145,6 +158,13 @@ describe('a broad question', () => {
     const ids = step.replace('check_health check=', '').split(',');
     expect([ids.toSorted(), others]).toEqual([['G22', 'G28'], []]);
     expect((await server.ask('check_health', { check: ids })).viewData.verdict).toMatchObject({ all_clear: true });
+  });
+
+  test('dates the free space behind a forecast', async () => {
+    const lab = healthyLab();
+    fill(lab, 'tank', 0.93);
+    const answer = await askAgain(lab, 30, ['check_health', { check: ['S08'] }], ['check_health', { area: ['storage'] }]);
+    expect(ageNoteOf(answer)).toContain('storage forecasts');
   });
 
   test("takes a node's alarm for fresh, although another node's data is old", async () => {

@@ -1,6 +1,6 @@
 /** Keeps one server running while its cluster changes, and compares its answers with a new server's. */
 import { expect } from 'vitest';
-import { FAULTS, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { FAULTS, fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';
 import { linesOf } from '../../support/read-answer.ts';
 import { GIB } from '../../support/small-cluster.ts';
@@ -34,7 +34,7 @@ export const CHANGES: Readonly<Record<string, Change>> = {
   },
   'a disk is pulled': { shownBy: ['list_node_disks', NODE], make: (lab) => lab.disks.pop() },
   'a disk fails': { ...planted('a failing SSD', 'check_health', { check: ['D01'] }), isCostly: true },
-  'a storage grows fast': { ...planted('a storage that fills fast', 'check_health', { check: ['S08'] }), isCostly: true },
+  'a storage grows fast': planted('a storage that fills fast', 'check_health', { check: ['S08'] }),
   'a service dies': planted('a dead scheduler', 'check_health', NODE),
   'the name server is removed': planted('no name server', 'check_health', { check: ['N13'] }),
   'the release changes': planted('an unsupported release', 'check_health', { check: ['V04'] }),
@@ -107,6 +107,9 @@ function startingLab(): HomeLab {
   const lab = healthyLab();
   FAULTS['full thin metadata'].plant(lab);
   lab.responses['/nodes/{node}/disks/lvmthin'][0].metadata_used = 10;
+  // The past weeks can't change, so the history of growth is there from the start, and only today's usage changes.
+  FAULTS['a storage that fills fast'].plant(lab);
+  fill(lab, 'tank', 0.2);
   lab.disks.push({ devpath: '/dev/sdb', type: 'hdd', serial: 'B1', size: 500 * GIB, health: 'PASSED' });
   lab.addGuest(102, { status: 'stopped', config: { ide2: 'local:iso/setup.iso,media=cdrom' } });
   const grant = (ugid: string, roleid: string) => ({ path: '/', type: 'user', ugid, roleid, propagate: 1 });
