@@ -39,7 +39,8 @@ describe.each(['audit', 'admin'] as const)('with the token %s', (token) => {
   it('health rates missing data as critical', async () => {
     const { findings } = await ask(token, 'check_health', { check: 'B13' });
     expect(findings).toMatchObject([
-      { severity: 'critical', on: [expect.stringMatching(/^502.*scsi1/), expect.stringMatching(/^510.*mp1.*mp0/)] },
+      { severity: 'critical', on: [expect.stringMatching(/^502/)], evidence: expect.stringMatching(/^scsi1/) },
+      { severity: 'critical', on: [expect.stringMatching(/^510/)], evidence: expect.stringMatching(/^mp1.*mp0/) },
     ]);
   });
 });
