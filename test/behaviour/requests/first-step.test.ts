@@ -1,6 +1,8 @@
 /** The first `Next:` belongs to the problem of the first line, whatever a lesser alarm would suggest. */
+import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
+import { openHarness } from '../../support/harness.ts';
 import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';
 import { linesOf } from '../../support/read-answer.ts';
 
@@ -62,4 +64,18 @@ test.each(['check_health', 'get_cluster_overview'])("%s leads to the first line'
     [text, firstStep].map((words) => /10[23]/.exec(words)?.[0]),
     text,
   ).toEqual(['103', '103']);
+});
+
+test("a backup server's briefing has a step for a degraded pool, before that of a datastore that is filling up", async () => {
+  const harness = await openHarness({ demo: await createLocalCluster({ guests: 2 }), backupServer: {} });
+  onTestFinished(() => harness.close());
+  const { datastores, zfsPools } = harness.backupServer().world;
+  for (const store of datastores) store.used = 0.91 * store.total;
+  for (const pool of zfsPools) pool.health = 'DEGRADED';
+  const { structured } = await harness.call('get_backup_server', {}, { form: 'structured' });
+  const [worst] = structured.findings;
+  expect(structured.next).toEqual([
+    expect.stringMatching(`^check_health check=${worst.id} `),
+    expect.stringMatching(/^get_backup_server datastore=/),
+  ]);
 });
