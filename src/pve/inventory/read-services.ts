@@ -1,6 +1,7 @@
 import { cleaned } from '../../answer/shown-text.ts';
+import { FRESH_MS } from '../../api/freshness.ts';
 import { byText, listOf } from '../../api/lenient.ts';
-import type { Call } from '../api/call.ts';
+import { type Call, withCache } from '../api/call.ts';
 
 /** Services that a node needs to work as a cluster member. */
 export const CORE_SERVICES: ReadonlySet<string> = new Set([
@@ -37,11 +38,16 @@ export interface Service {
 export type ServiceVerdict = 'running' | 'failed' | 'stopped' | 'absent';
 
 /**
- * Lists the node's services, failed ones first.
+ * Lists the node's services, failed ones first. That costs the node a second of CPU, so calls share a response while it is fresh.
  *
  * Source: GET /nodes/{node}/services (Sys.Audit on /nodes/{node}).
  */
 export async function readServices(call: Call, node: string): Promise<readonly Service[]> {
+  return readCurrentServices(withCache(call, { ms: FRESH_MS }), node);
+}
+
+/** Like {@link readServices}, but takes no response from an earlier call. */
+export async function readCurrentServices(call: Call, node: string): Promise<readonly Service[]> {
   return parseServices((await call.get('/nodes/{node}/services', { node })).data);
 }
 
