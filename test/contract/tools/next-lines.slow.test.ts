@@ -4,6 +4,7 @@ import type { Session } from '../../../src/api/session.ts';
 import { pbs } from '../../../src/pbs/api/product.ts';
 import { Secret } from '../../../src/redact/secret.ts';
 import { createRuntime } from '../../../src/server/runtime.ts';
+import { formFor } from '../../../src/toolkit/define-tool.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { catalog } from '../../../src/tools/catalog.ts';
 import { openRecordedServer, PBS_TOKENS, type PbsToken } from '../../recorded/pbs/replay.ts';
@@ -117,7 +118,9 @@ describe('every suggested call works', () => {
       ),
       ['list_backup_server_tasks', { state: 'failed' }],
     ];
-    const { call } = openRecordedServer(token);
+    const { session } = openRecordedServer(token);
+    const call = (tool: string, args = {}) =>
+      runTool(formFor(toolNamed(tool), { withoutCluster: true }), args, session, { form: 'text', maxChars: 10_000 });
     const { faults } = await followNext(call, first);
     expect(faults).toEqual([]);
   });
