@@ -44,10 +44,13 @@ describe.each([
     expect(statesIn(rows)).toEqual(states.map((state) => (state === 'free' ? 'nothing' : state)));
   });
 
-  test('share a row that has no advice', async () => {
-    const { structured } = await lab.ask('check_health', { area: ['guests'] }, { form: 'structured' });
-    expect(structured.findings.filter(({ id }) => id === 'PVE-G25')).toHaveLength(1);
-  });
+  test.each([{ area: ['guests'] }, { check: ['G25'], fields: ['id', 'names'] }])(
+    'share a row without advice: %j',
+    async (args) => {
+      const { structured } = await lab.ask('check_health', args, { form: 'structured' });
+      expect(structured.findings.filter(({ id }) => id === 'PVE-G25')).toHaveLength(1);
+    },
+  );
 });
 
 describe('the advice on an unused disk', () => {
