@@ -112,6 +112,24 @@ export async function createProvider(layout) {
     server,
     health,
     group,
+    datastore,
+    /** Makes the server's requests fail whose path has this text. */
+    failRequests(text) {
+      const { get } = server;
+      const failure = { status: 400, reason: '', contentType: 'text/plain', body: 'Input/output error' };
+      server.get = async (path, ...rest) => (path.includes(text) ? failure : get(path, ...rest));
+    },
+    /** Gives the datastore's garbage collection or a new verify job a last run with this status, whose log has this line. */
+    failJob(kind, store, status, line) {
+      const id = kind === 'verify' ? `${store}:nightly` : store;
+      const last = serverTask(kind === 'verify' ? 'verificationjob' : 'garbage_collection', id, NOON_S - HOUR, {
+        status,
+        log: [line],
+      });
+      world.tasks.push(last);
+      if (kind === 'verify') world.jobs.push({ kind, schedule: 'daily', last, config: { id: 'nightly', store } });
+      else datastore(store).gc.last = last;
+    },
     hasGroup: (place, name) => groupsAt(place).some(({ type, id }) => `${type}/${id}` === name),
     setFull(name, isFull = true) {
       datastore(name).used = isFull ? 0.99e12 : 1e11;
@@ -141,7 +159,7 @@ export async function createProvider(layout) {
     },
     /** Returns the cluster's report, compared with its last one. Undefined if the cluster is off. */
     async report(name) {
-      const data = await first.clock.run(readForReport(runtimeFor(name), false, { budgetMs: 300_000 }));
+      const data = await first.clock.run(readForReport(runtimeFor(name), false, { budgetMs: 300_000 }, saved.get(name)));
       if ('error' in data) return undefined;
       const report = reportOf(data, saved.get(name), { name });
       saved.set(name, report.saved);

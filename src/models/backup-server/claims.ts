@@ -13,10 +13,16 @@ export interface Claim {
 export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
 
 /**
- * Why a group needs no more backups. `perhaps gone` means that the clusters which write to it lack its guest, but that some
- * other cluster wasn't read.
+ * Why a group needs no more backups. While some cluster can't be read, a guest that the others lack is:
+ * - `gone earlier` if an earlier report has read them all, and no backup has arrived since
+ * - `perhaps gone` otherwise
  */
-export type Retirement = 'gone' | 'perhaps gone' | 'template';
+export type Retirement = 'gone' | 'gone earlier' | 'perhaps gone' | 'template';
+
+/** Whether the group is graded as a removed guest's. */
+export function countsAsGone(retirement: Retirement | undefined): boolean {
+  return retirement === 'gone' || retirement === 'gone earlier';
+}
 
 export function claimText({ cluster, guest, name }: Claim): string {
   const state = {

@@ -64,3 +64,10 @@ test.each([
 ])("whether a guest that its group's cluster lacks is gone, if %s", (_, others, options, retirement) => {
   expect(ownershipOf([cluster('north', []), ...others], options).retirementOf(GROUP)).toBe(retirement);
 });
+
+test("a synced copy's guest isn't gone, although it lands where another cluster writes as the sync job's user", () => {
+  const source = { ...PLACE, datastore: 'second' };
+  const routes = [{ job: {}, server: 'pbs', source, target: PLACE }];
+  const clusters = [cluster('north', []), cluster('south', [100], { target: { place: source } })];
+  expect(createOwnership(clusters, true, { routes, groups: [GROUP] }).retirementOf(GROUP)).toBeUndefined();
+});
