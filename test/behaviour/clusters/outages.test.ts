@@ -23,3 +23,12 @@ test.each([
   // The other's damaged backup is announced, because it might be this cluster's own.
   expect(reports.map(({ changed }) => changed)).toEqual([layout === APART, false]);
 });
+
+test('an unreadable datastore is announced by the cluster that writes to it, and by no other', async () => {
+  const provider = await createProvider(APART);
+  for (const name of ['north', 'south']) await provider.report(name);
+  provider.failRequests('/datastore/second/groups');
+  const [north, south] = [await provider.report('north'), await provider.report('south')];
+  expect([north.changed, north.saved.unreadSince]).toEqual([false, []]);
+  expect(south.changed).toBe(true);
+});
