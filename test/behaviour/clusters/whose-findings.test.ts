@@ -146,3 +146,15 @@ test('the command that accepts unreadable data names the cluster', async () => {
   expect(blindSpots.length).toBeGreaterThan(0);
   for (const { finding } of blindSpots) expect(JSON.stringify(finding)).toContain('--reason WHY --cluster north');
 });
+
+test("a garbage collection that fails on one cluster's backup concerns all that write to its datastore", async () => {
+  const provider = await createProvider(SHARED);
+  provider.setDamage(provider.group('main/a', 'vm/102'));
+  provider.failJob(
+    'gc',
+    'main',
+    'marking used chunks failed',
+    "error: can't open index 'vm/102/2026-11-30T02:00:00Z/drive-scsi0.img.fidx'",
+  );
+  expect(serverFindingsIn(await provider.report('north'))).toContain('PBS-S01 pbs garbage collection of main');
+});
