@@ -3,6 +3,8 @@
 import { counted } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { type OrphanGroup, REUSED_VMID_TEXT } from '../../models/backups/orphans.ts';
+import { groupOfCopy, type ServerListing } from '../../models/backups/servers/listing.ts';
+import { readClaimsAround } from '../../models/backups/servers/read-claims.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { ABSENCE_LABELS, type Absence, readGuestAbsence } from '../../pve/inventory/resolve.ts';
 
@@ -24,6 +26,20 @@ export async function labelOrphans(
   return orphans
     .map((orphan): LabelledOrphan => ({ ...orphan, absence: orphan.numberReused ? undefined : absence(orphan.vmid) }))
     .filter(({ absence }) => absence !== 'hidden');
+}
+
+/** Drops the backups that are known to be other clusters' alone. A question about one cluster asks no other, and keeps them. */
+export async function withoutOtherClusters(
+  call: Call,
+  orphans: readonly OrphanGroup[],
+  listing: ServerListing | undefined,
+): Promise<readonly OrphanGroup[]> {
+  if (call.allClusters === undefined || listing === undefined || orphans.length === 0) return orphans;
+  const ownership = await readClaimsAround(call, { ...listing.known, identities: listing.identities });
+  return orphans.filter(({ newest }) => {
+    const group = groupOfCopy(listing, newest);
+    return group === undefined || !ownership.isAnothers({ server: group.server, groups: [group] }, call.session.name);
+  });
 }
 
 export function orphansText(orphans: readonly LabelledOrphan[]): string | false {

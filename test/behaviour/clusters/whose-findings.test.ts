@@ -158,3 +158,18 @@ test("a garbage collection that fails on one cluster's backup concerns all that 
   );
   expect(serverFindingsIn(await provider.report('north'))).toContain('PBS-S01 pbs garbage collection of main');
 });
+
+test("the coverage of all clusters doesn't list one's guests as the other's orphans", async () => {
+  const provider = await createProvider(SHARED);
+  provider.group('main/a', 'vm/150');
+  const { orphans } = await provider.ask('check_backup_coverage');
+  expect(orphans.map(({ cluster, vmid }) => `${cluster} ${vmid}`).sort()).toEqual(['north 150', 'south 150']);
+});
+
+test("backups without a guest may be another cluster's, unless all were read", async () => {
+  const provider = await createProvider(SHARED);
+  provider.group('main/a', 'vm/150');
+  const remarksOf = async (args) =>
+    (await provider.ask('check_health', { check: ['B12'], ...args })).findings.map(({ remark }) => Boolean(remark));
+  expect([await remarksOf({ cluster: 'north' }), await remarksOf({})]).toEqual([[true], [false, false]]);
+});
