@@ -173,3 +173,12 @@ test("backups without a guest may be another cluster's, unless all were read", a
     (await provider.ask('check_health', { check: ['B12'], ...args })).findings.map(({ remark }) => Boolean(remark));
   expect([await remarksOf({ cluster: 'north' }), await remarksOf({})]).toEqual([[true], [false, false]]);
 });
+
+test("a cluster that is called default accepts a server's finding only for itself", async () => {
+  const provider = await createProvider({ default: SHARED.north, south: SHARED.south });
+  const context = createAcceptContext(provider.runtimeFor('default'), { file: '', say: () => undefined });
+  expect(await provider.clusters.default.clock.run(context.readCluster())).toEqual({
+    cluster: 'default',
+    hasOtherClusters: true,
+  });
+});
