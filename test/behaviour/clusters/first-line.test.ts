@@ -140,3 +140,10 @@ test.each([
   expect(merged.firstLine).toContain(`odd: ${alone.firstLine}`);
   expect(merged.firstLine).toContain('dark');
 });
+
+test("a cluster that needs another argument isn't called unreadable", async () => {
+  const south = Object.assign(labWith(100), { nodes: ['pve1', 'pve2'] });
+  const { firstLine } = await askLabs({ north: labWith(100), south }, 'get_node_status');
+  expect(firstLine).toContain('south');
+  expect(firstLine).not.toContain("Couldn't read");
+});
