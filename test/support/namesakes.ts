@@ -1,6 +1,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { DemoBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { startBareNode } from './mornings.ts';
 import { runCliInProcess } from './run-cli.ts';
@@ -34,13 +35,15 @@ export function createSite() {
       write('site.env', lines.join(''));
     },
     /** @param refusing the clusters that get a wrong secret, and so can't be read */
-    useClusters(demos: Readonly<Record<string, DemoCluster>>, refusing: readonly string[] = []): void {
-      const clusters = Object.entries(demos).map(([name, { url, fingerprint, token }]) => {
+    useClusters(demos: Readonly<Record<string, DemoCluster>>, refusing: readonly string[] = [], server?: DemoBackupServer): void {
+      function toEntry([name, { url, fingerprint, token }]) {
         const { id, secret } = token('auditor');
         const tokenSecret = refusing.includes(name) ? REFUSED_SECRET : secret;
         return [name, { urls: [url], tokenId: id, tokenSecret, fingerprints: [fingerprint] }];
-      });
-      write('clusters.json', JSON.stringify({ clusters: Object.fromEntries(clusters) }));
+      }
+      const clusters = Object.fromEntries(Object.entries(demos).map(toEntry));
+      const backupServers = server && Object.fromEntries([toEntry(['pbs', server])]);
+      write('clusters.json', JSON.stringify({ clusters, backupServers }));
       write('site.env', 'PROXMOX_CONFIG=clusters.json\n');
     },
   };

@@ -120,7 +120,7 @@ export async function createProvider(layout) {
       server.get = async (path, ...rest) => (path.includes(text) ? failure : get(path, ...rest));
     },
     /** Gives the datastore's garbage collection or a new verify job a last run with this status, whose log has this line. */
-    failJob(kind, store, status, line) {
+    setLastRun(kind, store, status, line) {
       const id = kind === 'verify' ? `${store}:nightly` : store;
       const last = serverTask(kind === 'verify' ? 'verificationjob' : 'garbage_collection', id, NOON_S - HOUR, {
         status,

@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
+import { createLocalCluster, type DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { untimedClock } from '../../../test/support/clocks.ts';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
@@ -19,6 +20,10 @@ const COURIER = `
 const title = process.env.MCP_PROXMOX_TITLE;
 if (title.startsWith(process.argv[2])) process.exit(22);
 require('node:fs').appendFileSync(__dirname + '/inbox', title + '\\n');`;
+const SLOW_COURIER = `
+const note = (word) => require('node:fs').appendFileSync(__dirname + '/inbox', word + '\\n');
+note('begin');
+setTimeout(note, 300, 'end');`;
 const SILENCE = { code: 0, stdout: '', stderr: '' };
 
 let home: DemoCluster;
@@ -90,6 +95,27 @@ test('--cluster keeps the path, and asks no other cluster', async () => {
   await site.run('report', '--cluster', 'lab', '--out', page);
   const { cluster } = parseSavedFindings(readFileSync(page, 'utf8'));
   expect([cluster, pages(), home.requests.length]).toEqual(['lab', ['report.html'], before]);
+});
+
+test("two messages that are ready together aren't sent at once, as the command may append to a file", async () => {
+  // Only the first turn ends by itself, so both reports run together.
+  let turns = 0;
+  vi.mocked(systemClock.after).mockImplementation((ms, ...rest) =>
+    untimedClock.after(ms === LIMIT_MS.stalledTurn && turns++ === 0 ? 1 : ms, ...rest),
+  );
+  onTestFinished(() => void vi.mocked(systemClock.after).mockImplementation(untimedClock.after));
+  writeFileSync(site.inHome('courier.cjs'), SLOW_COURIER);
+  await site.run('report', '--out', page, ...sending());
+  expect(titles()).toEqual(['begin', 'end', 'begin', 'end']);
+});
+
+test("a page's removed guests are remembered while another cluster can't be read", async () => {
+  const server = await startBackupServer(await createLocalCluster({ nodes: 1, guests: 3, coarseHistory: true }));
+  onTestFinished(server.close);
+  site.useClusters({ home, lab }, ['lab'], server);
+  writeFileSync(page, firstPage.replace('&quot;asOf&quot;:', '&quot;goneGroups&quot;:[&quot;gone&quot;],$&'));
+  await morning('--cluster', 'home');
+  expect(parseSavedFindings(readFileSync(page, 'utf8')).goneGroups).toEqual(['gone']);
 });
 
 test('a test message and an error in the settings are each sent once', async () => {

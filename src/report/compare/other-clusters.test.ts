@@ -23,3 +23,30 @@ test.each([
   const backups = [{ place: 'pbs main/a', owner: 'vm/100' }, held].map((each) => ({ ...each, count: 7 }));
   expect(compare({ backups }, { ofOtherClusters: [unread] }).kinds).toEqual(kinds);
 });
+
+const DAMAGE: CurrentFinding = {
+  check: 'PBS-V01',
+  on: 'pbs main vm/100',
+  fault: 'monday',
+  label: '',
+  what: '',
+  severity: 'critical',
+};
+
+test("an announced alarm that couldn't be checked since is kept when it turns out to be another's", () => {
+  const { kinds, saved } = compare({ carried: [{ ...DAMAGE, seenAt: 0, despite: [] }] }, { ofOtherClusters: [DAMAGE] });
+  expect([kinds, saved.findings.length]).toEqual([[], 1]);
+});
+
+test("an info finding that turns out to be another's is forgotten, and not resolved", () => {
+  const { kinds, saved } = compare({ findings: [{ ...DAMAGE, severity: 'info' }] }, { ofOtherClusters: [DAMAGE] });
+  expect([kinds, saved.findings, saved.carried]).toEqual([[], [], []]);
+});
+
+test("an announced alarm isn't resolved while its object has a later fault that is another's", () => {
+  const checks = [{ id: 'PBS-V01', resolves: 'with its last fault' }];
+  const factValues = [{ checks: ['PBS-V01'], objects: [] }];
+  const kindsWith = (ofOtherClusters) => compare({ findings: [DAMAGE] }, { ofOtherClusters, factValues }, checks).kinds;
+  expect(kindsWith([])).toContain('resolved');
+  expect(kindsWith([{ ...DAMAGE, fault: 'tuesday' }])).not.toContain('resolved');
+});

@@ -150,7 +150,7 @@ test('the command that accepts unreadable data names the cluster', async () => {
 test("a garbage collection that fails on one cluster's backup concerns all that write to its datastore", async () => {
   const provider = await createProvider(SHARED);
   provider.setDamage(provider.group('main/a', 'vm/102'));
-  provider.failJob(
+  provider.setLastRun(
     'gc',
     'main',
     'marking used chunks failed',

@@ -71,3 +71,34 @@ test("a synced copy's guest isn't gone, although it lands where another cluster 
   const clusters = [cluster('north', []), cluster('south', [100], { target: { place: source } })];
   expect(createOwnership(clusters, true, { routes, groups: [GROUP] }).retirementOf(GROUP)).toBeUndefined();
 });
+
+test('a synced copy belongs to the cluster that writes its original, if two have such a guest', () => {
+  const copy = groupOf('100', { datastore: 'second', owner: 'root@pam' });
+  const routes = [{ job: {}, server: 'pbs', source: PLACE, target: elsewhere.place }];
+  const clusters = [cluster('north', [100], { target: { username: 'north@pbs' } }), cluster('south', [100])];
+  const ownership = createOwnership(clusters, true, { routes, groups: [GROUP, copy] });
+  expect(ownership.ownersOf({ server: 'pbs', groups: [copy] })).toEqual(['south']);
+});
+
+test("a host's backups belong to the cluster whose user makes them, and a server to those that write to it", () => {
+  const ownership = ownershipOf([cluster('north', []), cluster('south', [], { target: { place: { ...PLACE, server: 'far' } } })]);
+  expect(ownership.ownersOf({ server: 'pbs', groups: [groupOf('pve1', { type: 'host' })] })).toEqual(['north']);
+  expect(ownership.ownersOf({ server: 'far' })).toEqual(['south']);
+});
+
+test("any group may be a guest's of a cluster that hides its storages", () => {
+  const north = cluster('north', [100], { targets: [], seesAllStorages: false });
+  expect(ownershipOf([north]).mayHaveGuestOf(GROUP, 'north')).toBe(true);
+});
+
+test('a guest that was gone earlier counts so only until it gets a backup or returns', () => {
+  const goneGroups = ownershipOf([cluster('north', [])]).listGoneGroups();
+  const retirementOf = (group, vmids) =>
+    createOwnership([cluster('north', vmids)], false, { routes: [], groups: [group], goneGroups }).retirementOf(group);
+  const retirements = [
+    retirementOf(GROUP, []),
+    retirementOf(groupOf('100', { lastFinished: 2e9 }), []),
+    retirementOf(GROUP, [100]),
+  ];
+  expect(retirements).toEqual(['gone earlier', 'perhaps gone', undefined]);
+});
