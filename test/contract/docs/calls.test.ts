@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+import { BACKUP_SERVER_TOOLSET } from '../../../src/config/toolsets.ts';
 import type { Tool } from '../../../src/toolkit/define-tool.ts';
 import { catalog } from '../../../src/tools/catalog.ts';
 import { listRepoFiles } from '../../support/tree.ts';
@@ -15,6 +16,8 @@ const Choices = z.object({ enum: z.array(z.string()).optional() });
 const Schema = z.object({ properties: z.record(z.string(), Choices.extend({ items: Choices.optional() })).default({}) });
 
 function mistakesInArgument(tool: Tool, key: string, values: readonly string[]): string[] {
+  // With several clusters, a cluster's tool gets this parameter from the server.
+  if (key === 'cluster' && tool.toolset !== BACKUP_SERVER_TOOLSET) return [];
   const parameter = Schema.parse(z.toJSONSchema(tool.schema, { io: 'input' })).properties[key];
   if (parameter === undefined) return [`${tool.name} has no ${key}`];
   const choices = parameter.enum ?? parameter.items?.enum;
