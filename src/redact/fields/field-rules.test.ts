@@ -125,6 +125,7 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
   ['/storage', 'options', 'vers%3D3', 'vers%3D3', 0],
   ['/storage', 'options', 'user=ann%40ducks,vers=3,pass=a', `user=ann%${HIDDEN},vers=3,pass=${HIDDEN}`, 2],
   ['/storage', 'options', 'username=ann%vault', `username=ann%${HIDDEN}`, 1],
+  ['/storage', 'options', 'user=007%vault', `user=007%${HIDDEN}`, 1],
   ['/storage', 'username', 'ann%vault', `ann%${HIDDEN}`, 1],
   ['/storage', 'username', 'ann@pbs!pve', 'ann@pbs!pve', 0],
   // SMBIOS
