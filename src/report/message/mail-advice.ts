@@ -20,10 +20,11 @@ export function toDo(advice: string, label = 'To do'): Step {
 
 /**
  * Returns one step for each distinct advice (`remark`) among the findings. A step names its objects unless it applies to
- * all.
+ * all. Those with an obstacle come last, so that they crowd out no other object's step.
  */
 export function adviceSteps(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
-  const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_STEPS);
+  const obstaclesLast = findings.toSorted((a, b) => Number(a.hasObstacle === true) - Number(b.hasObstacle === true));
+  const variants = [...groupBy(obstaclesLast, ({ remark }) => remark)].slice(0, MAX_STEPS);
   return variants.flatMap(([remark, group]) => {
     if (!remark) return [];
     const isForAll = labelsOf(group).length === labelsOf(findings).length;

@@ -1,5 +1,6 @@
 /** An obstacle is stated for the guest that has it, and a guest's advice doesn't depend on how the question was put. */
 import { describe, expect, test } from 'vitest';
+import { adviceSteps } from '../../../src/report/message/mail-advice.ts';
 import { HomeLab } from '../../support/home-lab.ts';
 import { linesOf, tableOf } from '../../support/read-answer.ts';
 
@@ -51,6 +52,21 @@ describe.each([
       expect(structured.findings.filter(({ id }) => id === 'PVE-G25')).toHaveLength(1);
     },
   );
+});
+
+test.each([
+  ['locks', ['migrate', 'clone', 'rollback'].map((lock) => ({ config: { lock, scsi0: 'tank:a,cache=unsafe' } }))],
+  ['pending changes', ['scsi1', 'scsi2', 'scsi3'].map((key) => ({ config: { [key]: 'tank:a,cache=unsafe' }, pendingKey: key }))],
+])("three guests' %s leave a fourth its step in the mail", async (_, obstructed) => {
+  const lab = new HomeLab();
+  for (const [index, own] of obstructed.entries()) lab.addGuest(100 + index, own);
+  lab.addGuest(103, { config: { scsi0: 'tank:b,cache=unsafe' } });
+  lab.responses['/nodes/{node}/qemu/{vmid}/pending'] = (job) => {
+    const { config, pendingKey } = lab.guestOf(job);
+    return Object.entries(config).map(([key, value]) => ({ key, value, pending: key === pendingKey ? 'tank:a' : undefined }));
+  };
+  const { findings } = (await lab.ask('check_health', { check: ['G27'] }, { withReportData: true })).reportData;
+  expect(adviceSteps(findings).map(({ label }) => /\d+/.exec(label)?.[0])).toEqual(['103', '100', '101']);
 });
 
 describe('the advice on an unused disk', () => {
