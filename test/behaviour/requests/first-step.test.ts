@@ -14,12 +14,12 @@ function labWithUnsafeCache(): HomeLab {
 }
 
 /** Returns the calls that the second of two like questions suggests, without their explanations. */
-async function stepsWhenAskedAgain(lab: HomeLab, tool: string, args = {}) {
+async function stepsWhenAskedAgain(lab: HomeLab, tool: string, args = {}, options = {}) {
   const server = lab.serve();
   onTestFinished(server.close);
   await server.ask(tool, args);
   await server.pass(20);
-  const { text } = await server.ask(tool, args);
+  const { text } = await server.ask(tool, args, options);
   return linesOf(text, 'Next').map((step) => /^\w+(?: \w+=\S+)*/.exec(step)?.[0]);
 }
 
@@ -65,6 +65,37 @@ test.each(['check_health', 'get_cluster_overview'])("%s leads to the first line'
     text,
   ).toEqual(['103', '103']);
 });
+
+test.each([
+  ['no default tool shows it', {}],
+  ['the tool that shows it is switched off', { missing: { names: new Set(['check_backup_coverage']), everywhere: false } }],
+])('a question that names checks explains the first line first, if %s', async (_, options) => {
+  const lab = labWithUnsafeCache();
+  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  if (options.missing) lab.guests[1].backupAges = [];
+  else lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
+  const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B10', 'C01', 'G27'] }, options);
+  expect(steps).toEqual([`check_health check=${options.missing ? 'B10' : 'C01'}`, 'check_health check=G27 vmid=100']);
+});
+
+test("get_guest leads to the storage that stops the guest's writes, not to the guest's own lesser fault", async () => {
+  const lab = labWithUnsafeCache();
+  lab.pools[0].health = 'SUSPENDED';
+  const [first] = await stepsWhenAskedAgain(lab, 'get_guest', { vmid: 100 });
+  expect(first).toBe('list_node_disks node=pve1');
+});
+
+test.each(['check_health', 'get_cluster_overview'])(
+  "%s leads to a full storage before it mentions a node's late statistics",
+  async (tool) => {
+    const lab = healthyLab();
+    fill(lab, 'tank', 0.99);
+    const { structured } = await lab.ask(tool, {}, { form: 'structured' });
+    lab.responses['/nodes/{node}/status'] = { uptime: 20 * DAY + 200 };
+    const { next } = (await lab.ask(tool, {}, { form: 'structured' })).structured;
+    expect([next[0], next.length]).toEqual([structured.next[0], structured.next.length + 1]);
+  },
+);
 
 test("a backup server's briefing has a step for a degraded pool, before that of a datastore that is filling up", async () => {
   const harness = await openHarness({ demo: await createLocalCluster({ guests: 2 }), backupServer: {} });
