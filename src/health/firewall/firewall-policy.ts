@@ -15,11 +15,11 @@ import { namesOf, UNREAD_NAMES } from '../../models/firewall/names.ts';
 import { openLogins } from '../../models/firewall/open-logins.ts';
 import { inboundRules, SSH_PORT, WEB_PORT } from '../../models/firewall/open-ports.ts';
 import { reachOf } from '../../models/firewall/reach.ts';
-import { type FirewallRule, type LevelRules, levelEnabled, policies, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
+import { type FirewallRule, levelEnabled, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { CUTS_OFF_GUEST, GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT } from './firewall-advice.ts';
-import { judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.ts';
+import { acceptsByDefault, judgeGuestFirewalls, undecidedByUnknownRules } from './firewall-state.ts';
 import { DATACENTER_FIREWALL, GUEST_FIREWALL, NODE_FIREWALL } from './protections.ts';
 
 export const policyChecks: readonly Check[] = [
@@ -97,10 +97,6 @@ export const policyChecks: readonly Check[] = [
     },
   }),
 ];
-
-function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): boolean {
-  return levelEnabled(scope, options) && policies(scope, options).in === 'ACCEPT';
-}
 
 /** Returns the node's interfaces that strangers can reach, each with all its names. Empty if they aren't known. */
 function reachableInterfaces(network: NodeNetwork | undefined): readonly (readonly string[])[] {

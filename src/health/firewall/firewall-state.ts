@@ -3,7 +3,7 @@
 import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { ruleText } from '../../models/firewall/chain.ts';
 import { guestReach, publicNicsAmong, type Reach } from '../../models/firewall/reach.ts';
-import { type FirewallRule, type LevelRules, levelEnabled } from '../../pve/firewall/read-rules.ts';
+import { type FirewallRule, type LevelRules, levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
 import type { FactData } from '../all-facts.ts';
@@ -12,6 +12,10 @@ import type { GuestDetail } from '../engine/guest-detail.ts';
 
 export function hasFirewallOn({ firewall }: GuestDetail): boolean {
   return firewall !== undefined && levelEnabled('guest', firewall.options);
+}
+
+export function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): boolean {
+  return levelEnabled(scope, options) && policies(scope, options).in === 'ACCEPT';
 }
 
 /** Whether the guest has NICs, and the firewall is disabled on each of them. */

@@ -3,7 +3,7 @@
 import { CHECK } from '../../findings/check-ids.ts';
 import { type FirewallRule, levelEnabled } from '../../pve/firewall/read-rules.ts';
 import { offFor, offForGuests, offIf, type Protection } from '../engine/protection.ts';
-import { hasFirewallOn, hasOnlyUnfilteredNics, onSecurityGroup } from './firewall-state.ts';
+import { acceptsByDefault, hasFirewallOn, hasOnlyUnfilteredNics, onSecurityGroup } from './firewall-state.ts';
 
 /** The main switch. While it is off, nothing is filtered at any level. */
 export const DATACENTER_FIREWALL: Protection = {
@@ -45,6 +45,32 @@ const GUEST_SWITCHES: Protection = {
 
 /** All that must be on for a guest's rules to apply. */
 export const GUEST_FIREWALL: readonly Protection[] = [DATACENTER_FIREWALL, GUEST_SWITCHES];
+
+/** The datacenter's policy or some rule keeps traffic out. Otherwise every port is open, as with a firewall that is off. */
+export const DATACENTER_FILTERING: Protection = {
+  reportedBy: [CHECK.datacenterFirewallAllowsAll],
+  findExtent({ clusterFirewall: { data: datacenter }, nodeFirewalls: { data: nodes } }) {
+    if (datacenter === undefined) return undefined;
+    const rules = [datacenter, ...(nodes?.values() ?? [])].flatMap((level) => level.rules);
+    return offIf(acceptsByDefault('cluster', datacenter) && !rules.some(mayBlockInbound));
+  },
+};
+
+/** The same for a guest's policy and rules. */
+export const GUEST_FILTERING: Protection = {
+  reportedBy: [CHECK.guestFirewallAllowsAll],
+  findExtent({ guestFirewalls }) {
+    const open = [...(guestFirewalls.data?.values() ?? [])].filter(
+      ({ firewall }) => firewall !== undefined && acceptsByDefault('guest', firewall) && !firewall.rules.some(mayBlockInbound),
+    );
+    return offForGuests(open.map(({ guest }) => guest));
+  },
+};
+
+/** A rule that inserts a security group may block too. */
+function mayBlockInbound({ enabled, type, action }: FirewallRule): boolean {
+  return enabled && type !== 'out' && action !== 'ACCEPT';
+}
 
 function listInsertedGroups(rules: readonly FirewallRule[]): readonly string[] {
   return rules.filter(({ enabled, type }) => enabled && type === 'group').map(({ action }) => action);

@@ -56,6 +56,17 @@ const changeSyncs = (change) => (facts) => {
 };
 const unscheduleCopy = (copy) => ({ ...copy, state: 'missing', route: { ...copy.route, job: unscheduled(copy.route.job) } });
 
+const CHAT = { name: 'chat', enabled: true };
+const TO_CHAT = { name: 'm', enabled: true, targets: ['chat'] };
+const deliveredWith = (targets, matcher) => () => ({
+  undelivered: { failures: [], isConclusive: true },
+  notifications: { targets, matchers: [matcher] },
+});
+const ONLY_101 = { kind: 'guests', vmids: [101] };
+const ACCEPTS_ALL = { options: { enable: 1, policy_in: 'ACCEPT' }, rules: [] };
+const DROP_RULES = [rule({ action: 'DROP' })];
+const NO_NODE_RULES = { nodeFirewalls: new Map([['n1', { options: {}, rules: [] }]]), securityGroups: [] };
+
 const JOB_CHECKS = 'B01 B04 B07 B09 B10 B13 B14 B15 B16 B17 M06 M07 T05 PBS-J02 PBS-J03 PBS-J04';
 const HA_GUEST_CHECKS = 'H01 H02 H10 H13 H14 H15 H17 G16 G18';
 
@@ -110,11 +121,27 @@ const SWITCH_OFFS = [
   ['the matcher is disabled', 'M01 M02', changeMatchers((matchers) => matchers.map((one) => ({ ...one, enabled: false })))],
   ['the matcher is removed', 'M01 M02', changeMatchers(() => [])],
   ['the matcher loses its target', 'M01 M02', changeMatchers((matchers) => matchers.map((one) => ({ ...one, targets: [] })))],
+  ['the target is disabled', 'M08', deliveredWith([{ ...CHAT, enabled: false }], TO_CHAT)],
+  ['the target is removed', 'M08', deliveredWith([], TO_CHAT)],
+  ["the target's matcher is disabled", 'M08', deliveredWith([CHAT], { ...TO_CHAT, enabled: false })],
+  ['the target leaves its matcher', 'M08', deliveredWith([CHAT], { ...TO_CHAT, targets: ['mail'] })],
   [
-    'the target is disabled',
-    'M08',
-    () => ({ ...CASES['PVE-M08'].near[0], notifications: { matchers: [], targets: [{ name: 'chat', enabled: false }] } }),
+    'the job is switched to its own mail, without an address',
+    'M06',
+    changeJobs((jobs) => jobs.map((one) => ({ ...one, notifies: 'legacy-sendmail' }))),
   ],
+  [
+    'only a monthly job is left enabled',
+    'B09',
+    changeJobs(([nightly]) => [{ ...nightly, enabled: false }, job('rare', { schedule: 'monthly' })]),
+  ],
+  [
+    "the guest's other job is disabled too",
+    'B03',
+    changeJobs((jobs) => [...jobs.map((one) => ({ ...one, enabled: false })), job('z', { selection: ONLY_101 })]),
+  ],
+  ["the guest's rules give way to the policy ACCEPT", 'F12', changeGuestFirewalls(() => ACCEPTS_ALL)],
+  ["the datacenter's rules give way to the policy ACCEPT", 'F08', () => ({ ...NO_NODE_RULES, clusterFirewall: ACCEPTS_ALL })],
   [
     "the backup server's jobs are disabled",
     'PBS-S01 PBS-S02',
@@ -170,6 +197,31 @@ test.each([
   });
 });
 
+describe('a failed service', () => {
+  const day = (name, state, onOtherNode = 'running') => {
+    const list = (state) => [{ service: name, state, active: undefined, unit: 'enabled' }];
+    return {
+      services: new Map([
+        ['n1', list(state)],
+        ['n2', list(onOtherNode)],
+      ]),
+      nodes: [node('n1'), node('n2')],
+      ha: ha({ 'vm:100': 'disabled' }, { requested: 'disabled' }),
+    };
+  };
+
+  test.each([
+    ['pve-firewall', 'dead', 'no_longer_listed PVE-N08 n1'],
+    ['proxmox-firewall', 'dead', 'no_longer_listed PVE-N08 n1'],
+    ['pve-firewall', 'running', 'resolved PVE-N08 n1'],
+    ['pve-ha-lrm', 'running', 'resolved PVE-N08 n1'],
+    ['pve-ha-lrm', 'dead', 'new PVE-N09 n1'],
+    ['spiceproxy', 'dead', 'resolved PVE-N08 n1'],
+  ])('such as %s that is now %s gives %s', (name, state, news) =>
+    expect(newsOver(only('PVE-N08', 'PVE-N09'), [day(name, 'failed'), day(name, state)])).toEqual([[news]]),
+  );
+});
+
 test('every check that lists protections has a case here', () => {
   const tested = [...SWITCH_OFFS.flatMap(([, names]) => idsIn(names)), 'PVE-N08', 'PVE-N09'];
   expect(healthChecks.filter(({ id, protections }) => protections.length > 0 && !tested.includes(id))).toEqual([]);
@@ -190,6 +242,30 @@ describe('a real repair is still resolved', () => {
   test.each([
     ['PVE-F12', 'its rule is disabled', changeGuestFirewalls((level) => ({ ...level, rules: [rule({ enabled: false })] }))],
     ['PVE-F12', 'its guest is deleted', () => ({ guestFirewalls: details(), allGuests: [], guests: [] })],
+    ['PVE-F12', 'a rule drops what the policy accepts', changeGuestFirewalls(() => ({ ...ACCEPTS_ALL, rules: DROP_RULES }))],
+    [
+      'PVE-F08',
+      "a node's rule drops what the policy accepts",
+      () => ({
+        ...NO_NODE_RULES,
+        clusterFirewall: ACCEPTS_ALL,
+        nodeFirewalls: new Map([['n1', { options: {}, rules: DROP_RULES }]]),
+      }),
+    ],
+    ['PVE-M08', 'its target gets its notifications again', deliveredWith([CHAT], TO_CHAT)],
+    [
+      'PVE-B09',
+      'the guest is backed up, and another job stays disabled',
+      ({ jobs, backups }) => ({
+        jobs: [...jobs, job('off', { enabled: false })],
+        backups: { ...backups, backups: backups.backups.map((one) => ({ ...one, time: NOW })) },
+      }),
+    ],
+    [
+      'PVE-B09',
+      "its job runs less often, and another guest's is disabled",
+      () => ({ jobs: [job('nightly', { schedule: 'monthly' }), job('off', { enabled: false, selection: ONLY_101 })] }),
+    ],
     ['PVE-B13', 'its guest is deleted', () => ({ details: details(), allGuests: [], guests: [], jobs: [] })],
     ['PVE-H07', 'its rules are removed', (facts) => ({ ha: { ...facts.ha, rules: [], groups: [] } })],
     ['PVE-H10', 'the guest is meant to be off', () => ({ ha: ha({ 'vm:100': 'stopped' }, { requested: 'stopped' }) })],
@@ -222,6 +298,18 @@ describe('a real repair is still resolved', () => {
     const kinds = (guests) => kindsAfter('PVE-B14', () => ({ ...withoutGuest, guests }), failingGuests);
     expect(kinds([guest(102)])).toEqual(['resolved']);
     expect(kinds(GUESTS).toSorted()).toEqual(['no_longer_listed', 'resolved']);
+  });
+
+  test("PVE-M08, if a job's own mail is sent again, but not if the job loses its address", () => {
+    const first = { undelivered: { failures: [{ node: 'n1', target: '<a@example.com,b@example.com>', error: 'refused' }] } };
+    const kinds = (mailto) =>
+      kindsAfter('PVE-M08', () => ({ ...deliveredWith([], TO_CHAT)(), jobs: [job('a', { mailto })] }), first);
+    expect([kinds('a@example.com; b@example.com'), kinds(undefined)]).toEqual([['resolved'], ['no_longer_listed']]);
+  });
+
+  test("PVE-B03 gets milder if another job makes the guest's second copy", () => {
+    const change = ({ jobs }) => ({ jobs: [...jobs, job('new', { storage: 'away' })] });
+    expect(kindsAfter('PVE-B03', change)).toEqual(['better']);
   });
 
   test('PVE-F11 gets milder with a second factor, although the firewall stays off', () =>
