@@ -127,6 +127,8 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
   ['/storage', 'options', 'username=ann%vault', `username=ann%${HIDDEN}`, 1],
   ['/storage', 'options', 'user=007%vault', `user=007%${HIDDEN}`, 1],
   ['/storage', 'username', 'ann%vault', `ann%${HIDDEN}`, 1],
+  ['/storage/{storage}', 'username', 'ann%vault', `ann%${HIDDEN}`, 1],
+  ['/storage', 'username', 'ann password=vault9', `ann password=${HIDDEN}`, 1],
   ['/storage', 'username', 'ann@pbs!pve', 'ann@pbs!pve', 0],
   // SMBIOS
   [QEMU, 'smbios1', 'uuid=u,serial=ds=nocloud;s=http://h/x?token', `uuid=u,serial=ds=nocloud;s=http://h/x?${HIDDEN}`, 1],

@@ -1,6 +1,8 @@
 /** An obstacle is stated for the guest that has it, and a guest's advice doesn't depend on how the question was put. */
 import { describe, expect, test } from 'vitest';
+import { canAttach } from '../../../src/health/guests/disk-users.ts';
 import { adviceSteps } from '../../../src/report/message/mail-advice.ts';
+import { splitGroupsByRemark } from '../../../src/tools/health/finding-rows.ts';
 import { HomeLab } from '../../support/home-lab.ts';
 import { linesOf, tableOf } from '../../support/read-answer.ts';
 
@@ -38,6 +40,11 @@ describe.each([
     expect([statesIn(tableOf(text)), statesIn(structured.findings)]).toEqual([states, states]);
   });
 
+  test('each have their own step, if only that is asked for', async () => {
+    const { structured } = await lab.ask('check_health', { check: ['G25'], fields: ['on', 'change'] }, { form: 'structured' });
+    expect(statesIn(structured.findings)).toEqual(states.map((state) => (state === 'free' ? state : 'nothing')));
+  });
+
   test('each have their own remark if no check is named', async () => {
     const args = { area: ['guests'], fields: ['id', 'on', 'remark'] };
     const { structured } = await lab.ask('check_health', args, { form: 'structured' });
@@ -67,6 +74,22 @@ test.each([
   };
   const { findings } = (await lab.ask('check_health', { check: ['G27'] }, { withReportData: true })).reportData;
   expect(adviceSteps(findings).map(({ label }) => /\d+/.exec(label)?.[0])).toEqual(['103', '100', '101']);
+});
+
+test('findings with one remark get separate rows if only one has a step', () => {
+  const members = [undefined, { steps: ['true'], risk: '' }].map((change) => ({
+    check: {},
+    finding: { on: { name: 'a' }, change },
+  }));
+  expect(splitGroupsByRemark([{ members }])).toHaveLength(2);
+});
+
+test("a template can't attach another's disk, and any guest can on a storage that isn't known", () => {
+  const [owner, disk] = [{ node: 'pve1' }, { storage: 'unknown' }];
+  expect([{ node: 'pve1', template: true }, { node: 'pve2' }].map((other) => canAttach(other, owner, disk, []))).toEqual([
+    false,
+    true,
+  ]);
 });
 
 describe('the advice on an unused disk', () => {

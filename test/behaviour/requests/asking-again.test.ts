@@ -1,5 +1,6 @@
 /** What a second question reuses, and what it says about that. asking-again.slow.test.ts plays many more changes. */
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { isLongHistory } from '../../../src/pve/api/endpoints.ts';
 import { FAULTS, fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import type { HomeLab } from '../../support/home-lab.ts';
 import { cursorOf, linesOf } from '../../support/read-answer.ts';
@@ -81,6 +82,23 @@ describe('a narrow question', () => {
     expect(pathsOf(await lab.ask(...question)).some(isHistory)).toBe(true);
     const answer = await askAgain(lab, 30, question);
     expect([pathsOf(answer).some(isHistory), ageNoteOf(answer)]).toEqual([false, undefined]);
+  });
+
+  test('dates any history that is shorter than a month', () => {
+    const timeframes = ['hour', 'day', 'week', 'month'];
+    expect(timeframes.filter((timeframe) => isLongHistory('/nodes/{node}/rrddata', { timeframe }))).toEqual(['month']);
+  });
+
+  test('reads the services anew to learn why quorum is lost', async () => {
+    const lab = Object.assign(healthyLab(), { nodes: ['pve1', 'pve2', 'pve3'] });
+    const server = lab.serve();
+    onTestFinished(server.close);
+    await server.ask('get_node_status', { node: 'pve1' });
+    await server.pass(6);
+    const members = lab.nodes.map((name) => ({ type: 'node', name, online: 0, local: Number(name === 'pve1') }));
+    lab.responses['/cluster/status'] = [{ type: 'cluster', name: 'lab', quorate: 0 }, ...members];
+    lab.responses['/nodes/{node}/services'] = [{ service: 'corosync', state: 'dead' }];
+    expect(pathsOf(await server.ask('get_cluster_overview'))).toContain('/nodes/pve1/services');
   });
 
   test('reuses a listing of backups, but no other listing', async () => {

@@ -1,6 +1,9 @@
 /** The first `Next:` belongs to the problem of the first line, whatever a lesser alarm would suggest. */
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
+import { problemGroups } from '../../../src/findings/groups.ts';
+import { optionalSteps, worstCause } from '../../../src/tools/common/details-call.ts';
+import { beginsWithStepFor } from '../../../src/tools/health/reread-step.ts';
 import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { openHarness } from '../../support/harness.ts';
 import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';
@@ -78,6 +81,44 @@ test.each([
   expect(steps).toEqual([`check_health check=${options.missing ? 'B10' : 'C01'}`, 'check_health check=G27 vmid=100']);
 });
 
+test("a question about one check isn't answered with itself", async () => {
+  const lab = healthyLab();
+  lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
+  const server = lab.serve();
+  onTestFinished(server.close);
+  lab.responses['/nodes/{node}/status'] = { uptime: 20 * DAY + 200 };
+  await server.ask('check_health');
+  const { next } = (await server.ask('check_health', { check: ['C01'] }, { form: 'structured' })).structured;
+  expect(next).toEqual([expect.stringContaining('pvestatd')]);
+});
+
+test('the overview explains its first line if the tool that shows more is switched off', async () => {
+  const lab = labWithUnsafeCache();
+  fill(lab, 'tank', 0.99);
+  const missing = { names: new Set(['get_metrics']), everywhere: false };
+  expect(await stepsWhenAskedAgain(lab, 'get_cluster_overview', {}, { missing })).toEqual([
+    'check_health check=S03',
+    'check_health check=G27',
+  ]);
+});
+
+test("an optional tool's step counts as that of its own area's finding", () => {
+  const [ceph, other] = ['ceph', 'nodes'].map((area) => ({ severity: 'warning', check: { area } }));
+  expect([ceph, other].map((cause) => beginsWithStepFor(cause, optionalSteps([ceph]), undefined))).toEqual([true, false]);
+});
+
+test("of one check's findings, the most urgent gets the step", () => {
+  const check = { id: 'PVE-G27' };
+  const findings = [9, 1].map((priority, index) => ({
+    check,
+    severity: 'warning',
+    priority,
+    causes: [],
+    finding: { on: { name: `10${index}` } },
+  }));
+  expect(worstCause(problemGroups(findings)).finding.on.name).toBe('101');
+});
+
 test("get_guest leads to the storage that stops the guest's writes, not to the guest's own lesser fault", async () => {
   const lab = labWithUnsafeCache();
   lab.pools[0].health = 'SUSPENDED';
@@ -108,5 +149,16 @@ test("a backup server's briefing has a step for a degraded pool, before that of 
   expect(structured.next).toEqual([
     expect.stringMatching(`^check_health check=${worst.id} `),
     expect.stringMatching(/^get_backup_server datastore=/),
+  ]);
+});
+
+test("a backup server's briefing adds no step where none would come first", async () => {
+  const harness = await openHarness({ demo: await createLocalCluster({ guests: 2 }), backupServer: {} });
+  onTestFinished(() => harness.close());
+  for (const pool of harness.backupServer().world.zfsPools) pool.health = 'DEGRADED';
+  const { structured } = await harness.call('get_backup_server', {}, { form: 'structured' });
+  expect([structured.findings[0].id, String(structured.next)]).toEqual([
+    expect.stringMatching(/H01/),
+    expect.not.stringContaining('check='),
   ]);
 });

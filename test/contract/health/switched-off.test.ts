@@ -141,6 +141,15 @@ const SWITCH_OFFS = [
     changeJobs((jobs) => [...jobs.map((one) => ({ ...one, enabled: false })), job('z', { selection: ONLY_101 })]),
   ],
   ["the guest's rules give way to the policy ACCEPT", 'F12', changeGuestFirewalls(() => ACCEPTS_ALL)],
+  [
+    'the policy is ACCEPT, and no rule blocks anything inbound',
+    'F12',
+    changeGuestFirewalls(() => ({
+      ...ACCEPTS_ALL,
+      rules: [rule({ action: 'DROP', enabled: false }), rule({ action: 'DROP', type: 'out' })],
+    })),
+  ],
+  ['HA is asked to ignore the guest', 'H01', () => ({ ha: ha({ 'vm:100': 'started' }, { requested: 'ignored' }) })],
   ["the datacenter's rules give way to the policy ACCEPT", 'F08', () => ({ ...NO_NODE_RULES, clusterFirewall: ACCEPTS_ALL })],
   [
     "the backup server's jobs are disabled",
@@ -266,6 +275,20 @@ describe('a real repair is still resolved', () => {
       "its job runs less often, and another guest's is disabled",
       () => ({ jobs: [job('nightly', { schedule: 'monthly' }), job('off', { enabled: false, selection: ONLY_101 })] }),
     ],
+    ['PVE-T05', 'a guest without a job has a clean run', () => ({ lastRuns: CASES['PVE-T05'].near[0].lastRuns, jobs: [] })],
+    [
+      'PVE-B13',
+      'its disk is included, and its job may select it',
+      () => ({
+        details: details(detail(guest(100), { scsi0: 'store:100/a.raw,size=1G' })),
+        jobs: [job('a', { unknown: ['later=1'], selection: ONLY_101 })],
+      }),
+    ],
+    [
+      'PVE-F08',
+      'no node has settings to read',
+      () => ({ ...NO_NODE_RULES, nodeFirewalls: new Map(), clusterFirewall: { options: { enable: 1 }, rules: [] } }),
+    ],
     ['PVE-B13', 'its guest is deleted', () => ({ details: details(), allGuests: [], guests: [], jobs: [] })],
     ['PVE-H07', 'its rules are removed', (facts) => ({ ha: { ...facts.ha, rules: [], groups: [] } })],
     ['PVE-H10', 'the guest is meant to be off', () => ({ ha: ha({ 'vm:100': 'stopped' }, { requested: 'stopped' }) })],
@@ -314,6 +337,24 @@ describe('a real repair is still resolved', () => {
 
   test('PVE-F11 gets milder with a second factor, although the firewall stays off', () =>
     expect(kindsAfter('PVE-F11', ({ access }) => ({ access: { ...access, findings: [] } }))).toEqual(['better']));
+});
+
+test("a protection that is off holds back no other check's all-clear", () => {
+  const first = { guests: GUESTS, ...CASES['PVE-H01'].fires, ...CASES['PVE-F12'].fires };
+  const later = { ...first, ha: ha({ 'vm:100': 'started' }), clusterFirewall: { options: {}, rules: [] } };
+  const changes = changesAfter(only('PVE-H01', 'PVE-F12'), first)(later);
+  expect(changes.filter(({ kind }) => kind === 'resolved').map(({ finding }) => finding.check)).toContain('PVE-H01');
+});
+
+test('an outdated copy is no longer listed once its sync job has no schedule, and no last run', () => {
+  const change = changeSyncs((copies) =>
+    copies.map((copy) => ({
+      ...copy,
+      isOverdue: false,
+      route: { ...copy.route, job: { ...unscheduled(copy.route.job), last: undefined } },
+    })),
+  );
+  expect(kindsAfter('PBS-J03', change)).toEqual(['no_longer_listed']);
 });
 
 test("a garbage collection that wasn't read, or a job that runs by hand, isn't taken for one that is off", () => {
@@ -409,6 +450,13 @@ describe('an alarm that a new one explains waits, and ends with it', () => {
       expect(news(day(withRule(one)), day(switchedOff(withRule(one))))).toEqual([['new PVE-F02 n1']]),
     );
 
+    test("doesn't hold back the end of a group that only its disabled rule names", () => {
+      const off = switchedOff(withRule({ ...group, enabled: false }));
+      expect(news(day(withRule(group), off), day(withRule(rule({ macro: 'HTTPS' })), off))).toEqual([
+        ['resolved PVE-F08 group admin'],
+      ]);
+    });
+
     test("doesn't hold back another node's", () => {
       const harmless = withRule(rule({ macro: 'HTTPS' }));
       expect(news(day(withRule(SSH), harmless), day(harmless, switchedOff(harmless)))).toEqual([
@@ -426,6 +474,45 @@ describe('an alarm that a new one explains waits, and ends with it', () => {
       expect(news(first, day(off, off))).toEqual([['new PVE-F02 n1', 'new PVE-F02 n2']]);
       expect(news(first, day(on, off))).toEqual([['new PVE-F02 n2', 'resolved PVE-F07 cluster', 'resolved PVE-F08 cluster']]);
     });
+  });
+
+  test('a port, for the policy that now accepts it', () => {
+    const guests = mapValues(day().details, (one) => ({
+      ...one,
+      firewall: one.guest.vmid === 100 ? { ...ACCEPTS_ALL, rules: [LIMITED] } : one.firewall,
+    }));
+    const accepting = { ...day(), details: guests, guestFirewalls: guests };
+    const changes = changesAfter(FIREWALL, day(RDP))(accepting);
+    expect(changes.map(({ kind, finding }) => `${kind} ${finding.check}`)).toEqual(['new PVE-F06']);
+  });
+
+  test.each([
+    ['PVE-F07', 'PVE-F11', () => CASES['PVE-F11'].fires],
+    ['PVE-H01', 'PVE-H06', () => ({ ha: ha({ 'vm:100': 'freeze', 'vm:101': 'freeze' }, { armed: 'disarmed' }) })],
+  ])('%s, for %s', (id, alarm, change) => {
+    const first = { guests: GUESTS, ...CASES[id].fires };
+    const alarms = changesAfter(only(id, alarm), first)({ ...first, ...change(first) });
+    expect(alarms.filter(({ finding }) => finding.check === id && finding.severity !== 'info')).toEqual([]);
+  });
+
+  test("a matcher's disabled target, for the lack of any matcher", () => {
+    const { targets, matchers } = CASES['PVE-M01'].fires.notifications;
+    const forErrors = { ...TO_CHAT, name: 'errors', when: { kind: 'severity', value: 'error' } };
+    const day = (...all) => ({ notifications: { targets: [...targets, CHAT], matchers: all } });
+    expect(newsOver(only('PVE-M01', 'PVE-M03'), [day(...matchers, forErrors), day()])).toEqual([['new PVE-M03 cluster']]);
+  });
+
+  test("a garbage collection's failure, for its lack of a schedule", () => {
+    const first = CASES['PBS-S01'].fires;
+    const stop = ({ job, ...verdict }) => ({ ...verdict, state: 'disabled', job: { ...unscheduled(job), figures: undefined } });
+    const { serverJobs } = changeServers(({ datastores }) => ({
+      datastores: datastores.map((store) => ({
+        ...store,
+        garbageCollection: store.garbageCollection && stop(store.garbageCollection),
+      })),
+    }))(first);
+    const changes = changesAfter(only('PBS-S01', 'PBS-D04'), first)({ ...first, serverJobs, serverDatastores: serverJobs });
+    expect([...new Set(changes.map(({ kind, finding }) => `${kind} ${finding.check}`))]).toEqual(['new PBS-D04']);
   });
 
   test("an excluded disk, for the guest's lack of a job", () => {
