@@ -38,6 +38,7 @@ const COMMANDS: readonly string[] = [
   'smbclient -U 101%⟪x1⟫ //nas/a && smbclient -U=ann%⟪x1⟫ //nas/a',
   'mount -t cifs //nas/a /a -o user=007%⟪x1⟫,uid=0',
   `smbclient -U 'CORP\\ann'%⟪x1⟫ //nas/a && smbclient -U "ann"%"⟪x1 y⟫" //nas/a`,
+  'smbclient -U bob.%⟪x1⟫ //nas/a && mount -t cifs //nas/a /a -o user=bob%⟪$ecret1,uid=0⟫',
   'User=app-%i user: ~80%CPU',
   'user=guest%,uid=0 user=guest% -U guest% -N',
   'user=ann%$PASSWORD user=ann%<password> user=CORP\\%USERNAME% user=%U -U %U',

@@ -25,6 +25,11 @@ const PROGRAMS: readonly (readonly [programs: string, beforePassword: string])[]
   ['redis-cli', '-a[ =]?'],
   ['snmp(?:get|walk|bulkwalk|bulkget|set|table|status|trap)', '-[cAX][ =]?'],
   ['openssl', '(?:-[kK]|-pass(?:in|out)?) (?:pass:)?'], // openssl rsa -passin pass:x
+  // After these programs, even a login that `scrubPercentLogins` takes for harmless has a password.
+  [
+    'smb\\w+|rpcclient|net|winexe|samba-tool|mount(?:\\.cifs)?',
+    `(?:-U ?|--user[ =]|(?:\\S{0,200},)?user(?:name)?=)["']?[^\\s%"']{1,128}%(?!,|["']?\\[redacted\\])`, // smbclient -U bob.%x
+  ],
   ['curl|wget', '(?:-u|--user|-U|--proxy-user)[ =]?["\']?[^\\s:"\']{1,128}:'], // curl -u bob:x
   ['lftp', '-u ?[^\\s,]{1,64},'], // lftp -u bob,x
   ['xfreerdp\\d?|wlfreerdp', '/p:'],
