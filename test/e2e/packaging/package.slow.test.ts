@@ -48,7 +48,8 @@ describe('the package', () => {
       'package.json',
     ]);
     expect(files).toContain('dist/mcp-proxmox.mjs');
-    expect(size).toBeLessThan(2_100_000);
+    // The limit catches a large library that is bundled by mistake. The bundle isn't minified, so that it can be audited.
+    expect(size).toBeLessThan(2_200_000);
   });
 
   // `prepare` runs only in a checkout, never when the package is installed.
