@@ -1,4 +1,4 @@
-/** Names a guest's operating system. */
+/** Names a guest's operating system, and compares it with a name that someone typed. */
 
 import type { OsInfo } from './read-agent.ts';
 import type { GuestConfig } from './read-guest-config.ts';
@@ -45,4 +45,44 @@ export function guestOs(config: GuestConfig | undefined, reported?: OsInfo): Gue
   if (reported?.name !== undefined) return { name: reported.name, source: 'reported' };
   const type = config?.values.get('ostype');
   return type === undefined ? undefined : { name: NAMES.get(type) ?? type, source: 'configured' };
+}
+
+const OS_NAME =
+  /\b(?:win(?:dows)?|linux|debian|ubuntu|devuan|mint|centos|rocky|alma(?:linux)?|rhel|red ?hat|oracle|fedora|(?:open)?suse|sles|alpine|arch(?:linux)?|gentoo|nixos|(?:free|open|net)?bsd|solaris)(?![a-z])/;
+const NOT_LINUX = /\bwin|bsd|solaris/i;
+/** Maps common short names to the words that these systems report. */
+const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
+
+/** Whether a text in lower case has the name of an operating system. */
+export function mentionsOs(text: string): boolean {
+  return OS_NAME.test(text);
+}
+
+/** Whether a typed name in lower case, such as `win` or `debian 12`, stands for this OS. */
+export function isOsNamed(os: GuestOs, typed: string): boolean {
+  // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
+  const isLinux = os.source === 'reported' && !NOT_LINUX.test(os.name);
+  const words = [...wordsOf(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
+  // A version number must match exactly. Any other word may be a part of one in the OS's name: `win` finds Windows.
+  return typedWordsOf(typed).every((word) =>
+    words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))),
+  );
+}
+
+/** Whether a configured OS type rules out a typed name. `Linux` rules out `windows`, but leaves `centos` open. */
+export function rulesOut(configured: GuestOs, typed: string): boolean {
+  const [system] = OS_NAME.exec(typed) ?? [];
+  const isKnownType = [...NAMES.values()].includes(configured.name);
+  if (system === undefined || !isKnownType) return false;
+  const isAnyLinux = configured.name.startsWith('Linux');
+  return isAnyLinux ? NOT_LINUX.test(system) : !isOsNamed(configured, system);
+}
+
+function typedWordsOf(typed: string): readonly string[] {
+  const normalised = typed.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
+  return wordsOf(normalised).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
+}
+
+function wordsOf(name: string): readonly string[] {
+  return name.toLowerCase().match(/[a-z]+|\d+/g) ?? [];
 }

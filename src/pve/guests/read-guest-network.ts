@@ -103,6 +103,11 @@ export function isIsolated(config: GuestConfig): boolean {
   return config.nics.length === 0 && claimedDevices(config).length === 0;
 }
 
+/** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
+export function hasUnknownAddresses(config: GuestConfig): boolean {
+  return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(ipOf(ip)) !== 0));
+}
+
 /** Reports that a guest's live addresses are unknown because it isn't running or has no agent. This doesn't count as a failure. */
 function noLiveAddressGaps(guest: Guest): Gaps {
   const running = guest.status === 'running';

@@ -20,8 +20,8 @@ import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { isKey } from '../common/match-settings.ts';
 import { shortNotes } from '../guests/short-notes.ts';
-import { isKey } from '../search/match-settings.ts';
 
 export const NOT_SET = 'not set';
 const UNKNOWN = 'unknown';

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { LiveInterfaces } from '../../pve/guests/read-guest-network.ts';
+import { hasUnknownAddresses } from '../../pve/guests/read-guest-network.ts';
 import type { AddressSources } from '../../pve/sdn/read-address-sources.ts';
 import {
   type AddressEntry,
@@ -10,7 +11,6 @@ import {
   entriesOfConfig,
   entriesOfLive,
   entriesOfSources,
-  hasUnknownAddresses,
   matchEntries,
   parseAddressQuery,
 } from './address-book.ts';

@@ -312,11 +312,6 @@ function describeDuplicate({ value, holders }: Duplicate): string {
   return `${value} used by ${names.join(' and ')}${remainder}`;
 }
 
-/** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
-export function hasUnknownAddresses(config: GuestConfig): boolean {
-  return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(withoutPrefixLength(ip)) !== 0));
-}
-
 /** Strips the prefix length and converts to lower case. */
 function withoutPrefixLength(ip: string): string {
   return (ip.split('/')[0] ?? '').toLowerCase();

@@ -2,7 +2,7 @@
 
 import { byText } from '../../api/lenient.ts';
 import { defaultValues } from '../../pve/guests/config-defaults.ts';
-import { guestOs } from '../../pve/guests/guest-os.ts';
+import { guestOs, isOsNamed } from '../../pve/guests/guest-os.ts';
 import type { OsInfo } from '../../pve/guests/read-agent.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
@@ -10,7 +10,6 @@ import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
-import { isMacOf } from './address-book.ts';
 import {
   hasPart,
   hasValue,
@@ -20,8 +19,9 @@ import {
   type Setting,
   type SettingLine,
   valueNamed,
-} from './match-settings.ts';
-import { type Search, wordsOfOs } from './parse-search.ts';
+} from '../common/match-settings.ts';
+import { isMacOf } from './address-book.ts';
+import type { Search } from './parse-search.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
 export interface SearchHit {
@@ -249,12 +249,7 @@ export function osMatches(
 ): readonly string[] {
   const os = guestOs(config, reportedOs);
   if (wanted === undefined || os === undefined) return [];
-  // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
-  const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
-  const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
-  // A version number must match exactly. Any other word may be a part of one in the OS's name: `win` finds Windows.
-  const isNamed = wanted.every((word) => words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))));
-  return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
+  return isOsNamed(os, wanted) ? [`OS ${os.name}: ${os.source}`] : [];
 }
 
 /** Of a long list of options, only the first and those that match are shown. */

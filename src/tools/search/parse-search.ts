@@ -4,8 +4,9 @@
  */
 
 import { isIP } from 'node:net';
+import { mentionsOs } from '../../pve/guests/guest-os.ts';
+import { isInventorySetting, parseSetting, type Setting } from '../common/match-settings.ts';
 import { macDigitsOf, parseAddressQuery } from './address-book.ts';
-import { isInventorySetting, parseSetting, type Setting } from './match-settings.ts';
 
 /** The search text, and what kind of value it appears to be. */
 export interface Search {
@@ -21,8 +22,8 @@ export interface Search {
   readonly setting: Setting | undefined;
   /** Whether the text can also be a setting's name, alone or before its value. */
   readonly matchesKeys: boolean;
-  /** The words of an operating system's name. */
-  readonly os: readonly string[] | undefined;
+  /** An operating system's name. */
+  readonly os: string | undefined;
   /** True if the query looks like an address or a volume name, which can only be found by searching guest configurations. */
   readonly inConfigs: boolean;
 }
@@ -49,7 +50,7 @@ export function parseSearch(query: string, seesSettings = true): Search {
     volume,
     setting: setting?.name === 'os' ? undefined : setting,
     matchesKeys: seesSettings,
-    os: seesSettings && os !== undefined ? osWordsOf(os) : undefined,
+    os: seesSettings ? os : undefined,
     inConfigs: ip || mac !== undefined || volume !== undefined || PARTIAL_VOLUME_OR_ADDRESS.test(text),
   };
 }
@@ -104,11 +105,6 @@ function extractVolume(text: string): Search['volume'] {
   return name === undefined ? undefined : { storage: /^([a-z][\w.-]*):/.exec(text)?.[1], name };
 }
 
-const OS_NAME =
-  /\b(?:win(?:dows)?|linux|debian|ubuntu|devuan|mint|centos|rocky|alma(?:linux)?|rhel|red ?hat|oracle|fedora|(?:open)?suse|sles|alpine|arch(?:linux)?|gentoo|nixos|(?:free|open|net)?bsd|solaris)(?![a-z])/;
-/** Maps common short names to the words that these systems report. */
-const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
-
 /** Returns the value of `os=`, or a plain text that names an operating system. */
 function extractOsName(text: string, setting: Setting | undefined): string | undefined {
   if (setting === undefined) return namesOs(text) ? text : undefined;
@@ -117,14 +113,5 @@ function extractOsName(text: string, setting: Setting | undefined): string | und
 
 /** True for `debian12` or `windows server`. Words with dashes, such as `debian-12-base`, are a guest's or a file's name. */
 function namesOs(text: string): boolean {
-  return OS_NAME.test(text) && /^[a-z]+[\d.]*$|\s/.test(text);
-}
-
-function osWordsOf(text: string): readonly string[] {
-  const normalised = text.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
-  return wordsOfOs(normalised).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
-}
-
-export function wordsOfOs(name: string): readonly string[] {
-  return name.toLowerCase().match(/[a-z]+|\d+/g) ?? [];
+  return mentionsOs(text) && /^[a-z]+[\d.]*$|\s/.test(text);
 }

@@ -5,10 +5,10 @@ import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { REDACTED } from '../../redact/marker.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { isInventorySetting, type Setting } from '../common/match-settings.ts';
 import type { AddressQuery } from './address-book.ts';
 import type { LiveQuery, LiveScan } from './live-scan.ts';
 import { valuesOf } from './match-inventory.ts';
-import { isInventorySetting, type Setting } from './match-settings.ts';
 import type { Search } from './parse-search.ts';
 
 interface Searched {
