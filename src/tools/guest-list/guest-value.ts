@@ -1,0 +1,79 @@
+/** A guest's value in a column of list_guests: the cell that shows it, and the data that `where=` and `by=` go by. */
+
+import type { Cell } from '../../answer/spec.ts';
+import type { Reading } from '../../api/reading.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import type { LastChange } from '../../models/guests/power-change.ts';
+import type { MonthlyUse } from '../../models/metrics/monthly-use.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Inside } from '../../pve/guests/read-inside.ts';
+import type { Snapshot } from '../../pve/guests/read-snapshots.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
+import type { Point } from '../../pve/metrics/read-metrics.ts';
+import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
+
+/** What was read about a guest. A part is undefined if it wasn't needed, or couldn't be read. */
+export interface GuestFacts {
+  readonly guest: Guest;
+  readonly inventory: Inventory;
+  readonly config?: GuestConfig | undefined;
+  /** What the running guest reports about itself. Its `why` gives the reason if it reports nothing. */
+  readonly selfReport?: Inside | undefined;
+  readonly snapshots?: readonly Snapshot[] | undefined;
+  readonly backups?: GuestCoverage | undefined;
+  /** The VNets that have a VLAN, if one of its cards may be on one. */
+  readonly vnets?: Reading<readonly VlanOfVnet[]> | undefined;
+  /** The state of its firewall, as get_guest words it. `isOn` is undefined if the datacenter's switch couldn't be read. */
+  readonly firewall?: { readonly state: string; readonly isOn: boolean | undefined } | undefined;
+  readonly lastChange?: LastChange | undefined;
+  /** Its history of the last month, from which `monthlyUse` is calculated. */
+  readonly month?: readonly Point[] | undefined;
+  readonly monthlyUse?: MonthlyUse | undefined;
+}
+
+/** One of a guest's values, such as one of its tags. `undefined` stands for "not set". */
+export type Item = string | number | undefined;
+
+/** Whether something holds for a guest; undefined if that is unknown. */
+export type Verdict = boolean | undefined;
+
+export interface GuestValue {
+  readonly cell: Cell;
+  /** Empty if the value is unknown, or the guest can't have one, as a container has no BIOS. */
+  readonly items: readonly Item[];
+  /** What else a condition finds it by: an agent that responds is also `enabled`. */
+  readonly synonyms?: readonly Item[] | undefined;
+  /** Set if the value is unknown, or if there may be more to it than `items`. */
+  readonly whyUnknown?: string | undefined;
+  /** Decides about a wanted text that is none of the items, such as the subnet that an address lies in. */
+  matches?(wanted: string): Verdict;
+}
+
+export const NOT_SET = 'not set';
+export const UNKNOWN = 'unknown';
+
+export const UNSET: GuestValue = { cell: NOT_SET, items: [undefined] };
+/** For a setting that this type of guest doesn't have. */
+export const NOT_APPLICABLE: GuestValue = { cell: 'n/a', items: [] };
+
+export function known(item: Item): GuestValue {
+  return item === undefined ? UNSET : { cell: item, items: [item] };
+}
+
+export function knownList(items: readonly Item[]): GuestValue {
+  return items.length === 0 ? UNSET : { cell: items.map((item) => String(item ?? NOT_SET)), items };
+}
+
+/** A value that applies because the setting isn't set, so a condition finds it in both ways. */
+export function byDefault(item: Item, cell: string): GuestValue {
+  return { cell, items: [item], synonyms: [undefined, 'default'] };
+}
+
+export function unknown(whyUnknown: string, cell: Cell = UNKNOWN): GuestValue {
+  return { cell, items: [], whyUnknown };
+}
+
+/** The value of a guest whose data couldn't be read. The answer's gaps have the details. */
+export function unread({ guest, inventory }: GuestFacts): GuestValue {
+  return unknown(isOnline(inventory.nodes, guest.node) ? "couldn't be read" : `${guest.node} is offline`);
+}

@@ -1,0 +1,116 @@
+/** The values that a running guest reports about itself. If it doesn't, its configuration may give a part of them. */
+
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { guestOs, isOsNamed, rulesOut } from '../../pve/guests/guest-os.ts';
+import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { assembleNetwork, hasUnknownAddresses, isIsolated } from '../../pve/guests/read-guest-network.ts';
+import { isWithin } from '../../pve/inventory/ip-ranges.ts';
+import {
+  type GuestFacts,
+  type GuestValue,
+  known,
+  NOT_APPLICABLE,
+  NOT_SET,
+  UNKNOWN,
+  UNSET,
+  unknown,
+  unread,
+} from './guest-value.ts';
+
+/** The value of a guest that didn't report it. */
+function unreported(facts: GuestFacts): GuestValue {
+  const why = facts.selfReport?.why;
+  if (why === undefined) return unread(facts);
+  const hasUnreadConfig = facts.config === undefined;
+  return { ...(hasUnreadConfig ? unread(facts) : unknown(why)), cell: `${UNKNOWN} (${why})` };
+}
+
+/**
+ * Lists a guest's addresses, each marked as reported or configured.
+ *
+ * @param nic only the addresses of this network card
+ */
+export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly string[] {
+  const { config, selfReport } = facts;
+  const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, selfReport?.live);
+  const labelledAddresses = addresses
+    .filter((address) => nic === undefined || address.nic === nic.key)
+    .map(({ address, source, nic: key, interface: name }) => {
+      if (source === 'config') return `${address} (configured)`;
+      const isCreatedInGuest = nicsKnown && key === undefined;
+      return isCreatedInGuest ? `${address} (reported on ${name})` : `${address} (reported)`;
+    });
+  const hasGuestAnswered = selfReport?.live !== undefined;
+  if (hasGuestAnswered) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
+  const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
+  if (usesDhcp) return [...labelledAddresses, 'dhcp (configured)'];
+  if (labelledAddresses.length > 0) return labelledAddresses;
+  return [config !== undefined && isIsolated(config) ? NOT_SET : String(unreported(facts).cell)];
+}
+
+/** A condition can name one of the guest's addresses, or a subnet. */
+export function addressesOf(facts: GuestFacts): GuestValue {
+  const { config, selfReport } = facts;
+  const { addresses, nics } = assembleNetwork(config?.nics, selfReport?.live);
+  const ips = addresses.map(({ address }) => address.replace(/\/.*/, ''));
+  const areAllConfigured = config !== undefined && (ips.length > 0 ? !hasUnknownAddresses(config) : isIsolated(config));
+  const areAllKnown = selfReport?.live !== undefined || areAllConfigured;
+  return {
+    cell: addressCellOf(facts),
+    items: ips.length === 0 && areAllKnown ? UNSET.items : ips,
+    synonyms: nics.some(({ ip }) => ip === 'dhcp') ? ['dhcp'] : undefined,
+    whyUnknown: areAllKnown ? undefined : unreported(facts).whyUnknown,
+    matches(wanted) {
+      if (ips.some((ip) => isWithin(ip, [wanted]))) return true;
+      return areAllKnown ? false : undefined;
+    },
+  };
+}
+
+/** A configured OS type, such as Linux, neither confirms nor rules out a distribution or a release. */
+export function osOf(config: GuestConfig, facts: GuestFacts): GuestValue {
+  const os = guestOs(config, facts.selfReport?.os);
+  const whyUnknown = config.type === 'lxc' ? 'containers report none' : unreported(facts).whyUnknown;
+  if (os === undefined) return { cell: NOT_SET, items: [], whyUnknown };
+  const cell = `${os.name} (${os.source})`;
+  if (os.source === 'reported') return { cell, items: [os.name], matches: (wanted) => isOsNamed(os, wanted) };
+  return {
+    cell,
+    items: [os.name],
+    whyUnknown,
+    matches(wanted) {
+      if (isOsNamed(os, wanted)) return true;
+      return rulesOut(os, wanted) ? false : undefined;
+    },
+  };
+}
+
+function agentValue({ type }: GuestConfig, facts: GuestFacts, reported: string | undefined): GuestValue {
+  if (type === 'lxc') return NOT_APPLICABLE;
+  return reported === undefined ? unreported(facts) : known(reported);
+}
+
+export function kernelOf(config: GuestConfig, facts: GuestFacts): GuestValue {
+  return agentValue(config, facts, facts.selfReport?.os?.kernel);
+}
+
+export function hostNameOf(config: GuestConfig, facts: GuestFacts): GuestValue {
+  return config.type === 'lxc' ? known(config.values.get('hostname')) : agentValue(config, facts, facts.selfReport?.hostName);
+}
+
+export function agentOf({ type, values }: GuestConfig, facts: GuestFacts): GuestValue {
+  const { guest, selfReport } = facts;
+  if (type === 'lxc') return NOT_APPLICABLE;
+  if (!values.has('agent')) return { ...UNSET, synonyms: ['disabled'] };
+  if (!agentEnabled(values.get('agent'))) return known('disabled');
+  if (selfReport?.responds !== undefined)
+    return { ...known(selfReport.responds ? 'responding' : 'not responding'), synonyms: ['enabled'] };
+  const enabled = { cell: `enabled (${selfReport?.why ?? 'state unknown'})`, items: ['enabled'] };
+  const mayRespond = guest.status === 'running' || guest.status === 'unknown';
+  if (!mayRespond) return enabled;
+  return {
+    ...enabled,
+    whyUnknown: unreported(facts).whyUnknown,
+    matches: (wanted) => (wanted.includes('respond') ? undefined : false),
+  };
+}
