@@ -2,12 +2,14 @@
  * Compares the duration of each tool call with a baseline: the time it takes just to send the same requests and parse the
  * responses. bench.mjs runs this script against a cluster and reads the measurements, which are printed as JSON.
  */
+import { readFileSync } from 'node:fs';
 import { Agent, get } from 'node:https';
 import pLimit from 'p-limit';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/toolkit/run-tool.ts';
 import { systemClock } from '../../src/util/time/clock.ts';
+import { LIMIT_MS } from '../../src/util/time/limits.ts';
 import { settingsFor } from '../../test/support/harness.ts';
 import { toolNamed } from '../../test/support/tool-named.ts';
 
@@ -15,12 +17,12 @@ interface Cluster {
   readonly url: string;
   readonly ca: string;
   readonly auditor: { readonly id: string; readonly secret: string };
-  /** Those on online nodes. */
+  /** Those on online nodes, by vmid. */
   readonly guests: readonly { readonly vmid: number; readonly node: string; readonly type: string }[];
 }
 
-const [, , given = '', runs = '9'] = process.argv;
-const cluster: Cluster = JSON.parse(given);
+const [, , clusterFile = '', runs = '9'] = process.argv;
+const cluster: Cluster = JSON.parse(readFileSync(clusterFile, 'utf8'));
 /** A VM that runs in every demo cluster. */
 const [vmid, node] = [100, 'pve1'];
 
@@ -30,7 +32,9 @@ const ALL = '/cluster/resources';
 /** The endpoints that list tools read to find out what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
-const CONFIGS = cluster.guests.map((guest) => `/nodes/${guest.node}/${guest.type}/${guest.vmid}/config`);
+const ALL_CONFIGS = cluster.guests.map((guest) => `/nodes/${guest.node}/${guest.type}/${guest.vmid}/config`);
+/** A list reads the columns of at most 1,000 guests in one call. */
+const CONFIGS = ALL_CONFIGS.slice(0, 1000);
 /**
  * The tool calls to time. Each call's baseline is the smallest set of API requests that it needs. The requests in each inner list
  * are sent in parallel.
@@ -39,6 +43,7 @@ const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', { fields: ['vmid', 'onboot', 'bios'] }, [[ALL, ...RIGHTS], CONFIGS]],
+  ['list_guests', { where: ['onboot=1'], by: 'tags', fields: ['disk_size'] }, [[ALL, ...RIGHTS], ALL_CONFIGS]],
   ['search_inventory', { query: String(vmid) }, [[ALL, ...RIGHTS]]],
   ['get_guest_status', { vmid }, [[ALL, `${GUEST}/status/current`, `${GUEST}/pending`]]],
   ['get_guest_config', { vmid }, [[ALL, `${GUEST}/config`, `${GUEST}/pending`, `${GUEST}/cloudinit`]]],
@@ -70,7 +75,7 @@ const onNodes = new Map(cluster.guests.map((guest) => [guest.node, pLimit(3)]));
 
 /** Sends a request for a configuration within the limits of src/api/limits.ts. One container's is refused. */
 function paced(path: string): Promise<unknown> {
-  const onNode = CONFIGS.includes(path) ? onNodes.get(path.split('/')[2] ?? '') : undefined;
+  const onNode = path.endsWith('/config') ? onNodes.get(path.split('/')[2] ?? '') : undefined;
   return onNode === undefined ? bare(path) : onNode(() => inCluster(() => Promise.allSettled([bare(path)])));
 }
 
@@ -106,12 +111,14 @@ for (const [name, args, floor] of QUESTIONS) {
       const { text, stats, isError } = await runTool(toolNamed(name), args, runtime.session(), {
         form: 'text',
         maxChars: 10_000,
+        // A scan must read all guests to be comparable, however slow the machine is.
+        budgetMs: LIMIT_MS.export,
       });
       if (isError) throw new Error(text);
       said = { text, requests: Math.min(said.requests, stats.requests) };
     });
     const least = await timed(async () => {
-      for (const round of floor) await Promise.all(round.map(floor.includes(CONFIGS) ? paced : bare));
+      for (const round of floor) await Promise.all(round.map(round === CONFIGS || round === ALL_CONFIGS ? paced : bare));
     });
     if (run > 0) ratios.push(ours / least);
   }

@@ -74,11 +74,11 @@ async function printOtherTables() {
     const cluster = await startCluster(folder, { ...size, latencyMs: 20, authDelayMs: 0 });
     clusters.push(cluster);
     const { url, ca, auditor } = cluster;
-    // One call reads at most 1,000 guests.
-    const guests = cluster.guests.toSorted((a, b) => a.vmid - b.vmid).slice(0, 1000);
+    const guests = cluster.guests.toSorted((a, b) => a.vmid - b.vmid);
     const reachable = guests.filter(({ node }) => cluster.online[node]).map(({ vmid, node, type }) => ({ vmid, node, type }));
-    const given = [JSON.stringify({ url, ca, auditor, guests: reachable }), String(runs)];
-    const { stdout } = await promisify(execFile)(process.execPath, [join(folder, 'ask.mjs'), ...given]);
+    const clusterFile = join(folder, 'cluster.json');
+    writeFileSync(clusterFile, JSON.stringify({ url, ca, auditor, guests: reachable }));
+    const { stdout } = await promisify(execFile)(process.execPath, [join(folder, 'ask.mjs'), clusterFile, String(runs)]);
     asked.push(JSON.parse(stdout));
   }
   const [small, large] = asked;

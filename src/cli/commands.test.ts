@@ -62,6 +62,13 @@ test.each(['serve', 'tools', 'call', 'client-config'])('the help of %s offers th
   expect((await runCliInProcess([command, '--help'])).stdout).toMatch(/default,\s+all,\s+small/);
 });
 
+test('the help of list_guests quotes its conditions, and they work as printed', async () => {
+  const { stdout } = await runCliInProcess(['call', 'list_guests', '--help']);
+  const words = [...stdout.matchAll(/--where\s+'([^']+)'/g)].flatMap(([, condition]) => ['--where', condition]);
+  expect(words.join()).toContain('>');
+  expect((await runCliInProcess(['call', 'list_guests', ...words, '--node', 'pve3', '--demo'])).code).toBe(0);
+});
+
 test('check names the saved file that a variable keeps it from reading', async () => {
   const HOME = mkdtempSync(join(tmpdir(), 'check-'));
   const check = async () => (await runCli(['check'], { HOME, PROXMOX_URL: 'https://127.0.0.1:1' })).stderr;

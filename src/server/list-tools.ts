@@ -32,7 +32,7 @@ export function listTools(runtime: Runtime, hideClusters = false): ListedTool[] 
 
 /** Leaves out what a small model can do without. The arguments still work. */
 function forSmallModel({ _meta, inputSchema, ...tool }: ListedTool): ListedTool {
-  const { fields: _fields, limit: _limit, ...properties } = inputSchema.properties ?? {};
+  const { fields: _fields, limit: _limit, where: _where, by: _by, ...properties } = inputSchema.properties ?? {};
   return { ...tool, inputSchema: { ...inputSchema, properties } };
 }
 

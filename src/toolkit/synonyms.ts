@@ -25,6 +25,8 @@ export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   cursor: ['page', 'page_token', 'next', 'next_cursor'],
   fields: ['columns'],
   sort: ['sort_by', 'order_by', 'order'],
+  where: ['condition'],
+  by: ['group_by', 'group'],
   since: ['from', 'start', 'start_time', 'after', 'newer_than'],
   until: ['to', 'end', 'end_time', 'before'],
   timeframe: ['period', 'range', 'interval', 'window', 'since'],

@@ -17,6 +17,8 @@ export const HOMELAB_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
     { pool: 'prod' },
     { tag: 'prod' },
     { query: 'db' },
+    { where: ['os~debian', 'memory>=256M'] },
+    { by: 'tags', fields: ['disk_size'] },
   ],
   get_guest: [...guests, { vmid: 200, sections: ['backups', 'agent'] }],
   get_guest_status: guests,

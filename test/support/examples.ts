@@ -81,6 +81,8 @@ export function examplesFor(world: DemoWorld): Examples {
       ...(tag === undefined ? [] : [{ tag }]),
       { query: named[0] ?? '1' },
       { fields: ['vmid', 'storages'] },
+      { where: ['os~debian', 'memory>=1G'] },
+      { by: 'tags', fields: ['disk_size', 'mem_used', 'cpus_used'] },
       { fields: 'ip mac bridge vlan gateway nic_model firewall os kernel hostname agent cpu_type vcpus'.split(' ') },
       { fields: ['cpus_used_30d', 'mem_used_30d'], limit: 3 },
       {

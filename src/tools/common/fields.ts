@@ -36,14 +36,16 @@ export function ownerKey(name: string): string {
 /**
  * Throws if a field is unknown. Each added column has the caller's spelling, and its `from` names the row's property to
  * show.
+ *
+ * @param argument the parameter that an error names
  */
-export function resolveFields(rules: FieldRules, fields: readonly string[] = []): Fields {
+export function resolveFields(rules: FieldRules, fields: readonly string[] = [], argument = 'fields'): Fields {
   const columns: Record<string, Column> = { ...rules.table.columns };
   const names: string[] = [];
   const ofOwner: string[] = [];
   // Skip `cluster`: that column is added later, when the answers of several clusters are merged.
   for (const field of fields.filter((name) => name !== 'cluster')) {
-    const columnName = resolveName(rules, field);
+    const columnName = findField(rules, field);
     if (columnName !== undefined) {
       names.push(columnName);
       // An alias gets a copy of its column, and a setting a text column. A copied column keeps its own `from`, if it has one.
@@ -51,8 +53,8 @@ export function resolveFields(rules: FieldRules, fields: readonly string[] = [])
       columns[field] ??= extra({ from: columnName, ...column });
       continue;
     }
-    const ownerColumnName = rules.owner && resolveName(rules.owner, field);
-    if (ownerColumnName === undefined) throw unknownField(rules, field);
+    const ownerColumnName = rules.owner && findField(rules.owner, field);
+    if (ownerColumnName === undefined) throw unknownField(rules, field, argument);
     const ownerColumn: Column = rules.owner?.table.columns[ownerColumnName] ?? text();
     const property = ownerColumn.from ?? ownerColumnName;
     ofOwner.push(property);
@@ -68,7 +70,7 @@ export function withEarlierColumns(tool: string, section: string, table: TableSp
 }
 
 /** Returns the column or setting that a field means, tolerating case, hyphens, a unit suffix such as `_bytes`, and plurals. */
-function resolveName(rules: FieldRules, field: string): string | undefined {
+export function findField(rules: FieldRules, field: string): string | undefined {
   const plain = field.trim().toLowerCase();
   const joined = plain.replace(/[-\s]+/g, '_');
   const spellings = [plain, joined, joined.replace(/_(?:bytes|pct|s)$/, ''), joined.replace(/s$/, ''), joined.replace(/es$/, '')];
@@ -81,16 +83,16 @@ function lookUp({ table, aliases, settings }: FieldRules, name: string): string 
   return aliased ?? (settings?.has(name) ? name : undefined);
 }
 
-function unknownField({ table, aliases, settings, owner }: FieldRules, field: string): ApiError {
+function unknownField({ table, aliases, settings, owner }: FieldRules, field: string, argument: string): ApiError {
   if (settings !== undefined && /^pending/i.test(field))
-    return new ApiError('bad-argument', 'fields: no column shows pending changes', {
+    return new ApiError('bad-argument', `${argument}: no column shows pending changes`, {
       hint: suggestCall('check_health', `${checkArgument(CHECK.changesAwaitRestart)} lists the guests that have some.`),
     });
   const columns = currentNames(table.columns);
   const knownNames = [...columns, ...(settings?.names ?? []), ...Object.values(aliases).flatMap((names) => names.split(' '))];
   const similarNames = nearest(field, knownNames);
   const guess = similarNames.length === 0 ? '' : `Did you mean ${inSentence(similarNames, 'or')}? `;
-  return new ApiError('bad-argument', `fields: unknown field ${JSON.stringify(field.slice(0, 60))}`, {
+  return new ApiError('bad-argument', `${argument}: unknown field ${JSON.stringify(field.slice(0, 60))}`, {
     hint: `${guess}Allowed: ${columns.join(', ')}${owner === undefined ? '' : ", the guest's columns"}${settings === undefined ? '' : ', and settings by their Proxmox names'}.`,
   });
 }

@@ -84,8 +84,6 @@ export function isKey(name: string, key: string): boolean {
 }
 
 const SETTINGS_IN_MIB: ReadonlySet<string> = new Set(['memory', 'balloon', 'swap']);
-/** Matches `4g`, `512 mb` or `1.5 tib`. */
-const SIZE_WITH_UNIT = /^[\d.]+ ?[kmgt]i?b?$/;
 /** The option that holds a setting's main value: the unnamed one, or one as in `agent: enabled=1`. */
 const MAIN_OPTIONS = ['', 'enabled', 'current', 'order'];
 
@@ -96,10 +94,8 @@ const MAIN_OPTIONS = ['', 'enabled', 'current', 'order'];
 export function hasValue(actual: string, { name, value: wanted }: Setting): boolean {
   const value = actual.toLowerCase();
   if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));
-  const options = propertiesOf(value);
-  const mainValue = MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
-  if (SIZE_WITH_UNIT.test(wanted)) return bytesOf(wanted) === bytesOf(SETTINGS_IN_MIB.has(name) ? `${mainValue}m` : mainValue);
-  if (/^\d+$/.test(booleanToDigit(wanted))) return booleanToDigit(mainValue) === booleanToDigit(wanted);
+  if (isSizeWithUnit(wanted)) return bytesOf(wanted) === bytesOfSetting(name, value);
+  if (/^\d+$/.test(booleanToDigit(wanted))) return booleanToDigit(mainValueOf(value)) === booleanToDigit(wanted);
   // A machine type can carry a version, as in pc-q35-8.1, and `pc` alone is i440fx.
   if (name === 'machine' && /^(?:q35|i440fx)$/.test(wanted)) return value.replace(/^pc(?:,|$)/, 'i440fx').includes(wanted);
   return hasPart(value, wanted);
@@ -111,11 +107,29 @@ export function hasPart(text: string, part: string): boolean {
   return spaceSeparated(text).includes(spaceSeparated(part));
 }
 
-function booleanToDigit(value: string): string {
+export function mainValueOf(value: string): string {
+  const options = propertiesOf(value);
+  return MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
+}
+
+export function isSettingInMiB(name: string): boolean {
+  return SETTINGS_IN_MIB.has(name);
+}
+
+export function bytesOfSetting(name: string, value: string): number | undefined {
+  return bytesOf(`${mainValueOf(value)}${isSettingInMiB(name) ? 'm' : ''}`);
+}
+
+/** True for `4g`, `512 mb` or `1.5 tib`. */
+export function isSizeWithUnit(text: string): boolean {
+  return /^[\d.]+ ?[kmgt]i?b?$/.test(text);
+}
+
+export function booleanToDigit(value: string): string {
   if (/^(?:yes|on|true|enabled)$/.test(value)) return '1';
   return /^(?:no|off|false|disabled)$/.test(value) ? '0' : value;
 }
 
-function bytesOf(size: string): number | undefined {
+export function bytesOf(size: string): number | undefined {
   return sizeOf(size.replace(/ |i?b$/g, '').toUpperCase());
 }

@@ -19,6 +19,8 @@ export const SORTS = [
   'disk_written',
   'net_in',
   'net_out',
+  'cpus',
+  'memory',
 ] as const;
 export type Sort = (typeof SORTS)[number];
 type Figure = Exclude<Sort, 'vmid' | 'name'>;
@@ -51,6 +53,8 @@ export function createGuestSorter(guests: readonly Listed[]): (sort: Sort) => re
 
 const LEADER_PHRASES: Readonly<Record<Figure, (value: number, row: InventoryRow) => string>> = {
   cpu: (share) => `uses the largest share of its own CPUs: ${formatPercent(share)}`,
+  cpus: (cpus) => `has the most CPUs: ${formatNumber(cpus)}`,
+  memory: (bytes) => `has the most memory: ${formatBytes(bytes)}`,
   cpus_used: (cpus) => `keeps the most CPUs busy: ${formatNumber(cpus)}`,
   mem: (share, row) =>
     `uses the largest share of its own memory: ${formatPercent(share)} of ${formatBytes(row.memory ?? 0)}${memorySourceRemark(row)}`,

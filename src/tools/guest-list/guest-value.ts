@@ -75,5 +75,5 @@ export function unknown(whyUnknown: string, cell: Cell = UNKNOWN): GuestValue {
 
 /** The value of a guest whose data couldn't be read. The answer's gaps have the details. */
 export function unread({ guest, inventory }: GuestFacts): GuestValue {
-  return unknown(isOnline(inventory.nodes, guest.node) ? "couldn't be read" : `${guest.node} is offline`);
+  return unknown(isOnline(inventory.nodes, guest.node) ? "couldn't be read" : "its node can't be reached");
 }

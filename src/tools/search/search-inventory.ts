@@ -4,6 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { TARGET_KINDS } from '../../models/placement/read-impact-facts.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { query } from '../common/params.ts';
+import { conditionsIn, refuseConditions } from '../guest-list/conditions-in-query.ts';
 import { findDependents } from './dependents-of.ts';
 import { searchCluster } from './search-cluster.ts';
 
@@ -64,6 +65,16 @@ export const searchInventoryTool = defineTool({
       return { ...answer, sections: { dependents: rows } };
     }
     const { rows, ...answer } = await searchCluster(call, args.query ?? '', args.deep === true, page);
+    const hasFoundNothing = rows.rows.length === 0 && page.after === undefined;
+    if (hasFoundNothing) refuseUnevaluatedConditions(args.query ?? '');
     return { ...answer, sections: { found: rows } };
   },
 });
+
+/** Throws for a comparison, alternatives or several conditions. A search evaluates only one `key=value`. */
+function refuseUnevaluatedConditions(query: string): void {
+  const conditions = conditionsIn(query);
+  const isBeyondSearch =
+    conditions.length > 1 || conditions.some(({ operator, value }) => operator !== '=' || value.includes('|'));
+  if (isBeyondSearch) throw refuseConditions(conditions, 'one setting and its value');
+}

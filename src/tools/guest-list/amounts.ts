@@ -1,0 +1,68 @@
+/** Reads the numbers on both sides of a condition such as `memory>=16G`, in the unit of its column. */
+
+import { momentsMeant } from '../../util/time/typed-moment.ts';
+import { secondsIn } from '../../util/time/typed-times.ts';
+import { UTC } from '../../util/time/zone.ts';
+import { bytesOf, bytesOfSetting, isSizeWithUnit, mainValueOf } from '../common/match-settings.ts';
+import type { ComparedColumn, Scale } from './compared-columns.ts';
+
+/** The right side of a condition. */
+export interface Amount {
+  readonly amount: number;
+  /** Converts one of a guest's values to the same unit. Undefined if it is not a number. */
+  measure(item: string | number): number | undefined;
+}
+
+/** For each scale that has an order, what a value looks like. */
+export const AMOUNT_FORMS: Readonly<Record<Exclude<Scale, 'text'>, string>> = {
+  number: 'a number',
+  bytes: 'a size with its unit, such as 16G',
+  percent: 'a percentage, such as 60%',
+  duration: 'a length of time, such as 36h, 30d or 1y',
+  time: 'an age or a date, such as 30d or 2026-01-31',
+  setting: 'a number, or a size such as 2G',
+};
+
+/**
+ * Returns undefined if the text doesn't suit the column.
+ *
+ * @param now seconds since the epoch
+ */
+export function parseAmount(text: string, { name, scale }: ComparedColumn, now: number): Amount | undefined {
+  const of = (amount: number | undefined, measure: Amount['measure'] = (item) => numberIn(String(item))) =>
+    amount === undefined ? undefined : { amount, measure };
+  // Zero needs no unit. Any other bare size could mean bytes, as in JSON, or MiB, as in Proxmox.
+  const zero = text === '0' ? 0 : undefined;
+  const size = isSizeWithUnit(text) ? bytesOf(text) : undefined;
+  switch (scale) {
+    case 'number':
+      return of(numberIn(text));
+    case 'bytes':
+      return of(size ?? zero);
+    case 'percent':
+      // Rounding keeps a share of 0.57 equal to 57%.
+      return of(numberIn(text.replace(/\s*%$/, '')), (share) => Number((Number(share) * 100).toFixed(9)));
+    case 'duration':
+      return of(secondsIn(text) ?? zero);
+    case 'time':
+      return parseAgeOrDate(text, now);
+    case 'setting':
+      if (size !== undefined) return of(size, (item) => bytesOfSetting(name, String(item)));
+      return of(numberIn(text), (item) => numberIn(mainValueOf(String(item))));
+    case 'text':
+      return undefined;
+  }
+}
+
+/** An age is compared with the time's age, so `created>1y` is older than a year, and `created>2026-01-31` is later than that. */
+function parseAgeOrDate(text: string, now: number): Amount | undefined {
+  const timeOf = (iso: string | number): number => Date.parse(String(iso)) / 1000;
+  const [moment, otherMeaning] = momentsMeant(text, now, UTC);
+  if (moment === undefined || otherMeaning !== undefined) return undefined;
+  if (moment.form === 'age') return { amount: now - moment.at, measure: (iso) => now - timeOf(iso) };
+  return { amount: moment.at, measure: timeOf };
+}
+
+function numberIn(text: string): number | undefined {
+  return /^-?(?:\d+\.?\d*|\.\d+)(?:e-\d+)?$/.test(text) ? Number(text) : undefined;
+}

@@ -1,0 +1,70 @@
+/** Which columns `where=` and `by=` can use, and how each is compared. */
+
+import { ApiError } from '../../api/errors.ts';
+import { isInsidePart } from '../../pve/guests/read-inside.ts';
+import { suggestCall } from '../../util/words/phrase.ts';
+import { findField, resolveFields } from '../common/fields.ts';
+import { isRawSetting, type Need, readColumnOf } from './guest-cells.ts';
+import { GUEST_FIELDS, isInInventory, TIME_COLUMNS } from './guest-table.ts';
+
+/** A `setting` is Proxmox's own text, which may be a number, a size or a list of options. */
+export type Scale = 'text' | 'setting' | 'number' | 'bytes' | 'percent' | 'duration' | 'time';
+
+export interface ComparedColumn {
+  readonly name: string;
+  readonly scale: Scale;
+  /** What must be read about each guest; nothing for a column of the inventory. */
+  readonly needs: readonly Need[];
+}
+
+/** Columns that hold numbers as text, because they can also say "not set". */
+const NUMBERS_AS_TEXT: ReadonlySet<string> = new Set(['vlan', 'vcpus', 'clone_of']);
+
+export function isColumn(field: string): boolean {
+  return findField(GUEST_FIELDS, field) !== undefined;
+}
+
+/** @throws ApiError `bad-argument` for an unknown field, and for one that can't be read for all guests */
+export function compareColumn(field: string, argument: 'where' | 'by'): ComparedColumn {
+  if (field.toLowerCase() === 'cluster')
+    throw new ApiError('bad-argument', `${argument}: cluster is not a guest's field.`, {
+      hint: 'With several clusters, each row names its own, and cluster= selects one.',
+    });
+  const { names, table } = resolveFields(GUEST_FIELDS, [field], argument);
+  const [resolved = field] = names;
+  // A name from an earlier release, such as `cores`, stands for today's column.
+  const name = table.columns[resolved]?.from ?? resolved;
+  const needs = isInInventory(name) ? [] : readColumnOf(name).needs;
+  if (needs.includes('backups'))
+    throw new ApiError(
+      'bad-argument',
+      `${argument}: can't use ${name}, because one call reads the backups of only some guests.`,
+      {
+        hint: suggestCall('check_backup_coverage', 'lists the guests without a recent backup.'),
+      },
+    );
+  if (needs.includes('monthlyUse'))
+    throw new ApiError(
+      'bad-argument',
+      `${argument}: can't use ${name}, because one call reads the histories of only some guests.`,
+      {
+        hint: `fields=${name} shows it, and mem_used and cpus_used are the figures of now.`,
+      },
+    );
+  return { name, scale: scaleOf(name), needs };
+}
+
+function scaleOf(name: string): Scale {
+  if (!isInInventory(name) && isRawSetting(name)) return 'setting';
+  if (TIME_COLUMNS.has(name)) return 'time';
+  const kind = GUEST_FIELDS.table.columns[name]?.kind;
+  if (kind === 'int' || kind === 'number' || NUMBERS_AS_TEXT.has(name)) return 'number';
+  return kind === 'bytes' || kind === 'percent' || kind === 'duration' ? kind : 'text';
+}
+
+/** Ranks what a column costs: nothing, the configuration, further requests to the node, or a question to the guest itself. */
+export function costOf({ needs }: ComparedColumn): number {
+  if (needs.length === 0) return 0;
+  if (needs.some(isInsidePart)) return 3;
+  return needs.every((need) => need === 'config' || need === 'vnets') ? 1 : 2;
+}

@@ -1,0 +1,88 @@
+import { counted } from '../../answer/units.ts';
+import { byText } from '../../api/lenient.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { HALTED, statusOf } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { offlineGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
+import { namelessNote, requireNode } from '../../pve/inventory/resolve.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
+import type { Listed } from './guest-order.ts';
+
+/** Accepted values for the `status` filter. A guest can be `locked` in addition to having any other status. */
+export const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
+
+/** Characters that suggest that a text was meant as a pattern or a list. */
+export const PATTERN_SYNTAX = /[*?|^$[,]/;
+
+export interface Filters {
+  readonly node?: string | undefined;
+  readonly guest_type?: Guest['type'] | undefined;
+  readonly status?: string | undefined;
+  readonly pool?: string | undefined;
+  readonly tag?: string | undefined;
+  readonly template?: boolean | undefined;
+  readonly query?: string | undefined;
+}
+
+/**
+ * Throws if a filter names an unknown node, pool or tag. Returning an empty list would suggest that it exists but has no guests.
+ */
+export async function requireFilters(call: Call, filters: Filters, inventory: Inventory, coverage: Gaps): Promise<void> {
+  const { node, pool, tag } = filters;
+  const { guests } = inventory;
+  if (node !== undefined) requireNode(inventory, node);
+  if (pool !== undefined) await requirePool(call, pool, inventory);
+  if (tag !== undefined && !guests.some((g) => hasTag(g, tag))) {
+    const tags = guests.flatMap((g) => g.tags).sort(byText);
+    throw noSuch('tag', tag, tags, mergeGaps(coverage, offlineGaps(inventory)));
+  }
+}
+
+export function resolveStatus(status: string, { guests }: Inventory): string {
+  const validStatuses = [...STATUSES, ...guests.map((g) => g.status)];
+  const resolved = resolveValue(status, validStatuses);
+  if (resolved === undefined) throw noSuch('status', status, validStatuses);
+  return resolved;
+}
+
+/** Returns notes about guests that might also match, but whose name or state is currently unknown. */
+export function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: Inventory): readonly string[] {
+  const { status, query } = filters;
+  const nameless = query === undefined ? undefined : namelessNote(inventory);
+  const unknownGuests =
+    status === undefined || status === 'unknown' ? [] : listed.filter(createFilter({ ...filters, status: 'unknown' }));
+  return [
+    ...(PATTERN_SYNTAX.test(query ?? '') ? ['query= is literal text: a part of one name, vmid or tag, without wildcards.'] : []),
+    ...(nameless === undefined ? [] : [nameless]),
+    ...(unknownGuests.length === 0
+      ? []
+      : [`The state of ${counted(unknownGuests.length, 'more guest')} is currently unknown; use status=unknown to list them.`]),
+  ];
+}
+
+export function createFilter(filters: Filters): (listed: Listed) => boolean {
+  const wanted = filters.query?.toLowerCase();
+  return ({ guest, words }) =>
+    (filters.node === undefined || guest.node === filters.node) &&
+    (filters.guest_type === undefined || guest.type === filters.guest_type) &&
+    (filters.status === undefined || hasStatus(guest, filters.status)) &&
+    (filters.pool === undefined || isInPool(guest, filters.pool)) &&
+    (filters.tag === undefined || hasTag(guest, filters.tag)) &&
+    (filters.template === undefined || guest.template === filters.template) &&
+    (wanted === undefined || words.includes(wanted));
+}
+
+/** Any halted state, such as `paused`, matches all halted guests and those that are suspended to disk. */
+export function hasStatus(guest: Guest, status: string): boolean {
+  if (statusOf(guest) === status) return true;
+  if (status === 'locked') return guest.lock !== undefined;
+  return HALTED.has(status) && (HALTED.has(guest.status) || guest.lock === 'suspended');
+}
+
+/** Proxmox VE ignores the case of tags. */
+function hasTag({ tags }: Guest, wanted: string): boolean {
+  return tags.some((tag) => tag.toLowerCase() === wanted.toLowerCase());
+}
