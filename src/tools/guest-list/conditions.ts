@@ -154,7 +154,7 @@ function textsOf(items: readonly Item[]): readonly string[] {
 }
 
 /** Whether a secret was taken out of the value. A condition never sees it, and so can't rule it out. */
-export function isRedacted({ items, synonyms = [] }: GuestValue): boolean {
+function isRedacted({ items, synonyms = [] }: GuestValue): boolean {
   return textsOf([...items, ...synonyms]).some((text) => text.includes(REDACTED));
 }
 

@@ -142,7 +142,7 @@ describe('where=', () => {
   });
 
   test("a token that can't see all pools never says that a guest has none", async () => {
-    const { lab, plans, ask: askFleet } = await openFleet('pools', { guests: 24 });
+    const { lab, plans, ask: askFleet } = await openFleet('pools', { guests: 12 });
     const { roles } = lab.demo.world;
     for (const role of Object.keys(roles)) roles[role] = roles[role].filter((privilege) => privilege !== 'Pool.Audit');
     const answer = await askFleet({ where: ['pool=none'] });

@@ -12,6 +12,7 @@ const OFFLINE = 'pve3';
 const UNKNOWN = Symbol('unknown');
 
 function planGuest(random, vmid, { hasTrouble }) {
+  const pickOrUnset = (values) => (random.chance(0.3) ? undefined : random.pick(values));
   const isVm = random.chance(0.75);
   const isRunning = random.chance(0.8);
   return {
@@ -20,16 +21,16 @@ function planGuest(random, vmid, { hasTrouble }) {
     isRunning,
     node: random.pick(hasTrouble ? ['pve1', 'pve2', OFFLINE, 'pve4'] : ['pve1', 'pve2', 'pve4']),
     name: `${random.pick(['web', 'db', 'web-db'])}-${vmid}`,
-    pool: random.pick(['shop', 'shop/eu', 'erp', undefined]),
+    pool: pickOrUnset(['shop', 'shop/eu', 'erp']),
     tags: ['prod', 'db', 'old'].filter(() => random.chance(0.4)),
     ha: isRunning && random.chance(0.3) ? 'started' : undefined,
     cores: random.pick([1, 2, 8, 12]),
     gib: random.pick([0.5, 2, 16, 24, 300]),
     diskGib: random.pick([8, 100, 900]),
     days: random.pick([3, 200, 400]),
-    bios: random.pick(['ovmf', 'seabios', undefined]),
-    onboot: random.pick([0, 1, undefined]),
-    vlans: [0, 1].slice(0, random.int(1, 2)).map(() => random.pick([10, 110, undefined])),
+    bios: pickOrUnset(['ovmf', 'seabios']),
+    onboot: pickOrUnset([0, 1]),
+    vlans: [0, 1].slice(0, random.int(1, 2)).map(() => pickOrUnset([10, 110])),
     hasSnapshot: random.chance(0.2),
     os: random.pick(['debian13', 'ubuntu2404', 'windows']),
     agent: random.pick(hasTrouble ? ['answers', 'answers', 'answers', 'off', 'mute'] : ['answers', 'answers', 'off']),
