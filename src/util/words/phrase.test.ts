@@ -1,0 +1,14 @@
+import { describe, expect, it } from 'vitest';
+import { type CallArguments, suggestCall } from './phrase.ts';
+
+describe('suggestCall', () => {
+  it.each<[CallArguments, string]>([
+    [{ vmid: 100, deep: true, user: 'root@pam' }, 'tool vmid=100 deep=true user=root@pam helps'],
+    [{ node: undefined, where: [] }, 'tool helps'],
+    [{ user: 'ci@pve!deploy', grep: '*' }, "tool user='ci@pve!deploy' grep='*' helps"],
+    [{ user: "o'brien$(id)@pve" }, String.raw`tool user='o'\''brien$(id)@pve' helps`],
+    [{ where: ['memory>=16G', 'tag=db', 'os~centos|rocky'] }, "tool where='memory>=16G',tag=db,'os~centos|rocky' helps"],
+  ])('quotes only what a shell would act on in %j', (args, expected) => {
+    expect(String(suggestCall('tool', args, 'helps'))).toBe(expected);
+  });
+});
