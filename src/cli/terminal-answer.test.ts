@@ -56,6 +56,11 @@ describe('answerForTerminal', () => {
   });
 });
 
+it('keeps a call with quoted values on one line', () => {
+  const call = String.raw`get_node_log grep='can'\''t open the file' since='last night'`;
+  expect(answerForTerminal(`Next: ${call} shows more.`, 30)).toContainEqual(expect.stringContaining(call));
+});
+
 it('colours severities, but not the same words in a sentence', () => {
   const paint = paintFor({ isTTY: true }, {});
   expect(paintLine('critical  G01  no critical warning', paint)).toBe(`${paint.bad('critical')}  G01  no critical warning`);

@@ -13,7 +13,7 @@ const MAX_SHORT_CELL_CHARS = 40;
 const COMMAND_COLUMNS = ['command', 'accept'];
 const IN_BACKTICKS = /`[^`]+`/g;
 /** Matches a call such as `list_guests status=running`. */
-const TOOL_CALL = /\b[a-z]+_\w+(?: \w+=(?:"[^"]*"|\S+))+/g;
+const TOOL_CALL = /\b[a-z]+_\w+(?: \w+=(?:"[^"]*"|(?:'[^']*'|\\'|\S)+))+/g;
 /** Matches a command such as `pvecm status`, up to the end of its clause. */
 const SHELL_COMMAND = /\b(?:journalctl|systemctl|pveum|pvecm|ha-manager|proxmox-backup-manager) .*?(?=[,;.] | shows |$)/g;
 /** Stands for a space at which no line may break. No cell has a tab of its own. */

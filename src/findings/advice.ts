@@ -57,10 +57,10 @@ function placeholderValues(on: FindingTarget): Readonly<Record<string, string | 
   };
 }
 
-/** Fills in the placeholders of a suggested tool call. A tool call passes through no shell, so its values aren't quoted. */
+/** Fills in the placeholders of a suggested tool call, which people paste into a shell too. */
 function fillToolCall(call: Words, on: FindingTarget): Words {
-  if (typeof call === 'string') return withNames(call, on);
-  return new Phrase(call.parts.map((part) => ({ ...part, text: withNames(part.text, on) })));
+  if (typeof call === 'string') return fillShellLine(call, on);
+  return new Phrase(call.parts.map((part) => ({ ...part, text: fillShellLine(part.text, on) })));
 }
 
 /** Fills in placeholders such as `<node>` and `<label>` in plain text, without quoting. */

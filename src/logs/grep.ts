@@ -42,7 +42,7 @@ const UNSUPPORTED_OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
  * expression
  */
 export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
-  const texts = splitAlternatives(withoutShellQuotes(grep).replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
+  const texts = splitAlternatives(grep.replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
   return Promise.all(
     (texts.length === 0 ? [grep] : texts).map(async (text) => {
       const withoutOwnSyntax = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
@@ -50,15 +50,6 @@ export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep>
       return { text, pattern: hasRegexSyntax ? await compilePattern(toRegexSource(text)) : undefined };
     }),
   );
-}
-
-/**
- * Removes single quotes around what looks like a pattern. Around other text they stay, because logs put names in single
- * quotes.
- */
-function withoutShellQuotes(grep: string): string {
-  const inner = /^'([^']+)'$/.exec(grep)?.[1];
-  return inner !== undefined && (SURELY_PATTERN.test(inner) || /[\^[]/.test(inner)) ? inner : grep;
 }
 
 /** Splits `a|b`, `a OR b` or `(a|b)`. */

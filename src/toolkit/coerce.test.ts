@@ -39,6 +39,36 @@ test.each<[string, Record<string, unknown>, Record<string, unknown>]>([
   expect(coerceArguments(schema, given)).toEqual(expected);
 });
 
+const quotable = z.strictObject({
+  ...paging,
+  user: z.string().optional(),
+  grep: z.string().optional(),
+  where: z.array(z.string()).optional(),
+});
+
+test.each<[Record<string, unknown>, Record<string, unknown>]>([
+  [{ user: "'ci@pve!deploy'" }, { user: 'ci@pve!deploy' }],
+  [{ user: String.raw`'o'\''brien@pve'` }, { user: "o'brien@pve" }],
+  [
+    { user: ["'root@pam'"], limit: "'5'" },
+    { user: 'root@pam', limit: 5 },
+  ],
+  [{ user: "'a'@pve" }, { user: "'a'@pve" }],
+  [{ where: "'memory>=16G',tag=db,'os~a|b'" }, { where: ['memory>=16G', 'tag=db', 'os~a|b'] }],
+  [{ where: "'memory>=16G,tag=db'" }, { where: ['memory>=16G', 'tag=db'] }],
+  [{ where: "'name~db[12]'" }, { where: ['name~db[12]'] }],
+  [{ where: ["'memory>=16G'", "'os~a|b'"] }, { where: ['memory>=16G', 'os~a|b'] }],
+  [{ cursor: '"abc"' }, { cursor: 'abc' }],
+  ...['*', 'link down', 'error|warn', 'write.*failed', 'a.+b', 'sd[bc]'].map((grep): [{ grep: string }, { grep: string }] => [
+    { grep: `'${grep}'` },
+    { grep },
+  ]),
+  [{ grep: "'root'" }, { grep: "'root'" }],
+  [{ grep: "'a' or 'b'" }, { grep: "'a' or 'b'" }],
+])('only the quotes that a model can have copied from a suggested call are removed: %j', (given, expected) => {
+  expect(coerceArguments(quotable, given)).toEqual(expected);
+});
+
 test('0 stays where it is a valid value', () => {
   expect(coerceArguments(z.strictObject({ osd: z.number().min(0).optional() }), { osd: 0 })).toEqual({ osd: 0 });
 });

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { currentCheckId } from '../answer/earlier-releases.ts';
 import { ApiError } from '../api/errors.ts';
 import { guestInLabel } from '../util/words/guest-label.ts';
+import { withoutShellQuotes } from '../util/words/shell-word.ts';
 import { isAll } from './all-value.ts';
 import { resolveParameter, resolveValue } from './synonyms.ts';
 
@@ -32,7 +33,13 @@ export function givenArguments(raw: unknown): unknown {
   const count = Object.keys(raw).length;
   if (count > MAX_ARGUMENTS)
     throw new ApiError('bad-argument', `${count} arguments were given; the maximum is ${MAX_ARGUMENTS}.`);
-  return Object.fromEntries(Object.entries(raw).filter(([key, value]) => !CLIENT_KEYS.has(key) && !isBlank(value)));
+  const given = Object.entries(raw).filter(([key, value]) => !CLIENT_KEYS.has(key) && !isBlank(value));
+  return Object.fromEntries(given.map(([key, value]) => [key, key === 'cursor' ? bareCursor(value) : value]));
+}
+
+/** Removes the quotes that answers put around a cursor. This can't wait for `coerce`, because a cursor brings other arguments. */
+function bareCursor(cursor: unknown): unknown {
+  return typeof cursor === 'string' ? cursor.replace(/^(["'])(.+)\1$/, '$2') : cursor;
 }
 
 /** Whether a 0 only fills an unused argument, as in `vmid=0` or `limit=0`. */
@@ -131,13 +138,13 @@ function definitionOf(schema: unknown): Definition {
 function coerce(key: string, schema: unknown, value: unknown): unknown {
   const { type, element, entries } = innermost(schema);
   if (type === 'array') {
-    const items = itemsOf(value);
+    const items = itemsOf(unquoted(key, value));
     if (items.length > MAX_ITEMS) throw new ApiError('bad-argument', `${key}: ${items.length} values were given, far too many.`);
     const coerced = items.map((item) => coerce(key, element, item));
     return key === 'sections' ? expandAll(coerced, element) : coerced;
   }
   // Unwrap a single-item list.
-  const scalar: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
+  const scalar = unquoted(key, Array.isArray(value) && value.length === 1 ? value[0] : value);
   if (type === 'number' && typeof scalar === 'string') {
     const text = scalar.trim().replace(/^(?:qemu|lxc|vm|ct)[/:]/i, '');
     return /^-?\d+(?:\.\d+)?$/.test(text) ? Number(text) : scalar;
@@ -153,6 +160,17 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   return scalar;
 }
 
+const QUOTED_NAME = /^'[\w.:@/-]+'$/;
+
+/**
+ * Removes the quotes that a model copied from a suggested call. In `grep=`, those around a plain name stay: no suggested call has
+ * them, and logs put names in single quotes.
+ */
+function unquoted(key: string, value: unknown): unknown {
+  if (typeof value !== 'string' || (key === 'grep' && QUOTED_NAME.test(value))) return value;
+  return withoutShellQuotes(value);
+}
+
 /** Replaces "all" with every section, unless the tool gives the word a meaning of its own. */
 function expandAll(sections: readonly unknown[], schema: unknown): readonly unknown[] {
   const known = Object.keys(innermost(schema).entries ?? {});
@@ -165,7 +183,7 @@ function itemsOf(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value;
   if (typeof value !== 'string') return [value];
   return value
-    .replace(/^\[|\]$/g, '')
+    .replace(/^\[(.*)\]$/s, '$1')
     .split(',')
     .map((part) => part.trim().replace(/^"|"$/g, ''))
     .filter((part) => part !== '');

@@ -7,10 +7,10 @@ import type { Args } from './examples.ts';
 export type ToolCall = readonly [tool: string, args: Args];
 
 const NAMES = catalog.map(({ name }) => name).join('|');
-const CALL = new RegExp(`\\b(${NAMES})\\b(?: with)?((?: \\w+=(?:"[^"]*"|\\S*))*)`, 'g');
-const ARGUMENT = /(\w+)=(?:"([^"]*)"|(\S*))/g;
+const ARGUMENT = /(\w+)=(?:"([^"]*)"|((?:'[^']*'|\\'|\S)*))/g;
+const CALL = new RegExp(`\\b(${NAMES})\\b(?: with)?((?: ${ARGUMENT.source})*)`, 'g');
 
-/** The calls in an answer's or an error's `Next:` lines. */
+/** The calls in an answer's or an error's `Next:` lines. Their values keep their single quotes, as when a model copies them. */
 export function suggestedCalls(text: string): { readonly line: string; readonly call: ToolCall }[] {
   const lines = text.split('\n').filter((line) => line.startsWith('Next: '));
   return lines.flatMap((line) =>

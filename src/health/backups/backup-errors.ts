@@ -49,6 +49,6 @@ function findingPerErrorKind(on: FindingTarget, task: Task, errors: readonly Sur
     figures: `${when}: ${error.means}`,
     severity: isHarmful(error) ? 'warning' : 'info',
     command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
-    next: suggestCall('get_task', `upid=${task.upid}`),
+    next: suggestCall('get_task', { upid: task.upid }),
   }));
 }

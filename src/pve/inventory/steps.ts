@@ -18,10 +18,7 @@ export function withJournal(node: string | undefined, step: Words): Phrase {
 
 /** Suggests reading a service's log. It covers a whole week, because a service's state doesn't say when it changed. */
 export function serviceStep(node: string, service: string): Phrase {
-  return withJournal(
-    node,
-    suggestCall('get_incident_timeline', `node=${node} service=${service} since=7d shows what it logged.`),
-  );
+  return withJournal(node, suggestCall('get_incident_timeline', { node, service, since: '7d' }, 'shows what it logged.'));
 }
 
 /** Suggests a node's network reloads. It loads its SDN zones in such a task, whose log says what went wrong. */

@@ -2,7 +2,7 @@
 
 import { isoTime } from '../../answer/units.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { type Phrase, suggestCall } from '../../util/words/phrase.ts';
+import { type Phrase, suggestCall, writeArguments } from '../../util/words/phrase.ts';
 
 export interface Search {
   readonly node?: string | undefined;
@@ -15,19 +15,9 @@ export interface Search {
   readonly to?: number | undefined;
 }
 
-/** Formats a search as tool arguments: `node=pve1 grep="link down" since=… until=…`. */
+/** Formats a search as tool arguments: `node=pve1 grep='link down' since=… until=…`. */
 export function searchArguments({ node, vmid, service, grep, severity, from = 0, to = 0 }: Search): string {
-  const entries = Object.entries({
-    node,
-    vmid: vmid?.toString(),
-    service,
-    grep,
-    severity,
-    since: isoTime(from),
-    until: isoTime(to),
-  });
-  const quoteIfNeeded = (value: string): string => (/^[\w.:@/*-]+$/.test(value) ? value : JSON.stringify(value));
-  return entries.flatMap(([name, value]) => (value === undefined ? [] : `${name}=${quoteIfNeeded(value)}`)).join(' ');
+  return writeArguments({ node, vmid, service, grep, severity, since: isoTime(from), until: isoTime(to) });
 }
 
 export function searchStep(search: Search, effect: string): Phrase {

@@ -90,14 +90,14 @@ function historyStep({ guest, history, figures }: GuestReview): readonly Words[]
 function backupStep({ backupInterruption }: GuestReview): readonly Words[] {
   return backupInterruption === undefined
     ? []
-    : [suggestCall('get_task', `upid=${backupInterruption.upid} shows the log of that backup.`)];
+    : [suggestCall('get_task', { upid: backupInterruption.upid }, 'shows the log of that backup.')];
 }
 
 /** Suggests the log of a problem task, unless the answer already quotes it. */
 function taskStep({ loggedProblems, failedTasks, excerpt }: GuestReview): readonly Words[] {
   const tasks = [...loggedProblems.filter(isSerious).map(({ task }) => task), ...failedTasks.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
-  return task === undefined ? [] : [suggestCall('get_task', `upid=${task.upid} shows its log.`)];
+  return task === undefined ? [] : [suggestCall('get_task', { upid: task.upid }, 'shows its log.')];
 }
 
 /** Whether a fencing is too old to explain today's problem. In HA's error state it never is: the guest has been down since. */

@@ -25,9 +25,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
     ...outOfClusterSteps(facts),
     ...(bootedInLastDay ? [suggestCall('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
     ...stepToDetails(mainFinding, 'get_node_status'),
-    ...diagnosis.runningTasks
-      .slice(0, 1)
-      .map(({ upid }) => suggestCall('get_task', `upid=${upid} shows what that task is doing.`)),
+    ...diagnosis.runningTasks.slice(0, 1).map(({ upid }) => suggestCall('get_task', { upid }, 'shows what that task is doing.')),
     ...historySteps(node, diagnosis),
     ...busyGuestStep(facts),
     ...unquotedStep(node, past.journal?.lines ?? []),

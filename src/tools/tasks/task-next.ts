@@ -49,7 +49,7 @@ export function outcomeSteps(outcome: RequestOutcome | undefined): readonly Word
   if (outcome === undefined) return [];
   if (outcome.task === undefined)
     return [suggestCall('get_ha_status', "shows the guest's state in HA, and the rules that bind it.")];
-  return [suggestCall('get_task', `upid=${outcome.task.upid} shows the task that carried it out.`)];
+  return [suggestCall('get_task', { upid: outcome.task.upid }, 'shows the task that carried it out.')];
 }
 
 function nodeStep(node: string, sections: string, effect: string): Words {

@@ -10,6 +10,13 @@ export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuoted(word);
 }
 
+const SINGLE_QUOTED = /^'((?:[^']|'\\'')+)'$/;
+
+/** Undoes `shellQuoted`. Any other text stays as it is. */
+export function withoutShellQuotes(text: string): string {
+  return SINGLE_QUOTED.exec(text)?.[1]?.replaceAll("'\\''", "'") ?? text;
+}
+
 /** What cmd.exe or PowerShell acts on even between double quotes. A `$` that no name follows is plain text. */
 const ACTIVE_ON_WINDOWS = /["“”„`%\p{Cc}]|\$(?![\\ ]|$)/gu;
 
