@@ -58,6 +58,11 @@ test.each<[Record<string, unknown>, Record<string, unknown>]>([
   [{ where: "'memory>=16G,tag=db'" }, { where: ['memory>=16G', 'tag=db'] }],
   [{ where: "'name~db[12]'" }, { where: ['name~db[12]'] }],
   [{ where: ["'memory>=16G'", "'os~a|b'"] }, { where: ['memory>=16G', 'os~a|b'] }],
+  [
+    { user: '"ci@pve!deploy"', where: '"memory>=16G","os~a|b"' },
+    { user: 'ci@pve!deploy', where: ['memory>=16G', 'os~a|b'] },
+  ],
+  [{ grep: '"link down"' }, { grep: '"link down"' }],
   [{ cursor: '"abc"' }, { cursor: 'abc' }],
   ...['*', 'link down', 'error|warn', 'write.*failed', 'a.+b', 'sd[bc]'].map((grep): [{ grep: string }, { grep: string }] => [
     { grep: `'${grep}'` },

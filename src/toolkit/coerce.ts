@@ -34,12 +34,8 @@ export function givenArguments(raw: unknown): unknown {
   if (count > MAX_ARGUMENTS)
     throw new ApiError('bad-argument', `${count} arguments were given; the maximum is ${MAX_ARGUMENTS}.`);
   const given = Object.entries(raw).filter(([key, value]) => !CLIENT_KEYS.has(key) && !isBlank(value));
-  return Object.fromEntries(given.map(([key, value]) => [key, key === 'cursor' ? bareCursor(value) : value]));
-}
-
-/** Removes the quotes that answers put around a cursor. This can't wait for `coerce`, because a cursor brings other arguments. */
-function bareCursor(cursor: unknown): unknown {
-  return typeof cursor === 'string' ? cursor.replace(/^(["'])(.+)\1$/, '$2') : cursor;
+  // A cursor can't wait for `coerce` to lose its quotes, because it is read first for the arguments that it carries.
+  return Object.fromEntries(given.map(([key, value]) => [key, key === 'cursor' ? unquoted(key, value) : value]));
 }
 
 /** Whether a 0 only fills an unused argument, as in `vmid=0` or `limit=0`. */
@@ -160,14 +156,12 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   return scalar;
 }
 
-const QUOTED_NAME = /^'[\w.:@/-]+'$/;
+/** The quotes that are part of a search: `"link down"` is a phrase, and logs put names such as `'root'` in single quotes. */
+const GREP_WITH_OWN_QUOTES = /^"|^'[\w.:@/-]+'$/;
 
-/**
- * Removes the quotes that a model copied from a suggested call. In `grep=`, those around a plain name stay: no suggested call has
- * them, and logs put names in single quotes.
- */
+/** Removes the quotes that a model copied from a suggested call. */
 function unquoted(key: string, value: unknown): unknown {
-  if (typeof value !== 'string' || (key === 'grep' && QUOTED_NAME.test(value))) return value;
+  if (typeof value !== 'string' || (key === 'grep' && GREP_WITH_OWN_QUOTES.test(value))) return value;
   return withoutShellQuotes(value);
 }
 

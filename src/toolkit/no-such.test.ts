@@ -3,7 +3,7 @@ import { noSuch } from './no-such.ts';
 
 test.each([
   ['prd', ['prod', 'lab', 'prod'], true, 'There is no pool "prd".', 'Did you mean prod?'],
-  ['nope', ['prod', 'with blank', 'prod'], true, 'There is no pool "nope".', 'Use one of these: prod, "with blank".'],
+  ['nope', ['prod', 'with blank', 'prod'], true, 'There is no pool "nope".', "Use one of these: prod, 'with blank'."],
   ['nope', ['prod'], false, 'No pool "nope" is visible to this token.', 'Use one of these: prod.'],
   ['nope', ['prod'], true, 'There is no pool "nope".', 'The only valid value is prod.'],
   ['nope', [], true, 'There is no pool "nope"; there are none at all.', 'search_inventory shows what exists.'],

@@ -1,8 +1,8 @@
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
+import { argumentWord } from '../util/words/own-command.ts';
 import { suggestCall, type Words } from '../util/words/phrase.ts';
-import { shellWord } from '../util/words/shell-word.ts';
 
 /** Maximum number of known names to list when there is no close match. */
 const MAX_NAMES = 20;
@@ -30,12 +30,12 @@ export function noSuch(
 
 function suggestNames(given: string, names: readonly string[], isComplete: boolean): Words {
   const similar = closest(given, names);
-  if (similar !== undefined) return `Did you mean ${shellWord(similar)}?`;
+  if (similar !== undefined) return `Did you mean ${argumentWord(similar)}?`;
   if (names.length === 0)
     return isComplete
       ? suggestCall('search_inventory', 'shows what exists.')
       : suggestCall('check_token_access', 'shows what this token can see.');
-  const list = names.slice(0, MAX_NAMES).map(shellWord).join(', ');
+  const list = names.slice(0, MAX_NAMES).map(argumentWord).join(', ');
   if (isComplete && names.length === 1) return `The only valid value is ${list}.`;
   return `Use one of these: ${list}${names.length > MAX_NAMES ? ', ...' : '.'}`;
 }

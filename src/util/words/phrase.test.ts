@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { ANYWHERE, setInvocation } from './own-command.ts';
 import { type CallArguments, suggestCall } from './phrase.ts';
 
 describe('suggestCall', () => {
@@ -10,5 +11,12 @@ describe('suggestCall', () => {
     [{ where: ['memory>=16G', 'tag=db', 'os~centos|rocky'] }, "tool where='memory>=16G',tag=db,'os~centos|rocky' helps"],
   ])('quotes only what a shell would act on in %j', (args, expected) => {
     expect(String(suggestCall('tool', args, 'helps'))).toBe(expected);
+  });
+
+  it('uses the double quotes of cmd.exe and PowerShell on Windows', () => {
+    setInvocation({ ...ANYWHERE, platform: 'win32' });
+    onTestFinished(() => setInvocation(ANYWHERE));
+    const call = suggestCall('tool', { user: 'root@pam', where: ['memory>=16G'], grep: '$(calc)' });
+    expect(String(call)).toBe('tool user=root@pam where="memory>=16G" grep="?(calc)"');
   });
 });

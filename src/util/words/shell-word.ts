@@ -11,10 +11,11 @@ export function shellWord(word: string): string {
 }
 
 const SINGLE_QUOTED = /^'((?:[^']|'\\'')+)'$/;
+const DOUBLE_QUOTED = /^"([^"]+)"$/;
 
-/** Undoes `shellQuoted`. Any other text stays as it is. */
+/** Undoes `shellQuoted`, or the double quotes of Windows. Any other text stays as it is. */
 export function withoutShellQuotes(text: string): string {
-  return SINGLE_QUOTED.exec(text)?.[1]?.replaceAll("'\\''", "'") ?? text;
+  return SINGLE_QUOTED.exec(text)?.[1]?.replaceAll("'\\''", "'") ?? text.replace(DOUBLE_QUOTED, '$1');
 }
 
 /** What cmd.exe or PowerShell acts on even between double quotes. A `$` that no name follows is plain text. */
