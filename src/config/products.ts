@@ -1,3 +1,5 @@
+import { NAME_CHARACTER } from '../util/words/user-id.ts';
+
 /** What differs between the products when their connection settings are read. */
 export interface ProductSettings {
   readonly name: string;
@@ -9,6 +11,8 @@ export interface ProductSettings {
   readonly urlAccepts: string;
   /** Describes a valid token id in error messages. */
   readonly tokenIdAccepts: string;
+  /** The part of a token id before the realm. */
+  readonly userName: RegExp;
   /** The part of a token id after the `!`. */
   readonly tokenName: RegExp;
 }
@@ -19,6 +23,7 @@ export const PROXMOX_VE: ProductSettings = {
   port: 8006,
   urlAccepts: 'the base URL of a node, such as https://pve1.example.com:8006',
   tokenIdAccepts: 'user@realm!tokenname, such as mcp@pve!assistant',
+  userName: new RegExp(`^${NAME_CHARACTER}{1,64}$`, 'u'),
   tokenName: /^[A-Za-z][A-Za-z0-9._-]{1,63}$/,
 };
 
@@ -28,5 +33,7 @@ export const BACKUP_SERVER: ProductSettings = {
   port: 8007,
   urlAccepts: 'the base URL of the backup server, such as https://pbs1.example.com:8007',
   tokenIdAccepts: 'user@realm!tokenname, such as mcp@pbs!assistant',
+  // It takes the id from the Authorization header without decoding it, and ignores a header that isn't ASCII.
+  userName: new RegExp(`^(?=[!-~]+$)${NAME_CHARACTER}{1,64}$`, 'u'),
   tokenName: /^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$/,
 };

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { ODD_NAMES } from '../../test/support/odd-names.ts';
 import { SECRET } from '../../test/support/settings.ts';
+import { BACKUP_SERVER } from './products.ts';
 import { parseTokenId, parseTokenSecret } from './token.ts';
 
 test.each(['mcp@pve!assistant', 'root@pam!t1', 'joe@corp.example@ad-realm!mcp_1.x', 'svc-mcp.ro@LDAP!Abc-d'])(
@@ -8,6 +10,15 @@ test.each(['mcp@pve!assistant', 'root@pam!t1', 'joe@corp.example@ad-realm!mcp_1.
     expect(parseTokenId(id)).toEqual({ value: id });
   },
 );
+
+test.each(ODD_NAMES)('a token can belong to %s', (name) => {
+  expect(parseTokenId(`${name}@pve!assistant`)).toEqual({ value: `${name}@pve!assistant` });
+});
+
+test("a backup server's token can belong to any user whose name is ASCII", () => {
+  const refused = ODD_NAMES.filter((name) => parseTokenId(`${name}@pbs!assistant`, BACKUP_SERVER).fault !== undefined);
+  expect(refused).toEqual(['jürgen', '山田']);
+});
 
 describe('an invalid token id is rejected with the reason', () => {
   test.each([
@@ -26,6 +37,8 @@ describe('an invalid token id is rejected with the reason', () => {
     ['mcp@pve!9token', "character that a token id can't have"],
     ['m:cp@pve!assistant', "character that a token id can't have"],
     ['m/cp@pve!assistant', "character that a token id can't have"],
+    ['m\x1bcp@pve!assistant', "character that a token id can't have"],
+    ['m\r\ncp@pve!assistant', "character that a token id can't have"],
     ['m cp@pve!assistant', "character that a token id can't have"],
     ['mcp@pve!assist\r\nant', "character that a token id can't have"],
     ['mcp@pve!assi;stant', "character that a token id can't have"],

@@ -3,9 +3,8 @@ import { PROXMOX_VE, type ProductSettings } from './products.ts';
 
 /** Token secrets are UUIDs. */
 const SECRET = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
-/** `user@realm`; the user may contain an `@` itself. Excludes characters that could end or split the HTTP header. */
-const USER_ID = /^[\x21-\x7e]{1,64}@[A-Za-z][A-Za-z0-9._-]{1,31}$/;
-const FORBIDDEN_IN_USER_NAME = /[:/!=;,"\\]/;
+/** Captures the name in `name@realm`. Control characters are refused, because messages print the id. */
+const USER_ID = /^(\P{Cc}+)@[A-Za-z][A-Za-z0-9._-]{1,31}$/u;
 
 const SECRET_ACCEPTS = 'the UUID that was shown once, when the token was created';
 
@@ -29,8 +28,8 @@ export function parseTokenId(text: string, product: ProductSettings = PROXMOX_VE
     );
   const userId = text.slice(0, bang);
   if (!userId.includes('@')) return fault('has no realm ("@" before "!" is missing)');
-  const userName = userId.slice(0, userId.lastIndexOf('@'));
-  if (!USER_ID.test(userId) || !product.tokenName.test(tokenName) || FORBIDDEN_IN_USER_NAME.test(userName))
+  const [, userName = ''] = USER_ID.exec(userId) ?? [];
+  if (!product.userName.test(userName) || !product.tokenName.test(tokenName))
     return fault("has a part that is empty or too long, or a character that a token id can't have");
   return { value: text };
 }

@@ -92,7 +92,7 @@ export function guestNamedIn(message: string): number | undefined {
  * parent. Other lines can name the task of another node.
  */
 export function isTaskLine(message: string): boolean {
-  return /^(?:<[^>]*> (?:starting|end) task|[a-z ]+ (?:VM|CT) \d+:) UPID:/.test(message);
+  return /^(?:<\S*> (?:starting|end) task|[a-z ]+ (?:VM|CT) \d+:) UPID:/.test(message);
 }
 
 /** Whether a backup job's worker turns to a guest with this line, or is done with one. */

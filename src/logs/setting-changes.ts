@@ -5,7 +5,7 @@ import { quoteOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';
 
 /** Matches `<root@pam> update VM 100: -memory 512`. */
-const UPDATE = /^<([^>]+)> update (?:VM|CT) \d+: (.+)/;
+const UPDATE = /^<(\S+)> update (?:VM|CT) \d+: (.+)/;
 /** Matches a change of only the lock, which is ignored: backups and migrations set one in the same way. */
 const ONLY_LOCK = /^-+(?:lock \S+|delete lock)$/;
 

@@ -202,7 +202,7 @@ const ROUTINE_OF_SYSTEMD = anyOf(
 
 const ROUTINE_OF_PROXMOX = anyOf(
   // A user logs in or runs a task: `<ann@pve> successful auth`
-  /^<[^>]*> (?:successful|starting task|end task) /,
+  /^<\S*> (?:successful|starting task|end task) /,
 
   // A daemon manages its workers, and the line doesn't say `failed`
   /^(?:worker|starting|server|restarting server|received signal|send HUP)\b(?!.*failed)/,
@@ -309,7 +309,7 @@ const HARMLESS = anyOf(
   /Rebuild\w+ event/,
 
   // Guests and their devices
-  /^<[^>]*> (?:update|add|delete|move|snapshot) /, // `<ann@pve> update VM 100: -cores 2`
+  /^<\S*> (?:update|add|delete|move|snapshot) /, // `<ann@pve> update VM 100: -cores 2`
   /^cannot delete '\S+' - not set/,
   /terminating on signal 15/,
   /support requested feature/,

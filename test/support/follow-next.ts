@@ -11,7 +11,7 @@ const ARGUMENT = /(\w+)=(?:"([^"]*)"|((?:'[^']*'|\\'|\S)*))/g;
 const CALL = new RegExp(`\\b(${NAMES})\\b(?: with)?((?: ${ARGUMENT.source})*)`, 'g');
 
 /** The calls in an answer's or an error's `Next:` lines. Their values keep their single quotes, as when a model copies them. */
-export function suggestedCalls(text: string): { readonly line: string; readonly call: ToolCall }[] {
+export function suggestedCalls(text: string): { readonly line: string; readonly written: string; readonly call: ToolCall }[] {
   const lines = text.split('\n').filter((line) => line.startsWith('Next: '));
   return lines.flatMap((line) =>
     [...line.matchAll(CALL)].map(([, tool = '', given = '']) => {
@@ -19,7 +19,7 @@ export function suggestedCalls(text: string): { readonly line: string; readonly 
         key,
         quoted ?? bare.replace(/[,.;)]$/, ''),
       ]);
-      return { line, call: [tool, Object.fromEntries(args)] as const };
+      return { line, written: tool + given.replace(/[,.;)]$/, ''), call: [tool, Object.fromEntries(args)] as const };
     }),
   );
 }

@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
+import { percentDecode } from './request-target.ts';
 import { splitIdentity } from './rights.ts';
 import type { DemoRelease, World } from './types.ts';
 
@@ -43,10 +44,11 @@ interface PresentedToken {
   readonly secret: string | undefined;
 }
 
-/** The scheme is case-sensitive and may be followed by a space instead of `=`. The value ends at a semicolon. */
+/** The scheme is case-sensitive and may be followed by a space instead of `=`. The value ends at a semicolon, and is percent-encoded. */
 function presentedToken({ authorization }: IncomingHttpHeaders): PresentedToken | undefined {
-  const value = /^PVEAPIToken[= ]([^;]*)/.exec(authorization ?? '')?.[1];
-  if (value === undefined) return undefined;
+  const encoded = /^PVEAPIToken[= ]([^;]*)/.exec(authorization ?? '')?.[1];
+  if (encoded === undefined) return undefined;
+  const value = percentDecode(encoded);
   const equals = value.lastIndexOf('=');
   return equals === -1 ? { id: value, secret: undefined } : { id: value.slice(0, equals), secret: value.slice(equals + 1) };
 }

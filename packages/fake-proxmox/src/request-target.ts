@@ -42,7 +42,7 @@ function decodeComponent(text: string): string {
 }
 
 /** Decodes leniently: stray percent signs are kept, and invalid UTF-8 becomes U+FFFD. */
-function percentDecode(text: string): string {
+export function percentDecode(text: string): string {
   if (!text.includes('%')) return text;
   try {
     return decodeURIComponent(text);

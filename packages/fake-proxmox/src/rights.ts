@@ -24,7 +24,8 @@ export function normalizeAclPath(path: string): string | undefined {
 
 /** Splits `user@realm!token`; `tokenid` is undefined for a plain user. */
 export function splitIdentity(identity: string): { readonly userid: string; readonly tokenid: string | undefined } {
-  const mark = identity.indexOf('!');
+  // A user's name can contain `!` too.
+  const mark = identity.indexOf('!', identity.lastIndexOf('@'));
   return mark === -1
     ? { userid: identity, tokenid: undefined }
     : { userid: identity.slice(0, mark), tokenid: identity.slice(mark + 1) };

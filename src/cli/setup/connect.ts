@@ -8,6 +8,7 @@ import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import type { Environment } from '../../config/variables.ts';
 import { logGrantLines } from '../../models/access/token-grants.ts';
 import { Secret } from '../../redact/secret.ts';
+import { userOf } from '../../util/words/user-id.ts';
 import { EXIT } from '../exit-codes.ts';
 import { askConnection, type BackupServerProposal, type ConnectionAnswers } from './ask-connection.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
@@ -160,7 +161,7 @@ export async function askToken(ui: Dialog, target: SetupTarget, initial = target
     initial,
     fault: (text) => parseTokenId(text, target.product).fault?.what,
   });
-  if (id.startsWith('root@pam!')) ui.warn('A root token can do far more than read. A token for a separate user is safer.');
+  if (userOf(id) === 'root@pam') ui.warn('A root token can do far more than read. A token for a separate user is safer.');
   const wantsSystemLog = target.offersSystemLog && (await askAboutSystemLog(ui));
   ui.show(target.commandsTitle, [...target.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
   if (target.tokenNote !== undefined) ui.info(target.tokenNote);

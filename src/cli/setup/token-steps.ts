@@ -1,11 +1,11 @@
 import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
+import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 
 /** The parts of `user@realm!name`. */
 function splitTokenId(tokenId: string) {
-  const bang = tokenId.lastIndexOf('!');
-  const user = tokenId.slice(0, bang);
-  return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenId.slice(bang + 1) };
+  const user = userOf(tokenId);
+  return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenNameOf(tokenId) };
 }
 
 /** Returns the commands that create a read-only token, to be run as root on any node. */

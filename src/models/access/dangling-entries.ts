@@ -3,6 +3,7 @@
 import type { Change } from '../../findings/finding.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
 import { shellQuoted, shellWord } from '../../util/words/shell-word.ts';
+import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 import type { AccessFinding } from './access-finding.ts';
 import { levelOf } from './access-verbs.ts';
 import type { AccessFacts } from './holders.ts';
@@ -14,9 +15,6 @@ export interface KnownObjects {
   readonly nodes: ReadonlySet<string> | undefined;
   readonly pools: ReadonlySet<string> | undefined;
 }
-
-/** Separates the user from the name in `user@realm!token`. */
-const LAST_EXCLAMATION_MARK = /!(?=[^!]*$)/;
 
 /**
  * Builds the commands to remove an ACL entry left behind by a deleted user, group or token. `pveum acl delete` rejects such
@@ -33,7 +31,7 @@ function deleteEntry(row: AclRow): Change {
     };
   if (type === 'group')
     return { steps: [`pveum group add ${shellQuoted(ugid)} && pveum group delete ${shellQuoted(ugid)}`], risk };
-  const token = ugid.split(LAST_EXCLAMATION_MARK).map(shellQuoted).join(' ');
+  const token = [userOf(ugid), tokenNameOf(ugid)].map(shellQuoted).join(' ');
   return {
     steps: [`pveum user token add ${token} && pveum acl delete ${aclArguments(row)} && pveum user token remove ${token}`],
     risk,

@@ -2,6 +2,7 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { userOf } from '../../util/words/user-id.ts';
 
 /** About as many tasks as a node keeps. */
 const TASKS_PER_NODE = 1_000;
@@ -17,16 +18,12 @@ export interface Activity {
   readonly since: number | undefined;
 }
 
-/** Matches the `!name` in `user@realm!name`. */
-const TOKEN_SUFFIX = /![^!]*$/;
-
 export async function readActivity(call: Call, inventory: Inventory): Promise<Reading<Activity>> {
   const { data, ...gaps } = await readTasks(call, inventory, { maxPerNode: TASKS_PER_NODE });
   const newest = new Map<string, Task>();
   for (const task of data.tasks) {
     if (task.user === undefined) continue;
-    const owner = task.user.replace(TOKEN_SUFFIX, '');
-    for (const id of [task.user, owner]) if (!newest.has(id)) newest.set(id, task);
+    for (const id of [task.user, userOf(task.user)]) if (!newest.has(id)) newest.set(id, task);
   }
   return withGaps({ newest, since: data.tasks.at(-1)?.start }, gaps);
 }

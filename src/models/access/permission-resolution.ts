@@ -1,5 +1,6 @@
 import type { AclRow, HeldPrivileges } from '../../pve/api/rights.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { isTokenId } from '../../util/words/user-id.ts';
 
 /**
  * Resolves privileges on an ACL path, following the Proxmox VE rules:
@@ -59,7 +60,7 @@ export function createResolution(input: ResolutionInput): Resolution {
 
   function rolesWithoutPools(principal: string, path: string): readonly RoleGrant[] {
     let current: readonly RoleGrant[] = [];
-    const groups = isToken(principal) ? [] : (input.groupsOf.get(principal) ?? []);
+    const groups = isTokenId(principal) ? [] : (input.groupsOf.get(principal) ?? []);
     for (const level of levelsOf(path)) {
       const rows = entries.get(level);
       if (rows === undefined) continue;
@@ -95,7 +96,7 @@ export function createResolution(input: ResolutionInput): Resolution {
   }
 
   function privileges(principal: string, path: string): HeldPrivileges {
-    if (!isToken(principal)) return principal === ROOT ? rootPrivileges : fromRoles(principal, path);
+    if (!isTokenId(principal)) return principal === ROOT ? rootPrivileges : fromRoles(principal, path);
     const token = input.tokens.get(principal);
     if (token === undefined) return NOTHING;
     const userPrivileges = privileges(token.user, path);
@@ -103,10 +104,6 @@ export function createResolution(input: ResolutionInput): Resolution {
   }
 
   return { roles, privileges };
-}
-
-function isToken(principal: string): boolean {
-  return principal.includes('!');
 }
 
 /** Returns a path and all its ancestors: `/a/b` gives `/`, `/a`, `/a/b`. */

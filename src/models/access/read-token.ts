@@ -11,6 +11,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { awaitAll } from '../../util/await-all.ts';
+import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 import { readIsListRefused } from './read-backup-access.ts';
 import { assessToken, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
@@ -24,7 +25,7 @@ import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.t
  */
 export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>> {
   const { identity } = call.session;
-  const [user = identity, name = ''] = identity.split('!');
+  const user = userOf(identity);
   const release = await call.release();
   const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
   const reads = areasOf(release).flatMap((area) => area.reads);
@@ -32,7 +33,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
     Promise.all(reads.map(async (read) => [read, await readWidestReach(call, read, permissions)] as const)),
     attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
     call.rights.has('Sys.Audit', '/access'),
-    readOwner(call, user, name),
+    readOwner(call, user, tokenNameOf(identity)),
     readIsListRefused(call),
     readInheritedPermissions(call, permissions),
   ]);

@@ -8,6 +8,7 @@ import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
 import { type Effect, effectOf, isAudit } from '../../pve/api/privileges.ts';
 import { type HeldPrivileges, isBelow } from '../../pve/api/rights.ts';
+import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 import {
   type Area,
   type AreaAccess,
@@ -49,11 +50,10 @@ export interface TokenAccess {
 
 /** Assesses what a token can see and which privileges are missing or surplus. Makes no requests. */
 export function assessToken(facts: TokenFacts): TokenAccess {
-  const [user = facts.identity, name = ''] = facts.identity.split('!');
   const areas = areasOf(facts.release).map((area) => areaAccess(area, facts));
   const excess = excessOf(facts.permissions, facts.release);
   return {
-    identity: { id: facts.identity, user, name },
+    identity: { id: facts.identity, user: userOf(facts.identity), name: tokenNameOf(facts.identity) },
     release: facts.release,
     owner: facts.owner,
     areas,

@@ -9,6 +9,7 @@ import { holds } from '../../api/permissions.ts';
 import { allowsChanges, isAudit } from '../../pve/api/privileges.ts';
 import { type AclRow, isBelow } from '../../pve/api/rights.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
+import { userOf } from '../../util/words/user-id.ts';
 import { aclArguments } from './dangling-entries.ts';
 import { effectiveRoles, type Principal } from './effective-roles.ts';
 import type { AreaAccess, ReadAccess, TokenFacts } from './token-areas.ts';
@@ -80,7 +81,7 @@ export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): read
  * `grantsFor`.
  */
 export function logGrantLines(tokenId: string): readonly string[] {
-  const user = tokenId.slice(0, tokenId.lastIndexOf('!'));
+  const user = userOf(tokenId);
   return [
     `pveum role add ${LOG_ROLE} --privs 'Sys.Syslog'`,
     `pveum acl modify / --users ${shellQuoted(user)} --roles ${LOG_ROLE}`,
@@ -204,7 +205,7 @@ function aclLines(
   places: readonly PathPrivileges[],
   facts: TokenFacts,
 ): { lines: readonly string[]; notes: readonly string[] } {
-  const [user = ''] = facts.identity.split('!');
+  const user = userOf(facts.identity);
   // If the setting is unknown, assume that the token is privilege-separated.
   const isSeparated = facts.owner?.token?.privsep ?? true;
   const lines: string[] = [];
@@ -280,7 +281,6 @@ function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
 }
 
 function appliesToToken(row: AclRow, facts: TokenFacts): boolean {
-  const [user] = facts.identity.split('!');
   if (row.type === 'group') return facts.owner?.groups.includes(row.ugid) === true;
-  return row.ugid === facts.identity || row.ugid === user;
+  return row.ugid === facts.identity || row.ugid === userOf(facts.identity);
 }

@@ -10,6 +10,7 @@ import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../../
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { longestPause } from '../../util/time/schedule.ts';
+import { userOf } from '../../util/words/user-id.ts';
 import type { Copies } from './copies.ts';
 import { syncSourceOf } from './copy-routes.ts';
 import { damageOf, doubtfulAmong } from './damage.ts';
@@ -244,7 +245,7 @@ function findSnapshotInProgress(
 function indexServer(server: ServerSurvey, now: number) {
   const currentOwners = new Map<string, Set<string | undefined>>();
   const groupCounts = new Map<string, number>();
-  const taskKey = (datastore?: string, group?: string, user?: string): string => `${datastore} ${group} ${user?.split('!')[0]}`;
+  const taskKey = (datastore?: string, group?: string, user?: string): string => `${datastore} ${group} ${user && userOf(user)}`;
   const keyOf = (group: ServerGroup): string => taskKey(group.datastore, groupName(group), group.owner);
   for (const group of server.groups) {
     groupCounts.set(keyOf(group), (groupCounts.get(keyOf(group)) ?? 0) + 1);

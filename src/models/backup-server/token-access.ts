@@ -5,15 +5,8 @@ import type { Requirement } from '../../api/requirement.ts';
 import type { Privilege } from '../../pbs/api/endpoints.ts';
 import type { AclEntry, Rights } from '../../pbs/api/rights.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import {
-  type AUDIT_ROLES,
-  createTokenLines,
-  grantLines,
-  LIST_ACL,
-  removeLine,
-  SUGGESTED_TOKEN,
-  userOf,
-} from './token-commands.ts';
+import { userOf } from '../../util/words/user-id.ts';
+import { type AUDIT_ROLES, createTokenLines, grantLines, LIST_ACL, removeLine, SUGGESTED_TOKEN } from './token-commands.ts';
 
 /** The privilege that the tools need to read one area of a server, and the role that grants it. */
 interface AreaNeed {

@@ -2,6 +2,7 @@
 
 import type { AclEntry } from '../../pbs/api/rights.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
+import { tokenNameOf, userOf } from '../../util/words/user-id.ts';
 
 /** Together these roles show all that the tools read, and allow nothing else. */
 export const AUDIT_ROLES = ['Audit', 'RemoteAudit', 'TapeAudit'] as const;
@@ -11,16 +12,12 @@ const MANAGER = 'proxmox-backup-manager';
 export const SHOW_FINGERPRINT = `${MANAGER} cert info | grep Fingerprint`;
 export const LIST_ACL = `${MANAGER} acl list`;
 
-export function userOf(tokenId: string): string {
-  return tokenId.slice(0, tokenId.lastIndexOf('!'));
-}
-
 /** Returns the commands that create a user and its token, with the audit roles. The second line prints the secret. */
 export function createTokenLines(tokenId: string): readonly string[] {
   const user = userOf(tokenId);
   return [
     `${MANAGER} user create ${shellWord(user)}`,
-    `${MANAGER} user generate-token ${shellWord(user)} ${shellWord(tokenId.slice(user.length + 1))}`,
+    `${MANAGER} user generate-token ${shellWord(user)} ${shellWord(tokenNameOf(tokenId))}`,
     ...AUDIT_ROLES.flatMap((role) => grantLines(tokenId, '/', role)),
   ];
 }

@@ -9,6 +9,7 @@ import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { hiddenGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { userOf } from '../../util/words/user-id.ts';
 import type { Privilege } from './endpoints.ts';
 import type { ServerCall } from './server-call.ts';
 
@@ -45,7 +46,7 @@ export const readRights = oncePerCall(async (call: ServerCall): Promise<Rights> 
 
 async function readOwnAcl(call: ServerCall) {
   const { identity } = call.session;
-  const tokenAndUser = [identity, identity.split('!')[0]];
+  const tokenAndUser = [identity, userOf(identity)];
   const entries = listOf((await call.get('/access/acl', {})).data, 'the ACL');
   return entries.flatMap((entry) => {
     const [path, role = '', holder = ''] = ['path', 'roleid', 'ugid'].map((key) => textOf(entry[key]));

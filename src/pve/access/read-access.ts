@@ -5,6 +5,7 @@ import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';
+import { userIdOf } from '../api/user-ids.ts';
 import { type Realm, readRealms } from '../inventory/read-realms.ts';
 
 export type AccessToken = Readonly<ReturnType<typeof parseTokens>[number]>;
@@ -74,7 +75,7 @@ function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[
 export function parseAccessUsers(data: unknown) {
   return listOf(data, 'users')
     .flatMap((row) => {
-      const userId = textOf(row['userid']);
+      const userId = userIdOf(row['userid']);
       if (userId === undefined) return [];
       const user = cleanText(userId);
       const keys = textOf(row['keys']);
@@ -140,9 +141,10 @@ export function parseGroups(data: unknown) {
   return listOf(data, 'groups')
     .flatMap((row) => {
       const group = textOf(row['groupid']);
+      const members = row['users'] ?? row['members'];
       return group === undefined
         ? []
-        : [{ group: cleanText(group), members: commaList(row['users'] ?? row['members']).map((m) => cleanText(m)) }];
+        : [{ group: cleanText(group), members: commaList(userIdOf(members) ?? members).map((m) => cleanText(m)) }];
     })
     .sort((a, b) => byText(a.group, b.group));
 }
@@ -161,7 +163,7 @@ export function parseAccessRoles(data: unknown) {
 export function parseTfa(data: unknown) {
   return listOf(data, 'second factors')
     .flatMap((row) => {
-      const user = textOf(row['userid']);
+      const user = userIdOf(row['userid']);
       if (user === undefined) return [];
       const entries = rowsOf(row['entries']).map((entry) => ({
         type: textOf(entry['type']) ?? 'unknown',

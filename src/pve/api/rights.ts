@@ -7,8 +7,10 @@ import type { ApiResponse } from '../../api/response.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { asClause } from '../../util/words/phrase.ts';
+import { userOf } from '../../util/words/user-id.ts';
 import type { EndpointPath, QueryOf } from './endpoints.ts';
 import type { Privilege } from './privileges.ts';
+import { userIdOf } from './user-ids.ts';
 
 /** Maps each privilege held on a path to whether it propagates. */
 export type HeldPrivileges = ReadonlyMap<string, boolean>;
@@ -49,7 +51,7 @@ type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: Quer
 const MAX_EXACT_PATHS = 6;
 
 export function createRights(get: Get, identity: string): Rights {
-  const owner = identity.split('!')[0] ?? identity;
+  const owner = userOf(identity);
 
   async function readPermissions(): Promise<ReadonlyMap<string, HeldPrivileges>> {
     return derive(await get('/access/permissions', {}), permissionsIn);
@@ -214,7 +216,7 @@ export function parsePermissions(data: unknown): ReadonlyMap<string, HeldPrivile
 export function parseAcl(data: unknown) {
   return listOf(data, 'the access control list').flatMap((row) => {
     const path = textOf(row['path']);
-    const ugid = textOf(row['ugid']);
+    const ugid = userIdOf(row['ugid']);
     const role = textOf(row['roleid']);
     if (path === undefined || ugid === undefined || role === undefined) return [];
     return [{ path, ugid, role, type: textOf(row['type']) ?? 'user', propagate: boolOf(row['propagate']) ?? true }];

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { IMPOSSIBLE_NAMES, ODD_NAMES } from '../../../test/support/odd-names.ts';
 import { fillPath } from '../../api/allow-list.ts';
 import { endpoints } from './endpoints.ts';
 import { checkSegment, segments } from './segments.ts';
@@ -60,6 +61,22 @@ describe('path segments', () => {
     ['upid', 'UPID:x'],
   ])('{%s} rejects %s', (name, value) => {
     expect(() => checkSegment(name, value)).toThrow(String(name));
+  });
+
+  const upidOf = (user: string): string => `UPID:pve1:00000FA2:00061B48:6B093666:qmstart:104:${user}!cli:`;
+  /** Splits a path as the API does: without its query, and after decoding it. */
+  const routeOf = (path: string): string[] => decodeURIComponent(new URL(path, 'https://pve1').pathname).split('/').slice(1);
+
+  test.each(ODD_NAMES)('the user name %s stays inside its segment', (name) => {
+    const [userid, upid] = [`${name}@pve`, upidOf(`${name}@pve`)];
+    expect(routeOf(fillPath(segments, '/access/users/{userid}', { userid }))).toEqual(['access', 'users', userid]);
+    const logPath = fillPath(segments, '/nodes/{node}/tasks/{upid}/log', { node: 'pve1', upid });
+    expect(routeOf(logPath)).toEqual(['nodes', 'pve1', 'tasks', upid, 'log']);
+  });
+
+  test.each(IMPOSSIBLE_NAMES)('the user name %j is rejected', (name) => {
+    expect(() => checkSegment('userid', `${name}@pve`)).toThrow('userid');
+    expect(() => checkSegment('upid', upidOf(`${name}@pve`))).toThrow('upid');
   });
 
   test('an expanded path contains no placeholders or unvalidated characters', () => {

@@ -1,8 +1,12 @@
 import { checkSegmentWith, type SegmentRules } from '../../api/allow-list.ts';
+import { NAME_CHARACTER } from '../../util/words/user-id.ts';
 
 /**
  * Strict patterns for path segments. The API decodes the whole path before splitting it, so encoding alone isn't enough: a `%2F`
  * becomes a separator. A segment that doesn't match is rejected before anything is sent.
+ *
+ * A user's name can contain `?`, `#` or `%`, but no slash. The API splits off the query first and decodes only once, so encoding
+ * keeps these inside their segment.
  */
 const SAFE_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
@@ -14,8 +18,10 @@ export const segments: SegmentRules = {
     means: 'a storage id: a letter, then letters, digits, dots, dashes, underscores',
   },
   upid: {
-    pattern:
-      /^UPID:[A-Za-z0-9-]{1,63}:[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[A-Za-z0-9_.-]{1,64}:[^\s:/?#;&%\\]{0,128}:[^\s:/?#;&%\\]{1,128}:$/,
+    pattern: new RegExp(
+      `^UPID:[A-Za-z0-9-]{1,63}:[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[A-Za-z0-9_.-]{1,64}:${NAME_CHARACTER}{0,128}:${NAME_CHARACTER}{1,160}:$`,
+      'u',
+    ),
     means: 'a task id as list_recent_tasks shows it (UPID:node:...:)',
   },
   group: { pattern: /^[A-Za-z][A-Za-z0-9_-]{0,63}$/, means: 'a security group name' },
@@ -27,7 +33,10 @@ export const segments: SegmentRules = {
     pattern: /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$/,
     means: 'an id: letters, digits, dots, dashes, underscores, colons',
   },
-  userid: { pattern: /^[^\s:/?#;&%\\@]{1,64}@[A-Za-z][A-Za-z0-9_.-]{0,31}$/, means: 'a user id such as name@realm' },
+  userid: {
+    pattern: new RegExp(`^${NAME_CHARACTER}{1,64}@[A-Za-z][A-Za-z0-9_.-]{0,31}$`, 'u'),
+    means: 'a user id such as name@realm',
+  },
   osdid: { pattern: /^\d{1,6}$/, means: 'the number of an OSD' },
   'pci-id-or-mapping': {
     pattern: /^(?:[0-9a-fA-F]{4}:)?[0-9a-fA-F]{2}:[0-9a-fA-F]{2}\.[0-9a-fA-F]$/,

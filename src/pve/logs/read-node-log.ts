@@ -9,6 +9,7 @@ import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
+import { userIdOf } from '../api/user-ids.ts';
 import type { Guest } from '../inventory/inventory.ts';
 
 /** Maximum number of lines that a search reads, newest first. */
@@ -167,7 +168,7 @@ export function parseClusterLog(data: unknown): readonly ClusterLogEntry[] {
       if (message === undefined) return [];
       const time = timeOf(row['time']);
       const node = textOf(row['node']);
-      const user = textOf(row['user']);
+      const user = userIdOf(row['user']);
       const tag = textOf(row['tag']);
       const priority = intOf(row['pri']);
       const priorityName = priority === undefined ? undefined : PRIORITIES[priority];

@@ -10,7 +10,9 @@ import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Period, widened } from '../../util/time/period.ts';
+import { isTokenId } from '../../util/words/user-id.ts';
 import type { Call } from '../api/call.ts';
+import { userIdOf } from '../api/user-ids.ts';
 import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { offlineGaps } from '../inventory/inventory-gaps.ts';
 import { droppedTaskGaps, keptSinceOf, reachesBack, readKeptSince } from './read-kept-since.ts';
@@ -88,7 +90,7 @@ export function parseUpid(upid: string): { node: string; start: number; type: st
 
 export function parseTasks(data: unknown): readonly Task[] {
   return listOf(data, 'tasks').flatMap((row) => {
-    const upid = textOf(row['upid']);
+    const upid = userIdOf(row['upid']);
     if (upid === undefined) return [];
     const parts = parseUpid(upid);
     const node = textOf(row['node']) ?? parts?.node;
@@ -103,7 +105,7 @@ export function parseTasks(data: unknown): readonly Task[] {
         node,
         type,
         id: textOf(row['id']) ?? (parts?.id === '' ? undefined : parts?.id),
-        user: userOf(row['user'], row['tokenid'], parts?.user),
+        user: whoRan(row['user'], row['tokenid'], parts?.user),
         start: timeOf(row['starttime']) ?? parts?.start,
         end,
         state: taskState(type, raw, end !== undefined),
@@ -122,12 +124,12 @@ function statusText(raw: string): string {
  * Returns the user or token that ran a task. The API lists a token's tasks under the token's owner; the UPID has the full
  * token ID.
  */
-function userOf(user: unknown, token: unknown, fromUpid: string | undefined): string | undefined {
-  const name = textOf(user);
+function whoRan(user: unknown, token: unknown, fromUpid: string | undefined): string | undefined {
+  const name = userIdOf(user);
   const tokenName = textOf(token);
-  if (fromUpid?.includes('!') === true) return fromUpid;
+  if (fromUpid !== undefined && isTokenId(fromUpid)) return fromUpid;
   if (name === undefined) return fromUpid;
-  return tokenName === undefined || name.includes('!') ? name : `${name}!${tokenName}`;
+  return tokenName === undefined || isTokenId(name) ? name : `${name}!${tokenName}`;
 }
 
 export interface TaskQuery {

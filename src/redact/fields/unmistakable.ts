@@ -55,7 +55,7 @@ const TICKET = new RegExp(
  * Matches an API token as it is sent in a header. Requires a token id and a secret with a digit, so that the example
  * `PVEAPIToken=USER@REALM!ID=SECRET` in hints isn't redacted.
  */
-const API_TOKEN = /(P(?:VE|BS|MG)APIToken[= ])[^\s'"<>,;!]{1,128}![\w.-]{1,128}[=:](?=[^\s'"<>,;]{0,200}\d)[^\s'"<>,;]{8,}/g;
+const API_TOKEN = /(P(?:VE|BS|MG)APIToken[= ])\S{1,256}?![\w.-]{1,128}[=:](?=[^\s'"<>,;]{0,200}\d)[^\s'"<>,;]{8,}/g;
 /** Matches a token's secret after its name: `!monitor=` and a UUID. */
 const TOKEN_UUID = /(![A-Za-z][\w.-]{0,127}(?:[=:]|%3[DA]))[0-9a-f]{8}-?(?:[0-9a-f]{4}-?){3}[0-9a-f]{12}/gi;
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
+import { repairMojibake } from '../../redact/plain-text.ts';
 import { Secret } from '../../redact/secret.ts';
 import { systemClock } from '../../util/time/clock.ts';
 import type { Caller, ProxmoxToken } from '../caller.ts';
@@ -179,9 +180,9 @@ export function takeOwnTokens(
   return { tokens };
 }
 
-/** Parses `user@realm!name=secret`. Returns undefined if either part is invalid. */
+/** Parses `user@realm!name=secret` from a header, whose bytes Node.js took for Latin-1. Undefined if either part is invalid. */
 function parseProxmoxToken(text: string): ProxmoxToken | undefined {
-  const [, id = '', secret = ''] = /^([^=]{1,300})=([^=]{1,100})$/.exec(text) ?? [];
+  const [, id = '', secret = ''] = /^(.{1,300})=([^=]{1,100})$/.exec(repairMojibake(text)) ?? [];
   const tokenId = parseTokenId(id);
   const tokenSecret = parseTokenSecret(secret);
   if (tokenId.fault !== undefined || tokenSecret.fault !== undefined) return undefined;

@@ -16,6 +16,7 @@ import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
+import { userOf } from '../../util/words/user-id.ts';
 
 export const server = z.string().min(1).max(32).optional();
 export const datastore = z.string().min(1).max(300).optional();
@@ -159,7 +160,7 @@ export function noRightsNotes(survey: Survey): readonly string[] {
     const token = call.session.identity;
     const grant = (id: string): string => `proxmox-backup-manager acl update / Audit --auth-id ${shellWord(id)}`;
     return [
-      `The token has no privileges on ${name}, so its lists are empty. A token has only what both it and its user are granted: ${grant(token.split('!')[0] ?? '')}; ${grant(token)}. Repeat that for RemoteAudit and TapeAudit.`,
+      `The token has no privileges on ${name}, so its lists are empty. A token has only what both it and its user are granted: ${grant(userOf(token))}; ${grant(token)}. Repeat that for RemoteAudit and TapeAudit.`,
     ];
   });
 }

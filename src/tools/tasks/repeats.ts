@@ -9,6 +9,7 @@ import { hasVagueStatus } from '../../pve/tasks/task-failure.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
+import { isTokenId } from '../../util/words/user-id.ts';
 
 /** Fewer runs than this don't count as repeating. */
 const MIN_REPEATS = 5;
@@ -121,7 +122,7 @@ function isStartedOnDemand(starts: readonly Run[], tasks: readonly Task[]): bool
 
 /** Whether a user is probably a person. HA and cron run as root, and monitoring uses an API token (`user@realm!name`). */
 function isPerson(user: string | undefined): boolean {
-  return user !== undefined && user !== 'root@pam' && !user.includes('!');
+  return user !== undefined && user !== 'root@pam' && !isTokenId(user);
 }
 
 /** A loop is over after this many of its usual intervals without a run, plus a minute: two runs have then been missed. */

@@ -5,6 +5,7 @@ import { type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { isTokenId } from '../../util/words/user-id.ts';
 
 /** Up to this length of a period, in seconds, every run is worth a row. */
 const MAX_UNFOLDED_PERIOD_S = 2 * DAY;
@@ -56,6 +57,6 @@ function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const isForWholeNode = id === undefined;
   if (user === 'root@pam' && hasScheduledType && isForWholeNode) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
-  const isRootOrToken = user === 'root@pam' || user.includes('!');
+  const isRootOrToken = user === 'root@pam' || isTokenId(user);
   return isRootOrToken && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;
 }

@@ -1,5 +1,5 @@
 import { permissionsAnswer } from '../permissions-answer.ts';
-import { normalizeAclPath } from '../rights.ts';
+import { normalizeAclPath, splitIdentity } from '../rights.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable, type WorldUser } from '../types.ts';
 import type { Realm, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
@@ -176,11 +176,10 @@ function listedRealm(realm: Realm): Row {
 function permissionsOf(world: DemoWorld, request: HandlerRequest): unknown {
   const { path, userid } = request.query;
   const identity = userid ?? request.identity;
+  const { userid: user, tokenid: token } = splitIdentity(identity);
   // Without Sys.Audit, users can query only their own privileges and those of their tokens, and a token can query only its own.
-  if (identity !== request.identity && identity.split('!')[0] !== request.identity)
-    requirePrivilege(request, '/access', 'Sys.Audit');
+  if (identity !== request.identity && user !== request.identity) requirePrivilege(request, '/access', 'Sys.Audit');
   if (path !== undefined && normalizeAclPath(path) === undefined) throw badParameter('path', `invalid ACL path '${path}'`);
-  const [user, token] = identity.split('!');
   const known = world.users.find((candidate) => candidate.userid === user);
   if (known === undefined) throw new DemoHttpError(500, `no such user ('${user}')`);
   if (token !== undefined && !known.tokens.some((candidate) => candidate.tokenid === token)) {

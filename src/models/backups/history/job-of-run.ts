@@ -15,6 +15,7 @@ import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { longestPause } from '../../../util/time/schedule.ts';
+import { isTokenId } from '../../../util/words/user-id.ts';
 import { findRoutineRuns, isOnSchedule, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupRun } from './history.ts';
 
@@ -118,8 +119,7 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   if (similarity === 0) return false;
   const isScheduled = user === SCHEDULER_USER && options.get('quiet') === '1';
   if (isScheduled) return true;
-  const isApiToken = user.includes('!');
-  if (isApiToken) return false;
+  if (isTokenId(user)) return false;
   const isRunNow = options.has('all') && options.has('node');
   if (isRunNow) return true;
   if (user !== SCHEDULER_USER || similarity < 1) return false;
