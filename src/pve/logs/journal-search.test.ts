@@ -1,5 +1,6 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { suggestedCalls } from '../../../test/support/follow-next.ts';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 
 let h: Harness;
@@ -31,9 +32,7 @@ afterAll(() => h.close());
 async function ask(args: Record<string, unknown>) {
   const { text } = await h.call('get_node_log', { node: 'pve1', ...args });
   const lines = [...text.matchAll(/^\d{4}\S+Z (.*)/gm)].map(([, line]) => line);
-  const pairs = [...(/^Next: get_node_log (.*)/m.exec(text)?.[1] ?? '').matchAll(/(\w+)=(?:"(.*?)"|(\S+))/g)];
-  const next =
-    pairs.length === 0 ? undefined : Object.fromEntries(pairs.map(([, name, quoted, plain]) => [name, quoted ?? plain]));
+  const next = suggestedCalls(text).find(({ call: [tool] }) => tool === 'get_node_log')?.call[1];
   return { text, lines, next };
 }
 

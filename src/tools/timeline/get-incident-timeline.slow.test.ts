@@ -239,7 +239,7 @@ describe('with a journal of its own', () => {
     expect(headlineOf(beside)).toMatch(/\b1 other .* pve1/);
     expect(beside).toMatch(/^Next: get_incident_timeline node=pve1 since=25m until=18m/m);
     expect(quiet).not.toMatch(/\d other/);
-    expect(linesOf(quiet, 'Next')).toEqual([expect.stringMatching(/^get_incident_timeline vmid=100 grep=\* /)]);
+    expect(linesOf(quiet, 'Next')).toEqual([expect.stringMatching(/^get_incident_timeline vmid=100 grep='\*' /)]);
   });
 
   test.each([

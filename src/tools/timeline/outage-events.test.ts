@@ -100,7 +100,7 @@ describe('a guest that went down', () => {
     expect(rows(answer, 'incidents')).toMatchObject([{ title: 'Guest 301 (shop) went down', severity }]);
     const { text } = await (await open(scene, 'logs')).call('get_incident_timeline', args);
     expect(text).toMatch(/^Guest 301.* went down/);
-    expect(text).toMatch(/^Next: get_incident_timeline node=\w+ grep=\* since=/m);
+    expect(text).toMatch(/^Next: get_incident_timeline node=\w+ grep='\*' since=/m);
   });
 
   test('has that condition in get_guest', async () => {

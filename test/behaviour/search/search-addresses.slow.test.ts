@@ -27,7 +27,7 @@ describe('search_inventory for addresses', () => {
     const readable = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').length;
     expect(requests.length).toBeLessThanOrEqual(readable + 2 + 13);
     expect(text).toMatch(
-      /Next: search_inventory query="192.0.2.10" deep=true \(also queries 7 guest agents and 5 containers; may take a few seconds if one doesn't respond\)/,
+      /Next: search_inventory query=192.0.2.10 deep=true \(also queries 7 guest agents and 5 containers; may take a few seconds if one doesn't respond\)/,
     );
     expect(text).toMatch(
       /Coverage: .*\d+ guests may have addresses that are not in their configuration \(DHCP, or set inside the guest\)/,

@@ -31,7 +31,7 @@ it.each(coveredTools)('%s suggests no tool that its caller lacks, and leaves no 
 it("a user's text that looks like a tool's name costs no next step", async () => {
   const missing = { names: allBut('search_inventory'), everywhere: true };
   const { structured } = await auditor.call('search_inventory', { query: 'get_sdn' }, { form: 'structured', missing });
-  expect(structured?.['next']).toEqual([expect.stringContaining('search_inventory query="get_sdn" deep=true')]);
+  expect(structured?.['next']).toEqual([expect.stringContaining('search_inventory query=get_sdn deep=true')]);
 });
 
 it('the explanation of a failed task keeps its meaning, and loses only its tool', async () => {
