@@ -1,5 +1,5 @@
 /** Builds the mcp-proxmox commands that messages tell the user to run, in the way that this user starts the program. */
-import { shellWord, wordFor } from './shell-word.ts';
+import { argumentFor, wordFor } from './shell-word.ts';
 
 export interface Invocation {
   /** What the user types to start this program, already quoted. */
@@ -50,9 +50,9 @@ export function ownWord(word: string): string {
   return wordFor(invocation.platform, word);
 }
 
-/** Quotes the value of a tool's argument. A plain value stays bare on Windows too, because most calls are read by a model. */
+/** Quotes the value of a tool's argument for the user's own shell, if it needs that. */
 export function argumentWord(value: string): string {
-  return shellWord(value) === value ? value : ownWord(value);
+  return argumentFor(invocation.platform, value);
 }
 
 /** Returns the command that runs `setup` on this run's settings file. */

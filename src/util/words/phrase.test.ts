@@ -16,7 +16,18 @@ describe('suggestCall', () => {
   it('uses the double quotes of cmd.exe and PowerShell on Windows', () => {
     setInvocation({ ...ANYWHERE, platform: 'win32' });
     onTestFinished(() => setInvocation(ANYWHERE));
-    const call = suggestCall('tool', { user: 'root@pam', where: ['memory>=16G'], grep: '$(calc)' });
-    expect(String(call)).toBe('tool user=root@pam where="memory>=16G" grep="?(calc)"');
+    const call = suggestCall('tool', { user: 'root@pam', where: ['memory>=16G'], grep: '$(calc)&calc' });
+    expect(String(call)).toBe('tool user=root@pam where="memory>=16G" grep="?(calc)&calc"');
+  });
+
+  it.each([
+    ['HOST$@ad', "'HOST$@ad'"],
+    ['"link down"', `'"link down"'`],
+    ...["'", '’', '"', '|', '<', '>', '^'].map((mark) => [`$a${mark}b`, `"?a${mark === '"' ? '?' : mark}b"`]),
+    ['$a%PATH%', '"?a?PATH?"'],
+  ])('on Windows, keeps %s whole in single quotes if neither shell acts on it there', (grep, expected) => {
+    setInvocation({ ...ANYWHERE, platform: 'win32' });
+    onTestFinished(() => setInvocation(ANYWHERE));
+    expect(String(suggestCall('tool', { grep }))).toBe(`tool grep=${expected}`);
   });
 });

@@ -35,3 +35,18 @@ function windowsWord(word: string): string {
 export function wordFor(platform: string, word: string): string {
   return platform === 'win32' ? windowsWord(word) : shellWord(word);
 }
+
+/** A value that neither cmd.exe nor PowerShell acts on between single quotes. It can have double quotes around it. */
+const INERT_ON_WINDOWS = /^("?)[^"'‘’‚‛&|<>^%\p{Cc}]+\1$/u;
+
+/**
+ * Quotes the value of a tool's argument. Most calls are read by a model, which needs the exact value. So on Windows too, a plain
+ * value stays bare, and one that double quotes would change gets single ones where that is safe. The tool removes them if
+ * cmd.exe passes them on.
+ */
+export function argumentFor(platform: string, value: string): string {
+  if (shellWord(value) === value) return value;
+  const word = wordFor(platform, value);
+  const isChanged = withoutShellQuotes(word) !== value;
+  return isChanged && INERT_ON_WINDOWS.test(value) ? shellQuoted(value) : word;
+}
