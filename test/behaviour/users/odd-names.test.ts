@@ -1,14 +1,21 @@
 /** Every user name that Proxmox allows works: as the token's own, in a task's id and in a filter. */
+import { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { fillPath } from '../../../src/api/allow-list.ts';
 import { adviceFor } from '../../../src/findings/advice.ts';
+import { isTaskLine } from '../../../src/logs/line-shape.ts';
+import { toneOf } from '../../../src/logs/tone.ts';
 import { pbs } from '../../../src/pbs/api/product.ts';
-import { parseAccessUsers, parseGroups } from '../../../src/pve/access/read-access.ts';
+import { parseAccessUsers, parseGroups, parseTfa } from '../../../src/pve/access/read-access.ts';
 import { parseAcl } from '../../../src/pve/api/rights.ts';
+import { parseClusterLog } from '../../../src/pve/logs/read-node-log.ts';
 import { parseTasks } from '../../../src/pve/tasks/read-tasks.ts';
 import { scrubUnmistakable } from '../../../src/redact/fields/unmistakable.ts';
 import { Secret } from '../../../src/redact/secret.ts';
+import { takeOwnTokens } from '../../../src/server/http/authenticate.ts';
 import { suggestCall } from '../../../src/util/words/phrase.ts';
+import { digestOfRows } from '../../support/digest.ts';
 import { suggestedCalls } from '../../support/follow-next.ts';
 import { openHarness } from '../../support/harness.ts';
 import { IMPOSSIBLE_NAMES, ODD_NAMES, openWithTasksOf } from '../../support/odd-names.ts';
@@ -94,8 +101,36 @@ test('a name that Proxmox VE has encoded twice is the same in all lists', () => 
     parseAccessUsers([{ userid: sent }])[0]?.user,
     parseGroups([{ groupid: 'ops', users: sent }])[0]?.members[0],
     parseAcl([{ path: '/', ugid: sent, roleid: 'PVEAuditor' }])[0]?.ugid,
+    parseTfa([{ userid: sent, entries: [] }])[0]?.user,
+    parseClusterLog([{ user: sent, msg: 'successful auth' }])[0]?.user,
   ];
   expect(names).toEqual(names.map(() => 'Ünal.à@pve'));
+});
+
+test('list_recent_tasks finds the tasks of a token with a long id', async () => {
+  const user = `${'a'.repeat(52)}@example.org!${'b'.repeat(64)}`;
+  const { harness } = await openWithTasksOf(user);
+  const { text } = await harness.call('list_recent_tasks', { user, limit: 1 });
+  await harness.close();
+  expect(text).toMatch(/^Found [1-9]/);
+});
+
+test("the journal's lines about a user with `>` in the name are read like any other's", () => {
+  const user = '<a>b@pve';
+  const toneOfLine = (message: string) => toneOf({ program: 'pvedaemon', priority: 6 }, 'proxmox', `<${user}> ${message}`);
+  expect({
+    login: toneOfLine(`successful auth for user '${user}'`),
+    update: toneOfLine('update VM 140: -cores 2'),
+    isTask: isTaskLine(`<${user}> starting task UPID:pve1:`),
+    changedBy: digestOfRows([[900, `pvedaemon[7]: <${user}> update VM 140: -cores 2`]]).settingChanges.get(140)?.user,
+  }).toEqual({ login: 'routine', update: 'harmless', isTask: true, changedBy: user });
+});
+
+test.each(ODD_NAMES)('a caller over HTTP can send a token of %s', (name) => {
+  const id = `${name}@pve!own`;
+  const request = new IncomingMessage(new Socket());
+  request.headers['x-proxmox-token'] = Buffer.from(`${id}=${SECRET}`).toString('latin1');
+  expect(takeOwnTokens(request, ['prod'], 1, true).tokens?.get('prod')?.id).toBe(id);
 });
 
 test.each(ODD_NAMES)('the secret of a token of %s is hidden in a header', (name) => {
