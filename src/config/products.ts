@@ -33,7 +33,7 @@ export const BACKUP_SERVER: ProductSettings = {
   port: 8007,
   urlAccepts: 'the base URL of the backup server, such as https://pbs1.example.com:8007',
   tokenIdAccepts: 'user@realm!tokenname, such as mcp@pbs!assistant',
-  // It takes the id from the Authorization header without decoding it, and ignores a header that isn't ASCII.
+  // The server takes the id from the Authorization header without decoding it, and ignores a header that isn't ASCII.
   userName: new RegExp(`^(?=[!-~]+$)${NAME_CHARACTER}{1,64}$`, 'u'),
   tokenName: /^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$/,
 };

@@ -34,7 +34,7 @@ export function givenArguments(raw: unknown): unknown {
   if (count > MAX_ARGUMENTS)
     throw new ApiError('bad-argument', `${count} arguments were given; the maximum is ${MAX_ARGUMENTS}.`);
   const given = Object.entries(raw).filter(([key, value]) => !CLIENT_KEYS.has(key) && !isBlank(value));
-  // A cursor can't wait for `coerce` to lose its quotes, because it is read first for the arguments that it carries.
+  // Remove a cursor's quotes here, because the arguments that it carries are read before `coerce` runs.
   return Object.fromEntries(given.map(([key, value]) => [key, key === 'cursor' ? unquoted(key, value) : value]));
 }
 
