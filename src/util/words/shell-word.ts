@@ -10,6 +10,14 @@ export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuoted(word);
 }
 
+const SINGLE_QUOTED = /^'((?:[^']|'\\'')+)'$/;
+const DOUBLE_QUOTED = /^"([^"]+)"$/;
+
+/** Undoes `shellQuoted`, or the double quotes of Windows. Any other text stays as it is. */
+export function withoutShellQuotes(text: string): string {
+  return SINGLE_QUOTED.exec(text)?.[1]?.replaceAll("'\\''", "'") ?? text.replace(DOUBLE_QUOTED, '$1');
+}
+
 /** What cmd.exe or PowerShell acts on even between double quotes. A `$` that no name follows is plain text. */
 const ACTIVE_ON_WINDOWS = /["“”„`%\p{Cc}]|\$(?![\\ ]|$)/gu;
 
@@ -26,4 +34,19 @@ function windowsWord(word: string): string {
 /** Quotes a word for the shell of a desktop. A command for a Proxmox node always uses `shellWord`. */
 export function wordFor(platform: string, word: string): string {
   return platform === 'win32' ? windowsWord(word) : shellWord(word);
+}
+
+/** A value that neither cmd.exe nor PowerShell acts on between single quotes. It can have double quotes around it. */
+const INERT_ON_WINDOWS = /^("?)[^"'‘’‚‛&|<>^%\p{Cc}]+\1$/u;
+
+/**
+ * Quotes the value of a tool's argument. Most calls are read by a model, which needs the exact value. So on Windows too, a plain
+ * value stays bare, and one that double quotes would change gets single ones where that is safe. The tool removes them if
+ * cmd.exe passes them on.
+ */
+export function argumentFor(platform: string, value: string): string {
+  if (shellWord(value) === value) return value;
+  const word = wordFor(platform, value);
+  const isChanged = withoutShellQuotes(word) !== value;
+  return isChanged && INERT_ON_WINDOWS.test(value) ? shellQuoted(value) : word;
 }
