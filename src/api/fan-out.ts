@@ -14,6 +14,12 @@ export interface FanOut<K, T> {
   readonly left: readonly K[];
 }
 
+/** How the read of one item ended. */
+export type ItemOutcome<K, T> =
+  | { readonly item: K; readonly state: 'read'; readonly data: T }
+  | { readonly item: K; readonly state: 'failed'; readonly thrown: unknown }
+  | { readonly item: K; readonly state: 'late' };
+
 /**
  * Calls `read` for all items concurrently; `Limits` caps the requests per node and per cluster. Results are in item order. A failed
  * item doesn't affect the others, and items that weren't read in time are reported.
@@ -24,35 +30,57 @@ export async function fanOut<K, T>(
   where: (item: K) => Where,
   read: (item: K) => Promise<T>,
 ): Promise<FanOut<K, T>> {
+  let done = 0;
+  const outcomes = await Promise.all(items.map((item) => readItem(call, item, read, () => call.progress(++done, items.length))));
+  return collectOutcomes(outcomes, where);
+}
+
+/**
+ * Reads one item until the call's deadline. Throws only if the call is cancelled.
+ *
+ * @param onEnd called when the read has ended, unless there was no time to start it
+ */
+export async function readItem<K, T>(
+  call: CallContext,
+  item: K,
+  read: (item: K) => Promise<T>,
+  onEnd: () => void,
+): Promise<ItemOutcome<K, T>> {
+  if (call.remaining() <= 0) return { item, state: 'late' };
+  try {
+    const outcome = read(item).then((data): ItemOutcome<K, T> => ({ item, state: 'read', data }));
+    return (await call.wait(outcome)) ?? { item, state: 'late' };
+  } catch (thrown) {
+    const { kind } = toApiError(thrown);
+    if (kind === 'cancelled') throw thrown;
+    // The request shares the call's deadline and may time out just before it. Treat that as running out of time, not as a
+    // failure.
+    if (kind === 'timeout' && isOutOfTime(call)) return { item, state: 'late' };
+    return { item, state: 'failed', thrown };
+  } finally {
+    onEnd();
+  }
+}
+
+/** Sorts outcomes into results, gaps and the items that are left. */
+export function collectOutcomes<K, T>(outcomes: readonly ItemOutcome<K, T>[], where: (item: K) => Where): FanOut<K, T> {
   const results: { item: K; data: T }[] = [];
   const gaps: Gaps[] = [];
   const left: K[] = [];
-  let done = 0;
-  const outcomes = await Promise.all(
-    items.map(async (item) => {
-      if (call.remaining() <= 0) return { item, state: 'late' as const };
-      try {
-        const outcome = read(item).then((data) => ({ item, state: 'read' as const, data }));
-        return (await call.wait(outcome)) ?? { item, state: 'late' as const };
-      } catch (thrown) {
-        const { kind } = toApiError(thrown);
-        if (kind === 'cancelled') throw thrown;
-        // The request shares the call's deadline and may time out just before it. Treat that as running out of time, not as a
-        // failure.
-        if (kind === 'timeout' && isOutOfTime(call)) return { item, state: 'late' as const };
-        return { item, state: 'failed' as const, thrown };
-      } finally {
-        done += 1;
-        call.progress(done, items.length);
-      }
-    }),
-  );
   for (const outcome of outcomes) {
     if (outcome.state === 'read') results.push({ item: outcome.item, data: outcome.data });
     else if (outcome.state === 'failed') gaps.push(gapFrom(asReadError(outcome.thrown), where(outcome.item)));
     else left.push(outcome.item);
   }
-  if (left.length > 0) gaps.push(lateGaps(lateText(left.map(where), items.map(where))));
+  if (left.length > 0)
+    gaps.push(
+      lateGaps(
+        lateText(
+          left.map(where),
+          outcomes.map(({ item }) => where(item)),
+        ),
+      ),
+    );
   const byItem = new Map(results.map(({ item, data }) => [item, data]));
   return { results, byItem, gaps: mergeGaps(NO_GAPS, ...gaps), left };
 }

@@ -57,8 +57,8 @@ interface ScannedPage {
   readonly guestFailures: ReadProblem[];
 }
 
-/** Number of guests that a deep check reads before checking the remaining time again. */
-const GUESTS_PER_BATCH = 24;
+/** Number of guests that a deep check reads at once. */
+const GUESTS_AT_ONCE = 24;
 /**
  * The share of a call after which a deep check that asks VMs ends its page. The rest outlasts a silent agent, and is for the
  * reads that depend on the page's guests.
@@ -240,7 +240,7 @@ async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestRe
   const enqueue = createVmQueue(pageCall);
   const readGuest = (guest: Guest) =>
     Promise.all([reader.read(guest, nodeFacts), enqueue(guest, () => reader.read(guest, vmFacts))]);
-  const { gaps, stoppedAfter } = await readByGuest(pageCall, guests, readGuest, { chunk: GUESTS_PER_BATCH });
+  const { gaps, stoppedAfter } = await readByGuest(pageCall, guests, readGuest, { atOnce: GUESTS_AT_ONCE });
   return { guestFailures: gaps.problems, stoppedAfter };
 }
 

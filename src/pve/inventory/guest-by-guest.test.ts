@@ -1,7 +1,9 @@
-import { describe, expect, test } from 'vitest';
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
+import { describe, expect, test, vi } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import type { SortKey } from '../../answer/spec.ts';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError, cancelledError } from '../../api/errors.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest, remainingGuests, resumePoint, unreadGuestGaps } from './guest-by-guest.ts';
 
@@ -54,11 +56,11 @@ describe('reading guest by guest', () => {
 
   test.each([
     ['in the middle', 105, 104, []],
-    ['at the first guest of a later chunk', 104, 103, []],
+    ['at the first guest beyond the first window', 104, 103, []],
     ['at the very first guest, which is then skipped', 100, 100, [{ kind: 'timeout', where: { vmid: 100 } }]],
   ])('continues on the next page if time runs out %s', async (_, at, stoppedAfter, problems) => {
     const { call, read } = timingOutAt(at);
-    const scan = await readByGuest(call, guests(20), read, { chunk: 4 });
+    const scan = await readByGuest(call, guests(20), read, { atOnce: 4 });
     expect(scan.stoppedAfter).toBe(stoppedAfter);
     expect(scan.results.map((r) => r.data)).toEqual(vmids(guests(at - 100)));
     expect(scan.gaps.problems).toMatchObject(problems);
@@ -95,4 +97,60 @@ test('no guest is lost if they come in another order', async () => {
     async ({ vmid }) => vmid,
   );
   expect(results.map(({ data }) => data)).toEqual([100, 101, 102]);
+});
+
+describe('slow guests', () => {
+  type Guest = ReturnType<typeof guests>[number];
+  const onNodes = (count: number, nodeCount: number) =>
+    guests(count).map(({ vmid }, index) => ({ vmid, node: `pve${1 + (index % nodeCount)}` }));
+
+  /** A call on simulated time, and a read that takes `msFor` each guest and records when it began. */
+  function timed(msFor: (guest: Guest) => number) {
+    const clock = createSimulatedClock(0);
+    const startedAt = new Map<number, number>();
+    async function read(guest: Guest): Promise<number> {
+      startedAt.set(guest.vmid, clock.now());
+      await clock.sleep(msFor(guest));
+      return guest.vmid;
+    }
+    return { clock, startedAt, read, call: stubCall(() => [], undefined, clock) };
+  }
+
+  test("don't hold up the guests after them", async () => {
+    const { clock, call, read } = timed(({ vmid }) => (vmid % 17 === 0 ? 3_000 : 10));
+    const scan = await readByGuest(call, onNodes(160, 4), read, { atOnce: 16 });
+    expect(scan.results.map(({ data }) => data)).toEqual(vmids(guests(160)));
+    expect(clock.now()).toBeLessThan(4_000);
+  });
+
+  test("on one node don't hold up the other nodes", async () => {
+    const { call, read, startedAt } = timed(({ node }) => (node === 'pve1' ? 1_000 : 10));
+    const all = onNodes(120, 3);
+    await readByGuest(call, all, read, { atOnce: 16 });
+    const late = all.filter(({ vmid, node }) => node !== 'pve1' && (startedAt.get(vmid) ?? Number.POSITIVE_INFINITY) >= 1_000);
+    expect(late).toEqual([]);
+  });
+
+  test('end the page before the first unread guest, and no read begins when time is nearly up', async () => {
+    const { clock, call, read, startedAt } = timed(({ node }) => (node === 'pve1' ? 6_000 : 10));
+    const lastStart = call.remaining() - LIMIT_MS.anotherGuest;
+    const scan = await readByGuest(call, onNodes(60, 2), read, { atOnce: 16 });
+    // pve1 has every second guest, and reads four at a time, three times.
+    expect(scan.stoppedAfter).toBe(123);
+    expect(scan.results.map(({ data }) => data)).toEqual(vmids(guests(24)));
+    await clock.sleep(60_000);
+    expect(Math.max(...startedAt.values())).toBeLessThanOrEqual(lastStart);
+  });
+});
+
+test('a cancelled scan starts no further guests', async () => {
+  const read = vi.fn(() => Promise.reject(cancelledError()));
+  const scan = readByGuest(
+    stubCall(() => []),
+    guests(100),
+    read,
+    { atOnce: 16 },
+  );
+  await expect(scan).rejects.toMatchObject({ kind: 'cancelled' });
+  expect(read).toHaveBeenCalledTimes(4);
 });

@@ -6,12 +6,14 @@
 
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
-import { fanOut } from '../../api/fan-out.ts';
-import { unreadGaps } from '../../api/make-gaps.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
-import { LIMIT_MS } from '../../util/time/limits.ts';
+import { collectOutcomes, type ItemOutcome } from '../../api/fan-out.ts';
+import { problemGaps, unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
+import { readInWindow } from './guest-window.ts';
+
+const GUESTS_AT_ONCE = 64;
 
 interface Guest {
   readonly vmid: number;
@@ -56,66 +58,40 @@ export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readon
 interface ScanOptions {
   /** Maximum number of guests per page. */
   readonly maxGuests?: number;
-  /** Number of guests to read between deadline checks; use fewer if each needs several requests. */
-  readonly chunk?: number;
+  /** How many guests are read at once; use fewer if each needs several requests. */
+  readonly atOnce?: number;
   /** Reads the guests in the order given, instead of by vmid. */
   readonly keepsOrder?: boolean;
 }
 
 /**
- * Calls `read` for each guest. Every page advances by at least one guest, however slow its node is, so that paging always
- * terminates.
+ * Calls `read` for each guest of a page, which ends before the first guest that wasn't read in time. Every page advances by at
+ * least one guest, however slow its node is, so that paging always terminates.
  */
 export async function readByGuest<G extends Guest, T>(
   call: Call,
   guests: readonly G[],
   read: (guest: G) => Promise<T>,
-  { maxGuests = guests.length, chunk: batchSize = 64, keepsOrder = false }: ScanOptions = {},
+  { maxGuests = guests.length, atOnce = GUESTS_AT_ONCE, keepsOrder = false }: ScanOptions = {},
 ): Promise<GuestScan<G, T>> {
-  const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, maxGuests);
-  const results: { guest: G; data: T }[] = [];
-  const gaps: Gaps[] = [];
-  let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
-  for (let from = 0; from < wanted.length; from += batchSize) {
-    const previousGuest = wanted[from - 1];
-    if (previousGuest !== undefined && call.remaining() < LIMIT_MS.batch) {
-      stoppedAfter = previousGuest.vmid;
-      break;
-    }
-    const batch = wanted.slice(from, from + batchSize);
-    const batchCall: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
-    const outcome = await fanOut(batchCall, batch, ({ node, vmid }) => ({ node, vmid }), read);
-    const [firstUnread] = outcome.left;
-    const isOutOfTime = firstUnread !== undefined;
-    // The page ends before the first unread guest. But it must advance, so its very first guest is skipped instead.
-    const skipsFirstGuest = isOutOfTime && firstUnread === wanted[0];
-    const readInTime = isOutOfTime ? batch.slice(0, batch.indexOf(firstUnread)) : batch;
-    const guestsOnPage = skipsFirstGuest ? [firstUnread] : readInTime;
-    const pagePart = keepOnly(guestsOnPage, outcome);
-    results.push(...pagePart.results);
-    gaps.push(pagePart.gaps);
-    if (skipsFirstGuest) gaps.push(skippedGuestGaps(firstUnread));
-    if (isOutOfTime) {
-      stoppedAfter = (guestsOnPage.at(-1) ?? previousGuest)?.vmid;
-      break;
-    }
-  }
-  return { results, gaps: mergeGaps(NO_GAPS, ...gaps), stoppedAfter };
+  const wanted = (keepsOrder ? guests : inVmidOrder(guests)).slice(0, maxGuests);
+  const outcomes = await readInWindow(call, wanted, read, atOnce);
+  const [first] = outcomes;
+  if (first?.state === 'late') return { results: [], gaps: skippedGuestGaps(first.item), stoppedAfter: first.item.vmid };
+  // The outcomes of later guests are dropped. They don't count as missing, because the next page reads them.
+  const firstLate = outcomes.findIndex(({ state }) => state === 'late');
+  const onPage = firstLate < 0 ? outcomes : outcomes.slice(0, firstLate);
+  return { ...resultsOf(onPage), stoppedAfter: onPage.length < guests.length ? onPage.at(-1)?.item.vmid : undefined };
 }
 
-interface BatchOutcome<G, T> {
-  readonly results: readonly { readonly item: G; readonly data: T }[];
-  readonly gaps: Gaps;
+/** Returns the results of the guests that were read, and the problems of those that failed. */
+function resultsOf<G extends Guest, T>(outcomes: readonly ItemOutcome<G, T>[]): Omit<GuestScan<G, T>, 'stoppedAfter'> {
+  const { results, gaps } = collectOutcomes(outcomes, ({ node, vmid }) => ({ node, vmid }));
+  return { results: results.map(({ item, data }) => ({ guest: item, data })), gaps: problemGaps(gaps.problems) };
 }
 
-/** Drops the results and problems of a batch's other guests. They don't count as missing, because the next page reads them. */
-function keepOnly<G extends Guest, T>(guests: readonly G[], outcome: BatchOutcome<G, T>): Omit<GuestScan<G, T>, 'stoppedAfter'> {
-  const vmids = new Set(guests.map(({ vmid }) => vmid));
-  const problems = outcome.gaps.problems.filter(({ where }) => where.vmid === undefined || vmids.has(where.vmid));
-  return {
-    results: outcome.results.filter(({ item }) => vmids.has(item.vmid)).map(({ item, data }) => ({ guest: item, data })),
-    gaps: { ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' },
-  };
+function inVmidOrder<G extends Guest>(guests: readonly G[]): readonly G[] {
+  return guests.toSorted((a, b) => a.vmid - b.vmid);
 }
 
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */

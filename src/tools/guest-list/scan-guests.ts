@@ -50,7 +50,7 @@ export async function scanGuests<T>(
   const callWithProgress: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
   const { results, gaps, stoppedAfter } = await readByGuest(callWithProgress, guests, readOne, {
     maxGuests,
-    chunk: GUESTS_PER_BATCH,
+    atOnce: GUESTS_PER_BATCH,
     keepsOrder: true,
   });
   const reachedCount = stoppedAfter === undefined ? guests.length : guests.findIndex(({ vmid }) => vmid === stoppedAfter) + 1;

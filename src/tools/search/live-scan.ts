@@ -45,8 +45,8 @@ export interface LiveScan {
 
 /** If there are no more than this many VMs, query their agents without checking the token's privileges first. */
 const MAX_VMS_WITHOUT_PRIVILEGE_CHECK = 24;
-/** Number of guests to query per batch. Kept close to the concurrency limit, so that results arrive roughly in order. */
-const GUESTS_PER_BATCH = 16;
+/** Number of guests to query at once. Kept close to the concurrency limit, so that results arrive roughly in order. */
+const GUESTS_AT_ONCE = 16;
 
 /** Returns the running guests that can be queried. Containers report their interfaces but not their host names. */
 export function queryableGuests(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
@@ -76,7 +76,7 @@ export async function scanLive(
   const canQueryContainers = atLeast(release, '8.1');
   const guestsToQuery = guests.filter((g) => (g.type === 'qemu' ? !lacksAgentPrivilege : canQueryContainers));
   const scan = await readByGuest(call, guestsToQuery, (guest) => queryGuest(call, guest, configs, query), {
-    chunk: GUESTS_PER_BATCH,
+    atOnce: GUESTS_AT_ONCE,
   });
   const privilegeGaps: Gaps = lacksAgentPrivilege
     ? hiddenGaps([{ what: 'what guest agents report', privilege: agentAccess.privilege, path: '/vms' }])

@@ -17,8 +17,8 @@ export const LIMIT_MS = {
   reserve: 1_500,
   /** The grace after a deadline, in which a read whose requests have timed out can still return what it has. */
   slack: 50,
-  /** Must remain to start reading another batch of guests. */
-  batch: 750,
+  /** Must remain to start reading another guest of a long list. */
+  anotherGuest: 750,
 
   // Parts of an answer
   /** A part that the answer can do without. Two such waits fit in a call. */
