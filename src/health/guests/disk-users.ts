@@ -3,7 +3,7 @@
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
-import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { readEachGuest } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
@@ -48,7 +48,7 @@ async function readDiskUsers(context: ReadContext): Promise<Reading<readonly Gue
     unused.some(({ guest, disk }) => canAttach(other, guest, disk, base.inventory.storages)),
   );
   if (candidates.length > MAX_DISK_USERS) return NOT_ASKED;
-  const scan = await readByGuest(call, candidates, (guest) => details.readPart(call, { guest }, context));
+  const scan = await readEachGuest(call, candidates, (guest) => details.readPart(call, { guest }, context));
   const users = scan.results.map(({ guest, data }) => ({ ...data, guest }));
-  return withGaps(users, scan.gaps, unreadGuestGaps(scan.stoppedAfter, candidates));
+  return withGaps(users, scan.gaps);
 }

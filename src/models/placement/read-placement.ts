@@ -15,7 +15,7 @@ import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
-import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { readEachGuest } from '../../pve/inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
@@ -177,7 +177,7 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
 
 /** Reads the configurations and pending changes, and then the mappings, CPUs and free space if any guest needs them. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<PartialFacts> {
-  const scan = await readByGuest(call, guests, (guest) => readConfigAndChanges(call, guest));
+  const scan = await readEachGuest(call, guests, (guest) => readConfigAndChanges(call, guest));
   const pending = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.changes]));
   const configs = scan.results.flatMap(({ guest, data: { config } }) => [
     config,
@@ -195,13 +195,7 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   });
   const pendingGaps = scan.results.map((result) => result.data.gaps);
   const byGuest = new Map(scan.results.map(({ guest, data }) => [guest.vmid, data.config]));
-  return withGaps(
-    { configs: byGuest, pending, ...data },
-    scan.gaps,
-    ...pendingGaps,
-    unreadGuestGaps(scan.stoppedAfter, guests),
-    gaps,
-  );
+  return withGaps({ configs: byGuest, pending, ...data }, scan.gaps, ...pendingGaps, gaps);
 }
 
 /**

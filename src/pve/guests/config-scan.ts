@@ -2,7 +2,7 @@ import { capFor } from '../../api/call.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
+import { readByGuest, readEachGuest } from '../inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
@@ -35,8 +35,9 @@ export async function scanGuestConfigs(call: Call, guests: readonly Guest[], que
 
 /** Reads running configurations for an answer without pages, in which the guests that weren't reached in time are a gap. */
 export async function readCurrentConfigs(call: Call, guests: readonly Guest[]): Promise<Reading<ConfigScan['configs']>> {
-  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, guests, { current: true });
-  return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, guests));
+  const { results, gaps } = await readEachGuest(call, guests, (guest) => readGuestConfig(call, guest, { current: true }));
+  const configs = results.map(({ guest, data }) => ({ guest, config: data }));
+  return withGaps(configs, gaps);
 }
 
 /**

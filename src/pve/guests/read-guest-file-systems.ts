@@ -2,7 +2,7 @@ import { counted, shareOf, shortList } from '../../answer/units.ts';
 import { capGaps, hiddenGaps, truncationGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
+import { readEachGuest } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/inventory.ts';
 import type { FileSystem } from './read-agent.ts';
@@ -18,11 +18,12 @@ export interface GuestFileSystem {
   readonly free: number;
 }
 
-/**
- * Maximum number of VMs to query in one call. An unresponsive agent takes seconds to time out, and each node gets only a few
- * concurrent requests.
- */
-const MAX_QUERIED_VMS = 300;
+export interface GuestFileSystems {
+  readonly fileSystems: readonly GuestFileSystem[];
+  /** The number of VMs that time didn't reach. */
+  readonly lateCount: number;
+}
+
 /** File systems at least this full are listed even if the same guest has a fuller one. */
 const NOTEWORTHY_USAGE = 0.8;
 
@@ -36,23 +37,23 @@ export async function readGuestFileSystems(
   call: Call,
   guests: readonly Guest[],
   { nodes }: Inventory,
-): Promise<Reading<readonly GuestFileSystem[]>> {
+): Promise<Reading<GuestFileSystems>> {
   const active = guests.filter((g) => isActive(g) && isOnline(nodes, g.node));
   const containers = active.filter((g) => g.type === 'lxc');
   const runningVms = active.filter((g) => g.type === 'qemu' && g.status === 'running');
   const agentAccess = runningVms.length === 0 ? undefined : await agentPrivilege(call);
   const isDenied = agentAccess?.held === false;
   const queriedVms = isDenied ? [] : runningVms;
-  const { data: vmFileSystems, ...agentGaps } = await readFromAgents(call, queriedVms);
+  const { data: fromAgents, ...agentGaps } = await readFromAgents(call, queriedVms);
   const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
   const fileSystems = [
     ...containers.flatMap((guest): GuestFileSystem[] =>
       toGuestFileSystem(guest, { mount: '/', used: guest.disk, total: guest.maxDisk }),
     ),
-    ...vmFileSystems,
+    ...fromAgents.fileSystems,
   ];
   return {
-    data: fileSystems,
+    data: { fileSystems, lateCount: fromAgents.lateCount },
     ...mergeGaps(
       agentGaps,
       isDenied ? agentPrivilegeGaps(agentAccess.privilege, runningVms.length) : NO_GAPS,
@@ -67,14 +68,16 @@ export async function readGuestFileSystems(
 }
 
 /** Asks each VM's agent. The gaps name the VMs whose agents gave nothing, grouped by the reason. */
-async function readFromAgents(call: Call, vms: readonly Guest[]): Promise<Reading<readonly GuestFileSystem[]>> {
-  const scan = await readByGuest(call, vms, (guest) => tryReadFileSystems(call, guest), { maxGuests: MAX_QUERIED_VMS });
+async function readFromAgents(call: Call, vms: readonly Guest[]): Promise<Reading<GuestFileSystems>> {
+  const scan = await readEachGuest(call, vms, (guest) => tryReadFileSystems(call, guest), 'pool=, tag= or query=');
   const vmidsWith = (reason: AgentReply['whyEmpty']): readonly number[] =>
     scan.results.filter(({ data }) => data.whyEmpty === reason).map(({ guest }) => guest.vmid);
   return {
-    data: scan.results.flatMap(({ guest, data }) => pickNoteworthy(guest, data.fileSystems)),
+    data: {
+      fileSystems: scan.results.flatMap(({ guest, data }) => pickNoteworthy(guest, data.fileSystems)),
+      lateCount: scan.lateCount,
+    },
     ...mergeGaps(
-      unreadGuestGaps(scan.stoppedAfter, vms),
       scan.gaps,
       unmeasuredGaps('agent not responding', vmidsWith('silent')),
       // An agent is spared (not asked) during a backup, snapshot or clone.

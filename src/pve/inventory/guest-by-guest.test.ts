@@ -5,7 +5,7 @@ import type { SortKey } from '../../answer/spec.ts';
 import { ApiError, cancelledError } from '../../api/errors.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
-import { readByGuest, remainingGuests, resumePoint, unreadGuestGaps } from './guest-by-guest.ts';
+import { readByGuest, readEachGuest, remainingGuests, resumePoint } from './guest-by-guest.ts';
 
 const guests = (count: number) => Array.from({ length: count }, (_, i) => ({ vmid: 100 + i, node: 'pve1' }));
 const vmids = (of: readonly { readonly vmid: number }[] | undefined) => of?.map((g) => g.vmid);
@@ -19,10 +19,6 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
   ['a named stage', ['scan', 100], 'scan', [101, 102]],
 ])('guests left to read after a cursor in %s', (_, after, stage, left) => {
   expect(vmids(remainingGuests(guests(3), after, stage))).toEqual(left);
-});
-
-test('a scan that stopped after its last guest has left none unread', () => {
-  expect([100, 101].map((last) => unreadGuestGaps(last, guests(2)).coverage)).toEqual(['partial', 'complete']);
 });
 
 describe('reading guest by guest', () => {
@@ -140,6 +136,14 @@ describe('slow guests', () => {
     expect(scan.results.map(({ data }) => data)).toEqual(vmids(guests(24)));
     await clock.sleep(60_000);
     expect(Math.max(...startedAt.values())).toBeLessThanOrEqual(lastStart);
+  });
+
+  test('cost an answer without pages only the rest of their own node', async () => {
+    const { call, read } = timed(({ node }) => (node === 'pve1' ? 10_000 : 10));
+    const { results, lateCount, gaps } = await readEachGuest(call, onNodes(100, 2), read);
+    expect(results.filter(({ guest }) => guest.node === 'pve2')).toHaveLength(50);
+    expect(lateCount).toBe(34);
+    expect(gaps).toMatchObject({ coverage: 'partial', why: [expect.stringMatching(/34 of 100 .* node=.* pve1\)/)] });
   });
 });
 

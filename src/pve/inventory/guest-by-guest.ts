@@ -1,14 +1,17 @@
 /**
- * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. A tool can go
- * through the guests in several passes, called stages. The cursor, `[stage, vmid]`, records the last guest read, so that the
- * next page can resume from there.
+ * Scans for tools that make per-guest requests. An answer without a cursor takes what `readEachGuest` reaches in time.
+ *
+ * With a cursor, each page reads guests in vmid order until time runs out (`readByGuest`). A tool can go through the guests in
+ * several passes, called stages. The cursor, `[stage, vmid]`, records the last guest read, so that the next page can resume there.
  */
 
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
+import { counted, shortList } from '../../answer/units.ts';
 import { collectOutcomes, type ItemOutcome } from '../../api/fan-out.ts';
 import { problemGaps, unreadGaps } from '../../api/make-gaps.ts';
-import { type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { readInWindow } from './guest-window.ts';
@@ -47,14 +50,6 @@ export function resumePoint(stage: number | string, stoppedAfter: number | undef
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
-/** For tools without paging: reports which guests were not read and how to query them. */
-export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
-  if (stoppedAfter === undefined) return NO_GAPS;
-  const unreadCount = guests.filter((guest) => guest.vmid > stoppedAfter).length;
-  const why = `${unreadCount} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`;
-  return unreadGaps(unreadCount > 0, why);
-}
-
 interface ScanOptions {
   /** Maximum number of guests per page. */
   readonly maxGuests?: number;
@@ -82,6 +77,38 @@ export async function readByGuest<G extends Guest, T>(
   const firstLate = outcomes.findIndex(({ state }) => state === 'late');
   const onPage = firstLate < 0 ? outcomes : outcomes.slice(0, firstLate);
   return { ...resultsOf(onPage), stoppedAfter: onPage.length < guests.length ? onPage.at(-1)?.item.vmid : undefined };
+}
+
+/** What a scan without pages has read. */
+export interface WholeScan<G, T> extends Omit<GuestScan<G, T>, 'stoppedAfter'> {
+  /** The number of guests that time didn't reach. `gaps` reports them too. */
+  readonly lateCount: number;
+}
+
+/**
+ * Calls `read` for each guest, for an answer without pages. It keeps all that was read in time, so a slow node costs only its own
+ * guests.
+ *
+ * @param otherFilters the arguments besides `node=` that select fewer guests, such as `pool= or tag=`
+ */
+export async function readEachGuest<G extends Guest, T>(
+  call: Call,
+  guests: readonly G[],
+  read: (guest: G) => Promise<T>,
+  otherFilters?: string,
+): Promise<WholeScan<G, T>> {
+  const outcomes = await readInWindow(call, inVmidOrder(guests), read, GUESTS_AT_ONCE);
+  const { results, gaps } = resultsOf(outcomes);
+  const late = outcomes.filter(({ state }) => state === 'late').map(({ item }) => item);
+  return { results, gaps: mergeGaps(gaps, lateGuestGaps(late, guests, otherFilters)), lateCount: late.length };
+}
+
+/** Says how many guests weren't read in time, and which narrower call reads them. */
+function lateGuestGaps(late: readonly Guest[], all: readonly Guest[], otherFilters: string | undefined): Gaps {
+  const nodesOf = (guests: readonly Guest[]): readonly string[] => unique(guests.map(({ node }) => node));
+  const filters = nodesOf(all).length > 1 ? `node= (they are on ${shortList(nodesOf(late))})` : otherFilters;
+  const advice = filters === undefined ? '' : `: narrow the call with ${filters}`;
+  return unreadGaps(late.length > 0, `time ran out for ${late.length} of ${counted(all.length, 'guest')}${advice}`);
 }
 
 /** Returns the results of the guests that were read, and the problems of those that failed. */

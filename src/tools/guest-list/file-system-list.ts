@@ -20,7 +20,12 @@ export const fileSystemColumns = { vmid: int(), name: text(), node: text(), moun
 /** Answers `sort=disk` with the file systems inside the guests, fullest first. */
 export async function listFileSystems(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
   const fileSystems = await readGuestFileSystems(call, guests, inventory);
-  const rows = fileSystems.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));
+  const rows = fileSystems.data.fileSystems.map(({ guest: { vmid, name, node }, ...system }) => ({
+    vmid,
+    name,
+    node,
+    ...system,
+  }));
   const measuredGuestCount = new Set(rows.map(({ vmid }) => vmid)).size;
   const running = counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`);
   const warningPercent = thresholdOf(call.session.health.thresholds, 'guest-disk-warning');
@@ -28,10 +33,12 @@ export async function listFileSystems(call: Call, guests: readonly Guest[], inve
   const fullest = rows
     .toSorted((a, b) => b.used - a.used)
     .map((row) => `${row.mount} in ${labelInSentence(row)} at ${formatPercent(row.used)}`);
+  const isCutShort = fileSystems.data.lateCount > 0;
+  const among = isCutShort ? ` in the ${counted(measuredGuestCount, 'guest')} measured before time ran out` : '';
   const verdict =
     nearlyFullCount === 0
-      ? `No file system that was read is nearly full. The fullest is ${fullest[0]}`
-      : `${counted(nearlyFullCount, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, nearlyFullCount), 'and', MAX_NAMED)}`;
+      ? `No file system that was read is nearly full. The fullest${among} is ${fullest[0]}`
+      : `${counted(nearlyFullCount, 'file system is', 'file systems are')} nearly full${among}: ${inSentence(fullest.slice(0, nearlyFullCount), 'and', MAX_NAMED)}`;
   return {
     ...firstLines([measuredGuestCount > 0 && verdict, `File system usage is known for ${measuredGuestCount} of ${running}`]),
     priority: priorityOf({ warning: [nearlyFullCount > 0] }),

@@ -51,15 +51,17 @@ describe('list_snapshots', () => {
     expect(tableOf((await h.call('list_snapshots', { node: 'pve2' })).text).map((r) => r['vmid'])).toEqual(['221', '124']);
   });
 
-  test('queries only some of the guests in a large cluster, and says so', async () => {
+  test('reads every guest of a large cluster, as sort=disk does', async () => {
     const large = await openHarness({ nodes: 4, guests: 1_000 });
     try {
-      const snapshots = await large.call('list_snapshots', { limit: 1 });
-      expect(snapshots.stats.requests).toBeLessThanOrEqual(510);
-      expect(snapshots.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not read \(vmids above \d+\): use node=/);
-      const inside = await large.call('list_guests', { sort: 'disk', limit: 1 });
-      expect(inside.stats.requests).toBeLessThanOrEqual(310);
-      expect(inside.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not read/);
+      const vmidsAsked = (pattern: RegExp) => new Set(large.demo.requests.flatMap(({ path }) => pattern.exec(path)?.[1] ?? []));
+      const { guests, nodes } = worldOf(large.demo);
+      const online = nodes.filter(({ online }) => online).map(({ node }) => node);
+      const readable = [...guests.values()].filter(({ node, template }) => !template && online.includes(node));
+      await large.call('list_snapshots', { limit: 1 });
+      expect(vmidsAsked(/(\d+)\/snapshot$/).size).toBe(readable.length);
+      await large.call('list_guests', { sort: 'disk', limit: 1 });
+      expect(vmidsAsked(/(\d+)\/agent\/get-fsinfo$/).size).toBeGreaterThan(300);
     } finally {
       await large.close();
     }
