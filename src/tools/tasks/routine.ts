@@ -49,12 +49,16 @@ function mergeByResult(runs: readonly Task[]): readonly Streak[] {
   return [...taskStreaks(runs, FAILURES), ...taskStreaks(runs, ['warning']), ...successes];
 }
 
+/** Whether the task looks like one of Proxmox VE's own schedule, such as a backup job or the nightly update of package lists. */
+export function isScheduled({ type, id, user }: Pick<Task, 'type' | 'id' | 'user'>): boolean {
+  const isForWholeNode = id === undefined || id === '';
+  return user === 'root@pam' && isForWholeNode && isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
+}
+
 /** Whether the runs of one task come from Proxmox VE's own schedule, or from a script. */
 function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
-  const [{ type, id, user = '' }] = runs;
-  const hasScheduledType = isTaskType({ type }, 'backup', 'update-packages', 'renew-certificate');
-  const isForWholeNode = id === undefined;
-  if (user === 'root@pam' && hasScheduledType && isForWholeNode) return true;
+  if (isScheduled(runs[0])) return true;
+  const [{ type, user = '' }] = runs;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
   const isRootOrToken = user === 'root@pam' || user.includes('!');
   return isRootOrToken && !isTaskType({ type }, 'console') && days.size >= MIN_RECURRING_DAYS;

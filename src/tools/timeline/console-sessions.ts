@@ -1,0 +1,34 @@
+/** Gives a period's console sessions one row in the text. A team opens dozens a day, which would crowd out what it changed. */
+
+import { counted, isoMinute, shortList } from '../../answer/units.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import { parseUpid } from '../../pve/tasks/read-tasks.ts';
+import { isTaskType } from '../../pve/tasks/task-types.ts';
+import { unique } from '../../util/collections/unique.ts';
+
+/** Up to this many sessions keep their own rows. */
+const MAX_SEPARATE_SESSIONS = 3;
+
+interface FoldedSessions {
+  /** All events, with a summary of the sessions in place of the last one. */
+  readonly events: readonly TimelineEvent[];
+  /** The sessions that need no row any more. */
+  readonly folded: ReadonlySet<TimelineEvent>;
+}
+
+/** @param events in time order. A console that failed keeps its own row. */
+export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSessions {
+  const taskOf = ({ upid = '' }: TimelineEvent) => parseUpid(upid);
+  const sessions = events.filter((event) => event.level === 'info' && isTaskType(taskOf(event), 'console'));
+  const [first] = sessions;
+  const last = sessions.at(-1);
+  if (first === undefined || last === undefined || sessions.length <= MAX_SEPARATE_SESSIONS) return { events, folded: new Set() };
+
+  const count = sessions.reduce((sum, { runs = 1 }) => sum + runs, 0);
+  const users = unique(sessions.flatMap((session) => taskOf(session)?.user ?? []));
+  // A node's shell has no guest.
+  const targets = unique(sessions.flatMap(({ vmid, node }) => vmid ?? node ?? []));
+  const what = `${counted(count, 'console session')} since ${isoMinute(first.time)}, by ${shortList(users)}, on ${shortList(targets)}`;
+  const summary: TimelineEvent = { time: last.time, source: 'task', level: 'info', node: undefined, vmid: undefined, what };
+  return { events: events.map((event) => (event === last ? summary : event)), folded: new Set(sessions) };
+}
