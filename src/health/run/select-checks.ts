@@ -100,8 +100,14 @@ export function namesChecks({ check }: CheckSelection): boolean {
 const NEED_ALL_CONFIGS = healthChecks.filter((c) => c.needs.includes('fullScan') || c.needs.includes('peers'));
 const NEED_ALL_FIREWALLS = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
 
+/** Returns what a check reads of every guest to compare them, or undefined if it compares none. */
+export function comparisonOf({ id }: Pick<Check, 'id'>): 'configurations' | 'firewalls' | undefined {
+  if (NEED_ALL_FIREWALLS.some((check) => check.id === id)) return 'firewalls';
+  return NEED_ALL_CONFIGS.some((check) => check.id === id) ? 'configurations' : undefined;
+}
+
 function comparesGuests(check: Check): boolean {
-  return NEED_ALL_CONFIGS.includes(check) || NEED_ALL_FIREWALLS.includes(check);
+  return comparisonOf(check) !== undefined;
 }
 
 /** Whether a check evaluates each guest independently, so that it can be split across pages. */

@@ -14,13 +14,18 @@ import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
 import { DISK_PAGES, nextDiskPage } from '../../health/disks/facts.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
-import type { Examination } from '../../health/run/examine.ts';
-import { isPerGuestCheck } from '../../health/run/select-checks.ts';
+import type { Examination, HealthRequest } from '../../health/run/examine.ts';
+import { comparisonOf, isPerGuestCheck } from '../../health/run/select-checks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 
-/** More checks than this are asked for by their areas. */
+/** After a quick look, more checks than this are asked for by their areas. */
 const MAX_NAMED_CHECKS = 6;
+
+/** How the call was made: whether it is deep, and the node that it is limited to. */
+type Scope = Pick<HealthRequest, 'deep' | 'host'>;
+type LateGap = Pick<CheckGap, 'check' | 'nodes'>;
 
 export interface NextPage {
   readonly from: number;
@@ -45,7 +50,7 @@ export function pageAfterGuests({ facts }: Examination, from: number): NextPage 
 export function lateSteps(
   { verdict, facts }: Examination,
   requestedChecks: readonly Check[],
-  requestedNode?: string,
+  scope: Scope = {},
   nextPage?: NextPage,
 ): readonly Words[] {
   const onNextPage = nextPage === undefined ? [] : checksForPage(nextPage.from, requestedChecks);
@@ -54,28 +59,37 @@ export function lateSteps(
   const lateGaps = verdict.checkGaps
     .filter(({ isLate, check }) => isLate === true && !onNextPage.some(({ id }) => id === check.id))
     .filter(({ check }) => !hasUnreadBackups || check.area !== 'backups');
-  const scope = narrowerScope(lateGaps, requestedChecks, requestedNode);
   return [
     ...(hasUnreadBackups ? [suggestCall('check_backup_coverage', "reads every guest's backups, page by page")] : []),
-    ...(scope === undefined ? [] : [suggestCall('check_health', `${scope} reads what time left out`)]),
+    ...narrowerScopes(lateGaps, requestedChecks, scope).map((args) =>
+      suggestCall('check_health', `${args} reads what time left out`),
+    ),
   ];
 }
 
-/** Returns the arguments of a smaller call, such as `check=D01 node=pve1`. Undefined if nothing is late, or none is smaller. */
+/**
+ * Returns the arguments of the smaller calls that run the late checks, such as `check=D01 node=pve1`. After a deep check, each
+ * comparison of all guests gets a call of its own: it has no later pages, so it finishes only if it reads little for each guest.
+ */
+export function narrowerScopes(lateGaps: readonly LateGap[], requestedChecks: readonly Check[], scope: Scope): readonly string[] {
+  const groups = groupBy(lateGaps, ({ check }) => scope.deep && comparisonOf(check));
+  return [...groups.values()].flatMap((gaps) => narrowerScope(gaps, requestedChecks, scope) ?? []);
+}
+
+/** Returns undefined if no call is smaller than the one that was made. */
 function narrowerScope(
-  lateGaps: readonly CheckGap[],
+  lateGaps: readonly LateGap[],
   requestedChecks: readonly Check[],
-  requestedNode: string | undefined,
+  { deep, host }: Scope,
 ): string | undefined {
-  if (lateGaps.length === 0) return undefined;
   const ids = unique(lateGaps.map(({ check }) => shortId(check)));
   const areas = unique(lateGaps.map(({ check }) => check.area));
-  const selection = ids.length <= MAX_NAMED_CHECKS ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
+  // A deep check has just run these areas, and would run out of time in them again.
+  const selection = deep || ids.length <= MAX_NAMED_CHECKS ? `check=${ids.join()}` : `area=${areas.join()} deep=true`;
   const selectsFewerChecks = ids.length < requestedChecks.length;
-  if (selectsFewerChecks) return requestedNode === undefined ? selection : `${selection} node=${requestedNode}`;
+  if (selectsFewerChecks) return host === undefined ? selection : `${selection} node=${host}`;
   // Every requested check was late, so only limiting the call to one node can make it smaller.
   const [lateNode] = lateGaps.flatMap(({ nodes = [] }) => nodes);
-  const canLimitToNode =
-    requestedNode === undefined && lateNode !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
+  const canLimitToNode = host === undefined && lateNode !== undefined && requestedChecks.some(({ about }) => about !== 'cluster');
   return canLimitToNode ? `${selection} node=${lateNode}` : undefined;
 }
