@@ -39,7 +39,7 @@ function leadsNowhere(line: string, [tool, args]: ToolCall, { text }: ToolOutcom
 
 /**
  * Makes the first calls, then every call that an answer suggests, each distinct one once. Returns the number of suggested calls,
- * and a line for each that failed, was refused or led nowhere.
+ * and a line for each that failed, was refused, led nowhere or gave the same answer again.
  *
  * @param ask resolves to undefined if the call's outcome can't be known, as when a response wasn't recorded
  */
@@ -58,6 +58,7 @@ export async function followNext(
     for (const { line, call: next } of suggestedCalls(outcome?.text ?? '')) {
       const result = await make(next);
       if (result === undefined || isPointer(next, result)) continue;
+      if (result.text === outcome?.text) faults.add(`${key} | ${line} | gives the same answer`);
       followed.add(JSON.stringify(next));
       // An error about the arguments comes before anything is read, and only says where such values are listed.
       const isUsage = outcome?.errorKind === 'bad-argument';
