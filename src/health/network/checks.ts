@@ -5,6 +5,7 @@ import type { Severity } from '../../findings/severity.ts';
 import {
   competingGateways,
   faultText,
+  findInterface,
   hasAddresses,
   type LostNic,
   type NetworkFault,
@@ -13,8 +14,9 @@ import {
   unusedNics,
 } from '../../models/nodes/network-faults.ts';
 import { runningInterfaces } from '../../models/nodes/running-network.ts';
-import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { findVnet } from '../../pve/sdn/vnets.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
@@ -124,8 +126,7 @@ function findInterfaceUse(
   const running = [...(details?.values() ?? [])].filter(({ guest }) => guest.node === node && guest.status === 'running');
   const vmids = running.map(({ guest }) => guest.vmid).filter(guestUsesInterface);
   // If the guests' configurations weren't read, any of them may use it.
-  const isInUse =
-    details === undefined || vmids.length > 0 || interfaces.some((other) => hasAddresses(other) && runsOverInterface(other.name));
+  const isInUse = details === undefined || vmids.length > 0 || derive(interfaces, findAddressCarriers).has(iface);
 
   // A VNet without a known bridge, such as a tunnel, may run over this interface.
   const isSurelyElsewhere = (bridge: string | undefined) => interfacesUnder(bridge).length > 0 && !runsOverInterface(bridge);
@@ -135,6 +136,11 @@ function findInterfaceUse(
     return nicsOf(guest.vmid)?.every(({ bridge }) => isSurelyElsewhere(bridge));
   });
   return { vmids, isInUse, isSpare: isSpare === true };
+}
+
+/** Returns the interfaces that have an address of the node, and all that lie below them. */
+function findAddressCarriers(interfaces: readonly NodeInterface[]): ReadonlySet<NodeInterface> {
+  return new Set(interfaces.filter(hasAddresses).flatMap(({ name }) => stackOf(name, interfaces)));
 }
 
 /** Reports each NIC that is down or missing among the bonds' `members` or the bridges' `ports`. */
@@ -171,9 +177,9 @@ function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): 
 }
 
 function isRemovalPending({ iface }: NetworkFault, nic: LostNic, { interfaces }: NodeNetwork): boolean {
-  const staysPort = interfaces.some(({ name, ports }) => name === iface.name && ports.includes(nic.name));
+  const staysPort = findInterface(iface.name, interfaces)?.ports.includes(nic.name) === true;
   if (!staysPort) return true;
-  return nic.device !== undefined && !interfaces.some(({ name, vlanDevice }) => name === nic.name && vlanDevice === nic.device);
+  return nic.device !== undefined && findInterface(nic.name, interfaces)?.vlanDevice !== nic.device;
 }
 
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, isSpare }: InterfaceUse): Severity {
@@ -183,7 +189,7 @@ function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, { isInUse, 
 }
 
 function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids: readonly number[]): string {
-  const unused = fault.lost.some(({ problem }) => problem === 'missing') ? unusedNics(network) : [];
+  const unused = fault.lost.some(({ problem }) => problem === 'missing') ? derive(network, unusedNics) : [];
   return [
     faultText(fault, [nic]),
     ...(fault.isCutOff && vmids.length > 0 ? [`cuts off ${shortList(vmids)}`] : []),

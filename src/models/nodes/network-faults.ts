@@ -2,6 +2,7 @@
 
 import { shortList } from '../../answer/units.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
 import {
   awaitsChanges,
@@ -129,8 +130,17 @@ function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces,
   return hidesBridges === true || interfaces.some((other) => other.active && hasDefaultRoute(other));
 }
 
-function findInterface(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
-  return interfaces.find((entry) => entry.name === name) ?? interfaces.find((entry) => entry.altNames.includes(name));
+/** Finds an interface by its name or, failing that, by an alternative one. */
+export function findInterface(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
+  return derive(interfaces, indexByName).get(name);
+}
+
+/** A hoster's node has thousands of interfaces, and each is looked up several times. */
+function indexByName(interfaces: readonly NodeInterface[]): ReadonlyMap<string, NodeInterface> {
+  const byName = interfaces.map((iface) => [iface.name, iface] as const);
+  const byAltName = interfaces.flatMap((iface) => iface.altNames.map((name) => [name, iface] as const));
+  // A map keeps the last entry for a key, and the first should win.
+  return new Map([...byName, ...byAltName].reverse());
 }
 
 /** Judges a NIC, or the NIC below a VLAN such as `eno1.50`. */

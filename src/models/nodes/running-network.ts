@@ -128,6 +128,7 @@ function runningVidsOf({ name, vids }: NodeInterface, network: NodeNetwork): str
   const { running, edited } = derive(network, parseDiff);
   if (edited.vids.has(name)) return running.vids.get(name);
   const editedStanzas = findUnnamedStanzas(edited.vids, (value) => value === vids);
+  if (editedStanzas.length === 0) return vids;
   const candidates = network.interfaces.filter((other) => other.vids === vids && !edited.vids.has(other.name));
   const runningVids = unique(editedStanzas.map((stanza) => running.vids.get(stanza)));
   const wereAllEditedAlike = editedStanzas.length === candidates.length && runningVids.length === 1;
@@ -135,7 +136,13 @@ function runningVidsOf({ name, vids }: NodeInterface, network: NodeNetwork): str
 }
 
 function findUnnamedStanzas<T>(values: ReadonlyMap<string, T>, matches: (value: T) => boolean): readonly string[] {
-  return [...values].filter(([stanza, value]) => stanza.startsWith(HUNK_MARK) && matches(value)).map(([stanza]) => stanza);
+  return derive(values, listUnnamedStanzas<T>)
+    .filter(([, value]) => matches(value))
+    .map(([stanza]) => stanza);
+}
+
+function listUnnamedStanzas<T>(values: ReadonlyMap<string, T>): readonly (readonly [stanza: string, value: T])[] {
+  return [...values].filter(([stanza]) => stanza.startsWith(HUNK_MARK));
 }
 
 /** Whether the pending changes create or remove this interface, or may alter its ports or VLANs. */
