@@ -3,10 +3,12 @@
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { Change } from '../../findings/finding.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shellQuoted, shellWord } from '../../util/words/shell-word.ts';
 import type { AccessFinding } from './access-finding.ts';
 import { describeUseLevel, isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
+import { groupEntries, ownEntries } from './acl-entries.ts';
 import { danglingEntries, type KnownObjects } from './dangling-entries.ts';
 import {
   type AccessFacts,
@@ -34,10 +36,9 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
 /**
  * Returns the ACL paths to check for a user or token: `/`, plus every path with an entry for the user, their groups or the token.
  */
-function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
-  const entries = facts.acl.filter((row) =>
-    row.type === 'group' ? user.groups.includes(row.ugid) : row.ugid === user.user || row.ugid === token?.id,
-  );
+function pathsOf({ acl }: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
+  const tokenEntries = token === undefined ? [] : ownEntries(acl, token.id);
+  const entries = [...ownEntries(acl, user.user), ...groupEntries(acl, user.groups), ...tokenEntries];
   return [...new Set(['/', ...entries.map((row) => row.path)])];
 }
 
@@ -72,7 +73,7 @@ function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessU
   if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
   // The users of any other realm come from a directory or an identity provider, where they have a login.
   if (user.realm !== 'pve' && user.realm !== 'pam') return false;
-  if (user.legacyKeys || facts.tfa?.some((entry) => entry.user === user.user && entry.enabled.length > 0)) return false;
+  if (user.legacyKeys || enabledFactorsOf(facts.tfa ?? [], user).length > 0) return false;
   // Some token must be as powerful as the user, because privileges that no token has can only be used by logging in.
   const level = highestLevel(facts, resolution, user);
   return user.tokens.some((token) => highestLevel(facts, resolution, user, token) === level);
@@ -224,11 +225,22 @@ const LEVEL_WORDS: Readonly<Record<Exclude<Level, 'can use'>, string>> = {
 /** `elsewhere`: the realm's own login page may ask for a second factor. `legacy`: the factor is stored in the old format. */
 type Factor = 'yes' | 'none' | 'recovery-only' | 'legacy' | 'elsewhere' | 'unknown';
 
+type Factors = NonNullable<AccessData['tfa']>;
+
+/** Returns the types of second factor that the user has enabled. */
+export function enabledFactorsOf(tfa: Factors, { user }: AccessUser): readonly string[] {
+  return derive(tfa, indexFactors).get(user) ?? [];
+}
+
+function indexFactors(tfa: Factors): ReadonlyMap<string, readonly string[]> {
+  return new Map(tfa.map(({ user, enabled }) => [user, enabled]));
+}
+
 /** Whether the user needs a second factor to log in. */
 export function factorOf(facts: Pick<AccessData, 'tfa' | 'realms'>, user: AccessUser): Factor {
   if (facts.tfa === undefined || facts.realms === undefined) return 'unknown';
   const realm = facts.realms.find((candidate) => candidate.realm === user.realm);
-  const enabledFactors = facts.tfa.find((entry) => entry.user === user.user)?.enabled ?? [];
+  const enabledFactors = enabledFactorsOf(facts.tfa, user);
   if (enabledFactors.some((kind) => kind !== 'recovery') || realm?.tfa !== undefined) return 'yes';
   if (realm?.type === 'openid') return 'elsewhere';
   if (user.legacyKeys) return 'legacy';
@@ -290,7 +302,7 @@ function leftoverAccessFinding({ acl }: AccessFacts, user: AccessUser, blocked: 
   const tokenWord = user.tokens.length === 1 ? 'token' : 'tokens';
   const leftovers = [
     ...(user.groups.length > 0 ? [`membership in ${groupsText(user)}`] : []),
-    ...acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
+    ...ownEntries(acl, user.user).map((row) => `${row.role} on ${row.path}`),
     ...(user.tokens.length > 0 ? [`${tokenWord} ${user.tokens.map(({ id }) => id).join(', ')}`] : []),
   ].join(' and ');
   return {
@@ -382,12 +394,13 @@ function factorFindings(
  * Returns the command that deletes a group, unless somebody has a permission on it. That lets them manage its members, so
  * the group has a use.
  */
-function groupDeletion(group: string, { acl }: AccessFacts): Change | undefined {
-  if (acl.some(({ path }) => path === `/access/groups/${group}`)) return undefined;
+function groupDeletion(group: string, aclPaths: ReadonlySet<string>): Change | undefined {
+  if (aclPaths.has(`/access/groups/${group}`)) return undefined;
   return { steps: [`pveum group delete ${shellWord(group)}`], risk: 'This deletes the group and its list of members' };
 }
 
 function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
+  const aclPaths = new Set(facts.acl.map((row) => row.path));
   const usedRoles = new Set(facts.acl.map((row) => row.role));
   const usedGroups = new Set(facts.acl.filter((row) => row.type === 'group').map((row) => row.ugid));
   const roles = facts.roles.filter((role) => !role.builtIn && !usedRoles.has(role.role));
@@ -416,7 +429,7 @@ function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
             ? 'group with no members and no permissions'
             : `group without permissions (${counted(group.members.length, 'member')})`,
         evidence: counted(group.members.length, 'member'),
-        change: groupDeletion(group.group, facts),
+        change: groupDeletion(group.group, aclPaths),
       }),
     ),
   ];

@@ -5,6 +5,7 @@ import { byText } from '../../api/lenient.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf, verbsOf } from './access-verbs.ts';
+import { groupEntries, ownEntries } from './acl-entries.ts';
 import { createResolution, NO_ACCESS, normalAclPath, type Resolution, ROOT, type RoleGrant } from './permission-resolution.ts';
 
 /** The data for an access review. The ACL and the roles are required. */
@@ -102,9 +103,7 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
   const resolution = resolutionOf(facts);
   const pathsWithEntries = ({ asUser }: Principal): readonly string[] => {
     if (asUser === ROOT) return ['/'];
-    const entries = facts.acl.filter((row) =>
-      row.type === 'group' ? asUser === user.user && user.groups.includes(row.ugid) : row.ugid === asUser,
-    );
+    const entries = [...ownEntries(facts.acl, asUser), ...groupEntries(facts.acl, asUser === user.user ? user.groups : [])];
     return [...new Set(entries.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
   };
   return principalsOf(user, facts.now).flatMap((principal) =>

@@ -1,5 +1,6 @@
 import type { AclRow, HeldPrivileges } from '../../pve/api/rights.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { groupEntries, ownEntries } from './acl-entries.ts';
 
 /**
  * Resolves privileges on an ACL path, following the Proxmox VE rules:
@@ -133,11 +134,9 @@ function grantsAtLevel(
   groups: readonly string[],
   isRequestedPath: boolean,
 ): readonly RoleGrant[] {
-  const directRows = rows.filter((row) => row.type !== 'group' && row.ugid === principal);
-  const directGrants = grantsOf(directRows, isRequestedPath);
+  const directGrants = grantsOf(ownEntries(rows, principal), isRequestedPath);
   if (directGrants.length > 0) return directGrants;
-  const groupRows = rows.filter((row) => row.type === 'group' && groups.includes(row.ugid));
-  return grantsOf(groupRows, isRequestedPath);
+  return grantsOf(groupEntries(rows, groups), isRequestedPath);
 }
 
 /** Returns the distinct roles granted by one level's entries. Entries above the requested path count only if they propagate. */

@@ -3,6 +3,7 @@ import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, commaList, isRaw, listOf, numberOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';
 import { type Realm, readRealms } from '../inventory/read-realms.ts';
@@ -64,8 +65,10 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
 
 /** Merges group memberships from the user list and the group list. */
 function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[]): readonly AccessUser[] {
+  const memberships = groups.flatMap(({ group, members }) => members.map((member) => ({ group, member })));
+  const byMember = groupBy(memberships, ({ member }) => member);
   return users.map((user) => {
-    const fromGroupList = groups.filter((g) => g.members.includes(user.user)).map((g) => g.group);
+    const fromGroupList = (byMember.get(user.user) ?? []).map(({ group }) => group);
     return { ...user, groups: [...new Set([...user.groups, ...fromGroupList])].sort(byText) };
   });
 }

@@ -1,5 +1,7 @@
 import { bool, int, list, namedBy, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
 import { counted, isoMinute, isoTime } from '../../answer/units.ts';
+import { enabledFactorsOf } from '../../models/access/access-findings.ts';
+import { groupEntries } from '../../models/access/acl-entries.ts';
 import type { Activity } from '../../models/access/last-activity.ts';
 import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 
@@ -124,7 +126,7 @@ export function lockedFactors({ isTotpLocked, factorsLockedUntil = 0 }: AccessUs
 }
 
 function secondFactors(user: AccessUser, tfa: NonNullable<AccessData['tfa']>): readonly string[] {
-  const kinds = tfa.find((entry) => entry.user === user.user)?.enabled ?? [];
+  const kinds = enabledFactorsOf(tfa, user);
   const allKinds = user.legacyKeys ? [...kinds, 'old format'] : kinds;
   return allKinds.length === 0 ? ['none'] : allKinds;
 }
@@ -142,9 +144,7 @@ export function tokenRows(tokens: readonly AccessToken[], activity: Activity | u
 function groupTable(allGroups: NonNullable<AccessData['groups']>, data: AccessData) {
   const rows = allGroups.map((group) => ({
     ...group,
-    permissions: data.acl
-      ?.filter((entry) => entry.type === 'group' && entry.ugid === group.group)
-      .map((entry) => `${entry.role} on ${entry.path}`),
+    permissions: data.acl && groupEntries(data.acl, [group.group]).map((entry) => `${entry.role} on ${entry.path}`),
   }));
   return sortedBy(rows, (row) => row.group);
 }
