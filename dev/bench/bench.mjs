@@ -5,6 +5,7 @@
  * npm run bench [-- --runs 9] [-- --journal]; --journal measures only the digest of a journal
  * npm run bench -- --lists measures only the single calls and the exports
  * npm run bench -- --report measures only a report on 5,000 guests
+ * npm run bench -- --growth measures only how the CPU time grows with VLANs and ACL entries
  * npm run bench -- --against DIR only compares this build with the one in another checkout
  */
 import { execFile } from 'node:child_process';
@@ -15,6 +16,7 @@ import { parseArgs, promisify } from 'node:util';
 import { backupRows } from './backup-rows.mjs';
 import { bundle } from './bundle.mjs';
 import { exportRows } from './export-rows.mjs';
+import { growthRows } from './growth-rows.mjs';
 import { healthRows } from './health-rows.mjs';
 import { journalRows } from './journal-rows.mjs';
 import { placementRows } from './placement-rows.mjs';
@@ -29,6 +31,7 @@ const { values } = parseArgs({
     journal: { type: 'boolean' },
     lists: { type: 'boolean' },
     report: { type: 'boolean' },
+    growth: { type: 'boolean' },
     against: { type: 'string' },
   },
 });
@@ -106,6 +109,7 @@ async function printOtherTables() {
   console.log(['', ...(await reportRows(folder, SIZES[1], [root]))].join('\n'));
   console.log(['', ...(await backupRows(folder, SIZES, runs))].join('\n'));
   console.log(['', ...(await placementRows(folder, runs))].join('\n'));
+  console.log(['', ...(await growthRows(folder, runs))].join('\n'));
   console.log(`\nThe SDK's smallest server: \`tools/list\` after ${Math.round(first.sdk.list)} ms, ${first.sdk.rss} MiB.`);
 }
 
@@ -113,6 +117,8 @@ try {
   if (values.report) {
     const roots = values.against === undefined ? [root] : [root, resolve(values.against)];
     console.log((await reportRows(folder, SIZES[1], roots)).join('\n'));
+  } else if (values.growth) {
+    console.log((await growthRows(folder, runs)).join('\n'));
   } else if (values.against === undefined) {
     if (!values.journal) await printOtherTables();
     if (!values.lists) console.log(['', ...(await journalRows(folder, runs))].join('\n'));
