@@ -23,13 +23,13 @@ export interface Part {
 export function buildUpTo<T, U>(
   room: number,
   items: readonly T[],
-  build: (item: T) => U,
+  build: (item: T, index: number) => U,
   sizeOf: (unit: U) => number,
 ): readonly U[] {
   const units: U[] = [];
   let size = 0;
   for (const item of items) {
-    const unit = build(item);
+    const unit = build(item, units.length);
     units.push(unit);
     size += sizeOf(unit);
     if (size > room) break;

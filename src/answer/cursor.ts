@@ -7,6 +7,7 @@
 import { createHash, createHmac } from 'node:crypto';
 import { z } from 'zod';
 import { ApiError } from '../api/errors.ts';
+import type { Remainder } from './remainder.ts';
 import { foldKey } from './sort-key.ts';
 import type { SortKey } from './spec.ts';
 
@@ -29,6 +30,14 @@ export interface Position {
   readonly beside?: number | undefined;
   /** When the first page was requested, in whole seconds since the epoch. */
   readonly asked: number;
+  /** Set if the cursor repeats a page, to show what it left out. On a first page, `after` is then empty. */
+  readonly rest?: readonly Remainder[] | undefined;
+}
+
+/** The arguments that a cursor can carry to the next call, although it isn't tied to them. */
+export interface Carried {
+  readonly fields?: readonly string[] | undefined;
+  readonly limit?: number | undefined;
 }
 
 export interface CursorScope {
@@ -60,8 +69,36 @@ function boundArgs(args: Readonly<Record<string, unknown>>): string {
   return text.length <= MAX_ARGS_CHARS ? text : createHash('sha256').update(text).digest('base64url').slice(0, 12);
 }
 
+function isHash(bound: string): boolean {
+  return !bound.startsWith('{');
+}
+
+function fitsInCursor(fields: readonly string[]): boolean {
+  return canonical(fields).length <= MAX_FIELDS_CHARS;
+}
+
+/** Whether a cursor can hold all of a call's arguments, so that the caller needn't repeat them. */
+export function canCarry({ args }: CursorScope, { fields = [] }: Carried): boolean {
+  return !isHash(boundArgs(args)) && fitsInCursor(fields);
+}
+
 function signatureOf(content: string, { identity }: Pick<CursorScope, 'identity'>): string {
   return createHmac('sha256', identity).update(`cursor ${VERSION} ${content}`).digest('base64url').slice(0, SIGNATURE_CHARS);
+}
+
+/** A remainder as `section, from, piece, to, of`, or just the name of a section of which nothing was shown. */
+const PackedRemainder = z.union([
+  z.string(),
+  z.tuple([z.string(), z.number(), z.number(), z.number().nullable(), z.number().nullable()]),
+]);
+
+function packRemainder({ section, from, piece, to, of }: Remainder): z.infer<typeof PackedRemainder> {
+  return from === 0 && piece === 0 && to === undefined ? section : [section, from, piece, to ?? null, of ?? null];
+}
+
+function unpackRemainder(packed: z.infer<typeof PackedRemainder>): Remainder {
+  const [section, from, piece, to, of] = typeof packed === 'string' ? [packed, 0, 0, null, null] : packed;
+  return { section, from, piece, to: to ?? undefined, of: of ?? undefined };
 }
 
 /** A cursor's content. It is a tuple, to keep the cursor short. */
@@ -71,16 +108,19 @@ const Content = z.tuple([
   z.number(), // Position.asked
   z.number(), // Position.before
   z.array(z.union([z.string(), z.number()])), // Position.after
-  z.number().nullish(), // Position.beside; null only holds its place if fields follow
-  z.array(z.string()).optional(), // the requested fields
+  z.number().nullish(), // Position.beside; null only holds a place
+  z.array(z.string()).nullish(), // the requested fields
+  z.array(PackedRemainder).optional(), // Position.rest
+  z.number().optional(), // the requested limit; only with a rest
 ]);
 
 /** Encodes a cursor that resumes after a row. Long keys are shortened with `foldKey` to keep the cursor small. */
-export function encodeCursor(cursor: CursorScope & Position, fields: readonly string[] = []): string {
-  const { tool, args, after, before, beside, asked } = cursor;
-  const content: z.infer<typeof Content> = [tool, boundArgs(args), asked, before, [...foldKey(after)]];
-  if (fields.length > 0 && canonical(fields).length <= MAX_FIELDS_CHARS) content.push(beside ?? null, [...fields]);
-  else if (beside !== undefined) content.push(beside);
+export function encodeCursor(cursor: CursorScope & Position, { fields = [], limit }: Carried = {}): string {
+  const { tool, args, after, before, beside, asked, rest } = cursor;
+  const carriedFields = fields.length > 0 && fitsInCursor(fields) ? fields : undefined;
+  const optional = [beside, carriedFields, rest?.map(packRemainder), limit];
+  const used = optional.slice(0, optional.findLastIndex((item) => item !== undefined) + 1);
+  const content = [tool, boundArgs(args), asked, before, foldKey(after), ...used];
   const text = Buffer.from(JSON.stringify(content)).toString('base64url');
   return signatureOf(text, cursor) + text;
 }
@@ -89,10 +129,11 @@ export function encodeCursor(cursor: CursorScope & Position, fields: readonly st
 function contentOf(text: string, scope: Pick<CursorScope, 'identity'>) {
   const encoded = text.slice(SIGNATURE_CHARS);
   if (text.slice(0, SIGNATURE_CHARS) !== signatureOf(encoded, scope)) return undefined;
-  const [tool, args, asked, before, after, beside, fields] = Content.parse(
+  const [tool, args, asked, before, after, beside, fields, rest, limit] = Content.parse(
     JSON.parse(Buffer.from(encoded, 'base64url').toString()),
   );
-  return { tool, args, fields, position: { after, before, beside: beside ?? undefined, asked } };
+  const position = { after, before, beside: beside ?? undefined, asked, rest: rest?.map(unpackRemainder) };
+  return { tool, args, fields, limit, position };
 }
 
 export function isCursorOf(cursor: string, identity: string): boolean {
@@ -104,11 +145,10 @@ export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | '
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   const content = typeof given['cursor'] === 'string' ? contentOf(given['cursor'], scope) : undefined;
   if (content === undefined) return raw;
-  const { tool, args, fields } = content;
-  const areArgsHashed = !args.startsWith('{');
-  if (tool !== scope.tool || areArgsHashed) return raw;
+  const { tool, args, fields, limit } = content;
+  if (tool !== scope.tool || isHash(args)) return raw;
   const hasFields = 'fields' in given || 'columns' in given;
-  return { ...JSON.parse(args), ...(fields && !hasFields && { fields }), ...given };
+  return { ...JSON.parse(args), ...(fields && !hasFields && { fields }), ...(limit && { limit }), ...given };
 }
 
 function cursorError(why: string): ApiError {

@@ -9,11 +9,6 @@ export function unfinishedNotice(why: string, max: number): string {
   return `not finished${reason === '' ? '' : ` (${reason})`}: the counts are incomplete until the last page`;
 }
 
-/** Builds the truncation notice for unpaged sections, which explains how to see the rest. */
-export function truncationNotice(maxChars: number): string {
-  return `truncated to ${maxChars} characters; ask for fewer sections or a narrower filter to see the rest`;
-}
-
 /** Counts the values that a text shows as redacted. Secrets in data that the answer doesn't show are of no interest to its reader. */
 export function redactionsIn(text: string): number {
   return text.split(REDACTED).length - 1;

@@ -10,9 +10,11 @@ import { portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part, WEIGHT } from './budget.ts';
 import { coverageReason, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';
-import { redactionsIn, truncationNotice, unfinishedNotice } from './notices.ts';
+import { redactionsIn, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
-import { cellOf, type NamedColumn, pagedTable, type Row, type Section } from './sections.ts';
+import type { Remainder } from './remainder.ts';
+import { type BuiltUnit, remainderOf, restStep, wholeUpTo } from './rest.ts';
+import { cellOf, type NamedColumn, pagedTable, proseLines, type Row, type Section, type TableSection } from './sections.ts';
 import type { Kind } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
 import { summaryOf, withProgress } from './summary.ts';
@@ -110,6 +112,26 @@ function jsonSize(value: unknown): number {
 interface Block extends Part {
   readonly key: string;
   value(count: number): unknown;
+  /** Set unless the block belongs to the footer. */
+  readonly source?: { readonly section: Section; readonly built: readonly BuiltUnit[] };
+}
+
+/** A row, value or line of a section. */
+interface Unit<T> extends BuiltUnit {
+  readonly value: T;
+  /** Its length as JSON. */
+  readonly size: number;
+}
+
+const UNLIMITED = Number.POSITIVE_INFINITY;
+
+/** Takes the whole value if its JSON has at most `max` characters, and otherwise the one that `cut` makes. */
+function unitOf<T>(index: number, whole: T, max: number, cut: () => T): Unit<T> {
+  const wholeJson = JSON.stringify(whole);
+  if (wholeJson.length <= max) return { index, value: whole, size: wholeJson.length, isCut: false };
+  const value = cut();
+  const json = JSON.stringify(value);
+  return { index, value, size: json.length, isCut: json !== wholeJson };
 }
 
 /** @param sizes JSON length of each row, line or entry, including separators; those that could never fit are omitted */
@@ -124,51 +146,67 @@ function block(
   return { key, weight, fixedChars, sizes, units, minUnits, noticeChars: () => key.length + SHOWN_ENTRY_CHARS, value };
 }
 
-function listBlock<T>(
-  key: string,
-  weight: number,
-  items: readonly T[],
-  maxChars: number,
-  build: (item: T) => unknown,
-  minUnits = 0,
-): Block {
+function listBlock<T>(key: string, weight: number, items: readonly T[], maxChars: number, build: (item: T) => unknown): Block {
   const size = (value: unknown): number => jsonSize(value) + ','.length;
   const values = buildUpTo(maxChars, items, build, size);
-  return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length, minUnits });
+  return block(key, weight, values.map(size), (count) => values.slice(0, count), { units: items.length });
 }
 
-function pairBlock(key: string, pairs: readonly Pair[]): Block {
-  const sizes = pairs.map(([name, value]) => jsonSize(name) + jsonSize(value) + ':,'.length);
-  return block(key, WEIGHT.section, sizes, (count) => Object.fromEntries(pairs.slice(0, count)));
+function tableBlock(section: TableSection, options: RenderOptions, rowMax: number): Block {
+  const { columns, rows } = section;
+  const wholeMax = Math.max(wholeUpTo(section, options), Math.min(rowMax, TEXT_CAPS[0]));
+  const build = (row: Row, index: number) =>
+    unitOf(index, Object.fromEntries(rowPairs(columns, row, UNLIMITED)), wholeMax, () => rowObject(columns, row, rowMax));
+  const sizeOf = ({ size }: Unit<unknown>): number => size + ','.length;
+  const built = buildUpTo(options.maxChars, rows, build, sizeOf);
+  const isPaged = section.page !== undefined;
+  const isContinued = section.skipped !== undefined;
+  // A table that spans pages shows at least one row, so that paging advances.
+  const minUnits = isPaged || isContinued ? 1 : 0;
+  const weight = isPaged ? WEIGHT.pagedTable : WEIGHT.section;
+  const value = (count: number) => built.slice(0, count).map((unit) => unit.value);
+  const part = block(sectionKey(section.name), weight, built.map(sizeOf), value, { units: rows.length, minUnits });
+  return { ...part, source: { section, built } };
 }
 
-function sectionBlock(section: Section, maxChars: number, rowMax: number): Block {
-  const key = sectionKey(section.name);
+/** @param pairsOf converts an item with its value limited to `cap`; it returns nothing if the value is absent */
+function pairBlock<T>(
+  section: Section,
+  items: readonly T[],
+  pairsOf: (item: T, cap: number) => readonly Pair[],
+  { wholeMax, cap }: { readonly wholeMax: number; readonly cap: number },
+): Block {
+  const built = items.flatMap((item, index) =>
+    pairsOf(item, UNLIMITED).map((whole) => unitOf(index, whole, wholeMax, () => pairsOf(item, cap)[0] ?? whole)),
+  );
+  // `["a",1]` is one character longer than `"a":1,`.
+  const sizes = built.map(({ size }) => size - 1);
+  const value = (count: number) => Object.fromEntries(built.slice(0, count).map((unit) => unit.value));
+  return { ...block(sectionKey(section.name), WEIGHT.section, sizes, value), source: { section, built } };
+}
+
+function entryPairs([name, value]: readonly [string, unknown], cap: number): readonly Pair[] {
+  const loose = looseValue(value, cap);
+  return loose === undefined ? [] : [[oneLine(name, MAX_KEY_CHARS), loose]];
+}
+
+function sectionBlock(section: Section, options: RenderOptions, rowMax: number): Block {
+  const wholeMax = wholeUpTo(section, options);
+  const limits = { wholeMax, cap: Math.min(rowMax, MAX_VALUE_CHARS) };
   switch (section.form) {
-    case 'table': {
-      const build = (row: Row) => rowObject(section.columns, row, rowMax);
-      const isPaged = section.page !== undefined;
-      const isContinued = section.skipped !== undefined;
-      // A table that spans pages shows at least one row, so that paging advances.
-      const minRows = isPaged || isContinued ? 1 : 0;
-      return listBlock(key, isPaged ? WEIGHT.pagedTable : WEIGHT.section, section.rows, maxChars, build, minRows);
-    }
+    case 'table':
+      return tableBlock(section, options, rowMax);
     case 'record':
-      return pairBlock(key, rowPairs(section.columns, section.row, Math.min(rowMax, MAX_VALUE_CHARS)));
-    case 'entries': {
-      const pairs = section.entries.flatMap(([name, value]) => {
-        const loose = looseValue(value, Math.min(rowMax, MAX_VALUE_CHARS));
-        return loose === undefined ? [] : [[oneLine(name, MAX_KEY_CHARS), loose] as const];
-      });
-      return pairBlock(key, pairs);
-    }
+      return pairBlock(section, section.columns, (column, cap) => rowPairs([column], section.row, cap), limits);
+    case 'entries':
+      return pairBlock(section, section.entries, entryPairs, limits);
     case 'prose': {
-      const lines = cleanText(section.text, { multiline: true })
-        .trimEnd()
-        .split('\n')
-        .map((line) => shorten(line, rowMax));
-      // `jsonSize` counts two quotes per line. Lines are actually joined with an escaped `\n`, which happens to be the same length.
-      return block(key, WEIGHT.section, lines.map(jsonSize), (count) => lines.slice(0, count).join('\n'));
+      const built = proseLines(section).map((line, index) => unitOf(index, line, wholeMax, () => shorten(line, rowMax)));
+      const lines = built.map(({ value }) => value);
+      // A size counts two quotes per line. Lines are actually joined with an escaped `\n`, which happens to be the same length.
+      const sizes = built.map(({ size }) => size);
+      const part = block(sectionKey(section.name), WEIGHT.section, sizes, (count) => lines.slice(0, count).join('\n'));
+      return { ...part, source: { section, built } };
     }
   }
 }
@@ -228,17 +266,18 @@ interface Truncation {
   progress?: Progress;
   /** The row at which the `continued` table resumes, if it has more. */
   continuedOffset?: number;
-  /** True if something is left out that no later page will show. */
-  isCut: boolean;
+  /** What is left out that no later page will show. */
+  rest: Remainder[];
 }
 
 /** @param counts how many rows, lines or entries of each block are shown */
 function measureTruncation(sections: readonly Section[], blocks: readonly Block[], counts: readonly number[]): Truncation {
   const paged = pagedTable(sections);
   const continued = sections.filter((section) => section.form === 'table').find(({ skipped }) => skipped !== undefined);
-  const result: Truncation = { shown: {}, isCut: false };
-  for (const [index, { key, units }] of blocks.entries()) {
+  const result: Truncation = { shown: {}, rest: [] };
+  for (const [index, { key, units, source }] of blocks.entries()) {
     const count = counts[index] ?? 0;
+    let omitsUnits = false;
     if (paged !== undefined && key === sectionKey(paged.name)) {
       result.progress = progressOf(paged.page, count);
       if (describeProgress(result.progress) !== undefined) result.shown[key] = shownEntry(result.progress);
@@ -249,8 +288,9 @@ function measureTruncation(sections: readonly Section[], blocks: readonly Block[
       if (count < totalRowCount) result.shown[key] = { rows: count, of: totalRowCount };
     } else if (count < units) {
       result.shown[key] = { rows: count, of: units };
-      result.isCut = true;
+      omitsUnits = true;
     }
+    if (source !== undefined) result.rest.push(...remainderOf(source.section, source.built.slice(0, count), omitsUnits));
   }
   return result;
 }
@@ -265,6 +305,21 @@ function nextCursor(
   // If only the continued table has rows left, the cursor still needs a sort key, so it stays at the paged table's last row.
   if (after === undefined && continuedOffset !== undefined) after = page?.rows.at(-1)?.key ?? options.after;
   return after === undefined ? undefined : options.cursorFor(after, progress?.reached ?? 0, continuedOffset);
+}
+
+/**
+ * Offers the rest as `cursor` if it continues a list, and the answer has no paged table. Otherwise it is a step in `next`,
+ * because programs expect `cursor` to lead to the paged table's further rows.
+ */
+function findWayToRest(
+  rest: readonly Remainder[],
+  page: Page<Row> | undefined,
+  options: RenderOptions,
+): { readonly cursor?: string; readonly steps: readonly string[] } {
+  const offer = rest.length === 0 ? undefined : options.offerRest?.(rest);
+  if (offer === undefined) return { steps: [] };
+  const continuesList = options.rest !== undefined || rest.some(({ to }) => to === undefined);
+  return continuesList && page === undefined ? { cursor: offer.cursor, steps: [] } : { steps: [restStep(rest, offer)] };
 }
 
 /** Builds the blocks that follow the sections. `textMax` limits each text in them. */
@@ -282,7 +337,7 @@ function footerBlocks({ gaps, notes, next }: OutsideSections, maxChars: number, 
  * JSON can't be truncated at an arbitrary point.
  */
 export function renderStructured(sections: readonly Section[], answer: OutsideSections, options: RenderOptions): Rendered {
-  const layout = buildLayout(sections, answer, options.maxChars);
+  const layout = buildLayout(sections, answer, options);
   const draft = fitToBudget(layout.blocks, options.maxChars, (counts) => composeDraft(layout, counts, options));
   return draft.text.length <= options.maxChars ? draft : minimalAnswer(layout.headline, answer, options);
 }
@@ -298,17 +353,23 @@ interface Layout {
   readonly coverageFields: JsonObject;
 }
 
-function buildLayout(sections: readonly Section[], answer: OutsideSections, maxChars: number): Layout {
+function buildLayout(sections: readonly Section[], answer: OutsideSections, options: RenderOptions): Layout {
+  const { maxChars } = options;
   // Each `portion` is a share of the whole budget, kept between a minimum and a maximum.
   const rowMax = portion(maxChars, 0.2, 60, 4000);
   const footerMax = portion(maxChars, 0.12, 60, 400);
   const headlineMax = portion(maxChars, 0.15, 60, 900);
   const page = pagedTable(sections)?.page;
   const why = coverageReason(answer.gaps);
+  const sectionBlocks = sections.map((section, index) => {
+    const part = sectionBlock(section, options, rowMax);
+    // A page of the rest shows at least one row or line, so that paging advances.
+    return index === 0 && section.slice !== undefined ? { ...part, minUnits: 1 } : part;
+  });
   return {
     headline: oneLine(summaryOf(answer), headlineMax),
     sections,
-    blocks: [...sections.map((section) => sectionBlock(section, maxChars, rowMax)), ...footerBlocks(answer, maxChars, footerMax)],
+    blocks: [...sectionBlocks, ...footerBlocks(answer, maxChars, footerMax)],
     page,
     unfinishedNotes: page?.unfinished === undefined ? [] : [unfinishedNotice(page.unfinished.why, footerMax)],
     coverageFields: { coverage: answer.gaps.coverage, ...(why === undefined ? {} : { coverage_why: oneLine(why, footerMax) }) },
@@ -320,15 +381,13 @@ function composeDraft(layout: Layout, counts: readonly number[], options: Render
   const { sections, blocks } = layout;
   const values = new Map(blocks.map(({ key, value }, index) => [key, value(counts[index] ?? 0)]));
   const truncation = measureTruncation(sections, blocks, counts);
-  const { shown, progress, isCut } = truncation;
+  const { shown, progress } = truncation;
   const toolNotes = values.get('notes');
-  const allNotes: unknown[] = [
-    ...layout.unfinishedNotes,
-    ...(Array.isArray(toolNotes) ? toolNotes : []),
-    ...(isCut ? [truncationNotice(options.maxChars)] : []),
-  ];
-  const steps = values.get('next');
-  const cursor = nextCursor(truncation, layout.page, options);
+  const allNotes: unknown[] = [...layout.unfinishedNotes, ...(Array.isArray(toolNotes) ? toolNotes : [])];
+  const toolSteps = values.get('next');
+  const wayToRest = findWayToRest(truncation.rest, layout.page, options);
+  const steps: unknown[] = [...(Array.isArray(toolSteps) ? toolSteps : []), ...wayToRest.steps];
+  const cursor = wayToRest.cursor ?? nextCursor(truncation, layout.page, options);
   const sectionKeys = sections.map(({ name }) => sectionKey(name));
   const structured = {
     summary: withProgress(layout.headline, progress && describeProgress(progress)),
@@ -339,7 +398,7 @@ function composeDraft(layout: Layout, counts: readonly number[], options: Render
     hidden: values.get('hidden'),
     redacted: options.redacted,
     ...(allNotes.length === 0 ? {} : { notes: allNotes }),
-    ...(Array.isArray(steps) && steps.length > 0 ? { next: steps } : {}),
+    ...(steps.length > 0 ? { next: steps } : {}),
     ...(cursor === undefined ? {} : { cursor }),
   };
   structured.redacted += redactionsIn(JSON.stringify(structured));

@@ -9,19 +9,22 @@ import { firstFitting, portion, shorten, wholeWithin } from '../util/words/cut.t
 import type { Answer, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part, WEIGHT } from './budget.ts';
 import { countKinds, coverageReason, groupProblems, hiddenLines, manyClusters, problemLine } from './gap-groups.ts';
-import { redactionNotice, redactionsIn, truncationNotice, unfinishedNotice } from './notices.ts';
+import { redactionNotice, redactionsIn, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
+import { type BuiltUnit, remainderOf, restStep, wholeUpTo } from './rest.ts';
 import {
   cellOf,
   type EntriesSection,
   type NamedColumn,
   type ProseSection,
   pagedTable,
+  proseLines,
   type RecordSection,
   type Row,
   type Section,
   type TableSection,
 } from './sections.ts';
+import type { Kind } from './spec.ts';
 import { withProgress } from './summary.ts';
 import { beginsLikeOurs, cursorLine, LABELS, quoteIfLikeOurs } from './text-lines.ts';
 import { formatCell, formatForecast, isAbsent } from './units.ts';
@@ -55,6 +58,7 @@ function limitsOf(options: RenderOptions) {
     headline: portion(maxChars, 0.15, 60, 450),
     /** Maximum length of a table row, a record value or a line of prose. */
     row: portion(maxChars, 0.2, 60, 2000),
+    wholeUpTo: (section: Section) => wholeUpTo(section, options),
     /** Maximum length of a note or a line about missing data. */
     footer: portion(maxChars, 0.12, 60, 400),
   };
@@ -63,6 +67,16 @@ function limitsOf(options: RenderOptions) {
 /** A section of text that can be truncated. `lines(n)` renders it with only its first n rows or lines. */
 interface Block extends Part {
   lines(count: number): readonly string[];
+}
+
+/** A row, value or line of a section. */
+interface UnitLine extends BuiltUnit {
+  readonly line: string;
+}
+
+interface SectionBlock extends Block {
+  readonly section: Section;
+  readonly built: readonly UnitLine[];
 }
 
 interface BlockContent {
@@ -106,7 +120,7 @@ function isBlank(value: unknown): boolean {
   return isAbsent(value) || value === '' || (Array.isArray(value) && value.length === 0);
 }
 
-function cellText(row: Row, column: NamedColumn, cellMax: number, { now, row: rowMax }: Limits): string {
+function cellText(row: Row, column: NamedColumn, cellMax: number, { now, row: rowMax }: Pick<Limits, 'now' | 'row'>): string {
   const [, { kind, long, whole, verbatim, forecast }] = column;
   const value = cellOf(row, column);
   if (forecast === true && typeof value === 'number' && !isAbsent(value)) return formatForecast(value);
@@ -128,39 +142,66 @@ function lineOfCells(cells: readonly string[]): string {
   return cells.map((cell, at) => (at === first ? quoteIfLikeOurs(cell) : cell)).join('\t');
 }
 
-function tableBlock(section: TableSection, title: readonly string[], limits: Limits): Block {
+const UNLIMITED = Number.POSITIVE_INFINITY;
+
+/** Takes the whole line if it has at most `max` characters, and otherwise the one that `cut` makes. */
+function unitLine(index: number, whole: string, max: number, cut: () => string): UnitLine {
+  const line = whole.length <= max ? whole : cut();
+  return { index, line, isCut: line !== whole };
+}
+
+function buildLines<T>(items: readonly T[], limits: Limits, build: (item: T, index: number) => UnitLine): readonly UnitLine[] {
+  return buildUpTo(limits.total, items, build, ({ line }) => lineSize(line));
+}
+
+function unitsBlock(section: Section, built: readonly UnitLine[], content: Omit<BlockContent, 'lines'>): SectionBlock {
+  return { ...block({ ...content, lines: built.map(({ line }) => line) }), section, built };
+}
+
+function emptyBlock(section: Section, title: readonly string[]): SectionBlock {
+  return unitsBlock(section, [], { weight: WEIGHT.section, head: [...title, '(empty)'] });
+}
+
+function tableBlock(section: TableSection, title: readonly string[], limits: Limits): SectionBlock {
   const { rows, page } = section;
   // Blank columns are left out, unless the caller asked for them by name.
   const columns = section.asked ? section.columns : section.columns.filter(([key]) => rows.some((row) => !isBlank(row[key])));
-  const rowLine = (row: Row) =>
+  const wholeLine = (row: Row) =>
+    lineOfCells(columns.map((column) => cellText(row, column, UNLIMITED, { now: limits.now, row: UNLIMITED })));
+  const cutLine = (row: Row) =>
     firstFitting(columns.length === 1 ? LINE_CAPS : CELL_CAPS, limits.row, (max) =>
       lineOfCells(columns.map((column) => cellText(row, column, max, limits))),
     );
+  // A table that is no longer than one row may be is shown whole: cutting it would save little, and cost a call.
+  const isShort = buildUpTo(limits.row, rows, wholeLine, lineSize).join('\n').length < limits.row;
+  const wholeMax = Math.max(limits.wholeUpTo(section), isShort ? limits.row : Math.min(limits.row, MAX_CELL_CHARS));
+  const built = buildLines(rows, limits, (row, index) => unitLine(index, wholeLine(row), wholeMax, () => cutLine(row)));
   const header = rows.length === 0 ? [] : [columns.map(([key]) => key).join('\t')];
-  const lines = buildUpTo(limits.total, rows, rowLine, lineSize);
-  const content = { head: [...title, ...header], lines, units: rows.length };
+  const content = { head: [...title, ...header], units: rows.length };
   // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
   // paging advances.
-  if (page !== undefined) return block({ ...content, weight: WEIGHT.pagedTable, minUnits: 1 });
-  return block({ ...content, weight: WEIGHT.section, more: truncationLine(rows.length) });
+  if (page !== undefined) return unitsBlock(section, built, { ...content, weight: WEIGHT.pagedTable, minUnits: 1 });
+  return unitsBlock(section, built, { ...content, weight: WEIGHT.section, more: truncationLine(rows.length) });
 }
 
-function pairBlock(pairs: readonly (readonly [string, string | undefined])[], title: readonly string[]): Block {
-  const lines = pairs.flatMap(([key, value]) => (value === undefined ? [] : [`${key}: ${value}`.trimEnd()]));
-  return block({
-    weight: WEIGHT.section,
-    head: title,
-    lines: lines.length === 0 ? ['(empty)'] : lines,
-    more: truncationLine(lines.length),
+type KeyedValue = readonly [key: string, kind: Kind | undefined, value: unknown];
+
+function pairBlock(section: Section, pairs: readonly KeyedValue[], title: readonly string[], limits: Limits): SectionBlock {
+  const { now } = limits;
+  const built = pairs.flatMap(([key, kind, value], index) => {
+    const whole = formatCell(kind, value, { now, max: UNLIMITED });
+    if (whole === undefined) return [];
+    const lineWith = (text = '') => `${key}: ${text}`.trimEnd();
+    const cut = () => lineWith(formatCell(kind, value, { now, max: Math.min(limits.row, MAX_VALUE_CHARS) }));
+    return [unitLine(index, lineWith(whole), limits.wholeUpTo(section), cut)];
   });
+  if (built.length === 0) return emptyBlock(section, title);
+  return unitsBlock(section, built, { weight: WEIGHT.section, head: title, more: truncationLine(built.length) });
 }
 
-function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): Block {
-  const options = { now: limits.now, max: Math.min(limits.row, MAX_VALUE_CHARS) };
-  return pairBlock(
-    section.columns.map(([key, { kind }]) => [key, formatCell(kind, section.row[key], options)] as const),
-    title,
-  );
+function recordBlock(section: RecordSection, title: readonly string[], limits: Limits): SectionBlock {
+  const pairs = section.columns.map(([key, { kind }]): KeyedValue => [key, kind, section.row[key]]);
+  return pairBlock(section, pairs, title, limits);
 }
 
 /** Quotes a key from the cluster if, with its colon, it would look like one of the answer's own labels, such as `Next:`. */
@@ -169,23 +210,21 @@ function safeEntryKey(key: string): string {
   return beginsLikeOurs(`${cleanKey}:`) ? `"${cleanKey}"` : cleanKey;
 }
 
-function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): Block {
-  const options = { now: limits.now, max: Math.min(limits.row, MAX_VALUE_CHARS) };
-  return pairBlock(
-    section.entries.map(([key, value]) => [safeEntryKey(key), formatCell(undefined, value, options)] as const),
-    title,
-  );
+function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): SectionBlock {
+  const pairs = section.entries.map(([key, value]): KeyedValue => [safeEntryKey(key), undefined, value]);
+  return pairBlock(section, pairs, title, limits);
 }
 
-function proseBlock(section: ProseSection, title: readonly string[], limits: Limits): Block {
-  const cleaned = cleanText(section.text, { multiline: true }).trimEnd();
-  if (cleaned.trim() === '') return block({ weight: WEIGHT.section, head: title, lines: ['(empty)'] });
-  const all = cleaned.split('\n');
-  const lines = buildUpTo(limits.total, all, (line) => shorten(quoteIfLikeOurs(line), limits.row), lineSize);
-  return block({
+function proseBlock(section: ProseSection, title: readonly string[], limits: Limits): SectionBlock {
+  const all = proseLines(section);
+  if (all.every((line) => line.trim() === '')) return emptyBlock(section, title);
+  const built = buildLines(all, limits, (line, index) => {
+    const whole = quoteIfLikeOurs(line);
+    return unitLine(index, whole, limits.wholeUpTo(section), () => shorten(whole, limits.row));
+  });
+  return unitsBlock(section, built, {
     weight: WEIGHT.section,
     head: title,
-    lines,
     units: all.length,
     more: (count) => `... ${count} of ${all.length} lines shown`,
     wrap: (keptLines) => (keptLines.length === 0 ? [] : [fenceText(keptLines.join('\n'))]),
@@ -201,7 +240,7 @@ function titleOf(section: Section, isIncomplete: boolean): string {
   return `## ${section.name} (${count === 0 && isIncomplete ? '0 visible' : count})`;
 }
 
-function sectionBlock(section: Section, title: readonly string[], limits: Limits): Block {
+function sectionBlock(section: Section, title: readonly string[], limits: Limits): SectionBlock {
   switch (section.form) {
     case 'table':
       return tableBlock(section, title, limits);
@@ -247,7 +286,7 @@ function notCheckedBlock(line: string | undefined, limits: Limits): Block {
 
 /** The answer's sections as blocks. */
 interface Body {
-  readonly blocks: readonly Block[];
+  readonly blocks: readonly SectionBlock[];
   /** The table that a cursor continues, if there is one. Its block is among `blocks`. */
   readonly paged: { readonly name: string; readonly page: Page<Row>; readonly block: Block } | undefined;
 }
@@ -255,7 +294,11 @@ interface Body {
 function buildBody(sections: readonly Section[], { coverage }: Gaps, limits: Limits): Body {
   const isIncomplete = coverage !== 'complete';
   const needsTitles = sections.length > 1;
-  const blocks = sections.map((section) => sectionBlock(section, needsTitles ? [titleOf(section, isIncomplete)] : [], limits));
+  const blocks = sections.map((section, index) => {
+    const part = sectionBlock(section, needsTitles ? [titleOf(section, isIncomplete)] : [], limits);
+    // A page of the rest shows at least one row or line, so that paging advances.
+    return index === 0 && section.slice !== undefined ? { ...part, minUnits: 1 } : part;
+  });
   const table = pagedTable(sections);
   const pagedBlock = blocks[sections.findIndex(({ name }) => name === table?.name)];
   return { blocks, paged: table && pagedBlock && { ...table, block: pagedBlock } };
@@ -310,6 +353,15 @@ function nextPageLines(progress: Progress | undefined, page: Page<Row> | undefin
   return [cursorLine(rest, cursorFor(progress.after, progress.reached))];
 }
 
+function restLines({ blocks, paged }: Body, keptCount: (part: Block) => number, { offerRest }: RenderOptions): string[] {
+  const rest = blocks.flatMap((part) => {
+    // The paged table's other rows follow on the next page.
+    const omitsUnits = part !== paged?.block && keptCount(part) < part.units;
+    return remainderOf(part.section, part.built.slice(0, keptCount(part)), omitsUnits);
+  });
+  return rest.length === 0 || offerRest === undefined ? [] : [`${LABELS.next}: ${restStep(rest, offerRest(rest))}`];
+}
+
 /** One attempt at the text: `contentLines`, followed by `cursorLines`. */
 interface Draft {
   readonly text: string;
@@ -323,8 +375,6 @@ function composeDraft(layout: Layout, keptCount: (part: Block) => number, option
   const { paged } = body;
   const keptLines = (part: Block) => part.lines(keptCount(part));
   const progress = paged && progressOf(paged.page, keptCount(paged.block));
-  // The paged table doesn't count as cut, because its other rows follow on the next page.
-  const isSectionCut = body.blocks.some((part) => part !== paged?.block && keptCount(part) < part.units);
   const contentLines = [
     ...openingLines(layout, progress),
     ...body.blocks.flatMap(keptLines),
@@ -334,14 +384,13 @@ function composeDraft(layout: Layout, keptCount: (part: Block) => number, option
     ...footer.coverageLines,
     ...keptLines(footer.blocks.notes),
   ];
-  if (isSectionCut) contentLines.push(`${LABELS.note}: ${truncationNotice(options.maxChars)}`);
 
   const nextSteps = keptLines(footer.blocks.next);
   const redactedCount = options.redacted + redactionsIn([...contentLines, ...nextSteps].join('\n'));
   if (redactedCount > 0) contentLines.push(`${LABELS.redacted}: ${redactionNotice(redactedCount)}`);
   contentLines.push(...nextSteps, ...keptLines(footer.blocks.notChecked));
 
-  const cursorLines = nextPageLines(progress, paged?.page, options);
+  const cursorLines = [...nextPageLines(progress, paged?.page, options), ...restLines(body, keptCount, options)];
   return { text: [...contentLines, ...cursorLines].join('\n'), contentLines, cursorLines };
 }
 

@@ -5,8 +5,10 @@
  */
 
 import { ApiError } from '../api/errors.ts';
+import { cleanText } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { type Page, pageOf } from './page.ts';
+import type { RestSlice } from './remainder.ts';
 import { compareNatural } from './sort-key.ts';
 import {
   type Cell,
@@ -22,9 +24,16 @@ import {
 export type Row = Readonly<Record<string, Cell>>;
 export type NamedColumn = readonly [key: string, column: Column];
 
-export interface TableSection {
-  readonly form: 'table';
+interface NamedSection {
   readonly name: string;
+  /** True if it repeats another section under a name from an earlier release. */
+  readonly isAlias?: boolean;
+  /** Set on a page of an answer's rest, which has only a part of the section. */
+  readonly slice?: RestSlice;
+}
+
+export interface TableSection extends NamedSection {
+  readonly form: 'table';
   /** The columns to show, in order. */
   readonly columns: readonly NamedColumn[];
   /** True if the columns were requested by name, in which case empty columns are shown too. */
@@ -35,21 +44,18 @@ export interface TableSection {
   /** Set only for a `continued` table: how many rows earlier pages had. `rows` holds the others. */
   readonly skipped?: number;
 }
-export interface RecordSection {
+export interface RecordSection extends NamedSection {
   readonly form: 'record';
-  readonly name: string;
   readonly columns: readonly NamedColumn[];
   readonly row: Row;
 }
-export interface EntriesSection {
+export interface EntriesSection extends NamedSection {
   readonly form: 'entries';
-  readonly name: string;
   /** Sorted by key. */
-  readonly entries: readonly (readonly [string, unknown])[];
+  readonly entries: readonly (readonly [string, Cell])[];
 }
-export interface ProseSection {
+export interface ProseSection extends NamedSection {
   readonly form: 'prose';
-  readonly name: string;
   readonly text: string;
 }
 export type Section = TableSection | RecordSection | EntriesSection | ProseSection;
@@ -78,6 +84,10 @@ function shownColumns(columns: Columns, options: SectionOptions): NamedColumn[] 
 /** Returns a row's value for a column. A column that is an alias names the row's property in `from`. */
 export function cellOf(row: Row, [name, { from }]: NamedColumn): unknown {
   return row[from ?? name];
+}
+
+export function proseLines({ text }: ProseSection): readonly string[] {
+  return cleanText(text, { multiline: true }).trimEnd().split('\n');
 }
 
 /** Whether a value is a row. Its cells aren't validated, because they were type-checked where the answer was created. */
@@ -144,7 +154,8 @@ function remainingRows(section: TableSection, { after, beside: earlierRowCount }
 
 /** Repeats a section under its name from an earlier release. The cursor follows only the current one. */
 function underOldName(section: Section, name: string): Section {
-  return section.form === 'table' ? { ...section, name, page: undefined } : { ...section, name };
+  const alias = { ...section, name, isAlias: true };
+  return alias.form === 'table' ? { ...alias, page: undefined } : alias;
 }
 
 function withoutPaging(data: unknown): unknown {

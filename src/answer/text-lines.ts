@@ -41,7 +41,7 @@ export function cursorLine(rest: string, cursor: string): string {
 }
 
 export function withoutCursor(text: string): string {
-  return text.replace(/\nNext: .* with cursor=".*"$/, '');
+  return text.replace(/\nNext: .* cursor=".*/g, '');
 }
 
 /** Whether the line is one of those that follow the sections. */

@@ -33,7 +33,7 @@ export function listTools(runtime: Runtime, hideClusters = false): ListedTool[] 
 /** Leaves out what a small model can do without. The arguments still work. */
 function forSmallModel({ _meta, inputSchema, ...tool }: ListedTool): ListedTool {
   const { fields: _fields, limit: _limit, ...properties } = inputSchema.properties ?? {};
-  return { ...tool, inputSchema: { ...inputSchema, properties } };
+  return { ...tool, inputSchema: { ...inputSchema, properties: { ...properties, cursor: { type: 'string' } } } };
 }
 
 export type ToolLists = (runtime: Runtime, hideClusters: boolean) => ListedTool[];

@@ -8,9 +8,11 @@ export function shorten(text: string, max: number): string {
   return `${last >= 0xd800 && last <= 0xdbff ? kept.slice(0, -1) : kept}…`;
 }
 
+export const TOO_LONG = '(too long to show)';
+
 /** Returns the whole text if it fits, or else a placeholder. For text that must not be truncated, such as a command. */
 export function wholeWithin(text: string, max: number): string {
-  return text.length <= max ? text : '(too long to show)';
+  return text.length <= max ? text : TOO_LONG;
 }
 
 /** Returns a fraction of `maxChars`, clamped between `least` and `most`. */

@@ -1,0 +1,156 @@
+/**
+ * The one rule for whatever a renderer cuts: the answer offers a cursor for its *rest*. That cursor runs the same call again,
+ * and shows only what was left out, with every value whole.
+ *
+ * A section consists of *units*: a table's rows, a record's values, entries, or lines of prose.
+ */
+
+import type { Answer, RenderOptions } from './answer.ts';
+import type { Remainder, RestOffer, RestSlice } from './remainder.ts';
+import { proseLines, type Row, type Section } from './sections.ts';
+import { type Cell, type Column, text } from './spec.ts';
+import { splitRow } from './split-row.ts';
+import { inSentence } from './units.ts';
+
+/** A unit as a renderer has built it. */
+export interface BuiltUnit {
+  /** Its index in the section. Absent values get no unit, so there can be holes. */
+  readonly index: number;
+  /** True if a value in it was shortened. */
+  readonly isCut: boolean;
+}
+
+const MAX_NAMED_SECTIONS = 3;
+
+/** The longest unit that is shown whole. It leaves room for the first lines and the cursors. */
+function wholeUnitChars(maxChars: number): number {
+  return Math.floor(0.75 * maxChars) - 500;
+}
+
+/** Returns the length up to which a section's units are shown whole, even if they exceed the renderer's usual limits. */
+export function wholeUpTo(section: Section, { wholeValues, maxChars }: RenderOptions): number {
+  // The units of a slice were split to fit.
+  if (section.slice !== undefined) return Number.POSITIVE_INFINITY;
+  const isAskedFor = wholeValues === true || (section.form === 'table' && section.asked);
+  return isAskedFor ? wholeUnitChars(maxChars) : 0;
+}
+
+function countUnits(section: Section): number {
+  switch (section.form) {
+    case 'table':
+      return section.rows.length;
+    case 'record':
+      return section.columns.length;
+    case 'entries':
+      return section.entries.length;
+    case 'prose':
+      return proseLines(section).length;
+  }
+}
+
+/**
+ * Returns what a page leaves out of a section, if anything.
+ *
+ * @param shown the units that the page shows
+ * @param omitsUnits true if further units follow, and the answer's own cursor doesn't lead to them
+ */
+export function remainderOf(section: Section, shown: readonly BuiltUnit[], omitsUnits: boolean): readonly Remainder[] {
+  if (section.isAlias === true) return [];
+  const end = (shown.at(-1)?.index ?? -1) + 1;
+  if (section.slice !== undefined) return remainderOfSlice(section.slice, end, omitsUnits);
+  const cut = shown.filter(({ isCut }) => isCut);
+  const lastCut = cut.at(-1);
+  if (lastCut === undefined && !omitsUnits) return [];
+  const from = cut[0]?.index ?? end;
+  const to = omitsUnits || lastCut === undefined ? undefined : lastCut.index + 1;
+  const isWholeSection = from === 0 && to === undefined;
+  return [{ section: section.name, from, piece: 0, to, of: isWholeSection ? undefined : countUnits(section) }];
+}
+
+/** @param end the index, in the slice, after the last unit that is shown */
+function remainderOfSlice({ start, endsMidUnit }: RestSlice, end: number, omitsUnits: boolean): readonly Remainder[] {
+  if (omitsUnits) return [end === 0 ? start : { ...start, from: start.from + end, piece: 0 }];
+  if (!endsMidUnit) return [];
+  return [{ ...start, from: start.from + end - 1, piece: (end === 1 ? start.piece : 0) + 1 }];
+}
+
+function nameSections(rest: readonly Remainder[]): string {
+  const names = rest.map(({ section }) => section);
+  return inSentence(names, 'and', MAX_NAMED_SECTIONS);
+}
+
+/** Words the step that leads to the rest. */
+export function restStep(rest: readonly Remainder[], { call }: RestOffer): string {
+  return `${call} shows what was cut from ${nameSections(rest)}.`;
+}
+
+/** Reduces an answer to its rest. It keeps its gaps and notes, because this run may have read less than the first. */
+export function pageOfRest<A extends Pick<Answer, 'headline' | 'subline' | 'next'>>(
+  answer: A,
+  sections: readonly Section[],
+  rest: readonly Remainder[],
+  maxChars: number,
+): { readonly answer: A; readonly sections: readonly Section[] } {
+  const found = rest.map((remainder) => ({ remainder, section: sections.find(({ name }) => name === remainder.section) }));
+  const changed = found.filter(({ remainder, section }) => hasChanged(section, remainder)).map(({ remainder }) => remainder);
+  const slices = found.flatMap(({ remainder, section }) =>
+    section === undefined ? [] : [sliceOf(section, { ...remainder, of: countUnits(section) }, wholeUnitChars(maxChars))],
+  );
+  const subline =
+    changed.length === 0 ? undefined : `Rows may be repeated or missing, because ${nameSections(changed)} changed meanwhile.`;
+  return {
+    answer: { ...answer, headline: `The rest of ${nameSections(rest)}.`, subline, next: [] },
+    sections: slices,
+  };
+}
+
+function hasChanged(section: Section | undefined, { of }: Remainder): boolean {
+  return section === undefined || (of !== undefined && of !== countUnits(section));
+}
+
+function sliceOf(section: Section, start: Remainder, room: number): Section {
+  const splitCell = (key: string, value: Cell, column: Column = text()): readonly Cell[] =>
+    splitRow({ [key]: value }, [[key, column]], room).map((piece) => piece[key]);
+  switch (section.form) {
+    case 'table': {
+      const { units, slice } = takeUnits(section.rows, start, (row) => splitRow(row, section.columns, room));
+      const { page: _page, skipped: _skipped, ...table } = section;
+      return { ...table, rows: units, slice };
+    }
+    case 'record': {
+      // A value under an old name gets its own copy, because it may be at another piece than its successor.
+      const { units, slice } = takeUnits(section.columns, start, ([name, { from = name, ...column }]) =>
+        splitCell(name, section.row[from], column).map((value) => ({ name, column, value })),
+      );
+      const row: Row = Object.fromEntries(units.map(({ name, value }) => [name, value]));
+      return { ...section, columns: units.map(({ name, column }) => [name, column] as const), row, slice };
+    }
+    case 'entries': {
+      const { units, slice } = takeUnits(section.entries, start, ([key, value]) =>
+        splitCell(key, value).map((part) => [key, part] as const),
+      );
+      return { ...section, entries: units, slice };
+    }
+    case 'prose': {
+      const { units, slice } = takeUnits(proseLines(section), start, (line) => splitCell('', line));
+      return { ...section, text: units.join('\n'), slice };
+    }
+  }
+}
+
+/** Takes a remainder's units, and stops after a piece that isn't its unit's last. So no page has two pieces of one unit. */
+function takeUnits<T, U>(
+  all: readonly T[],
+  start: Remainder,
+  split: (unit: T) => readonly U[],
+): { readonly units: readonly U[]; readonly slice: RestSlice } {
+  const units: U[] = [];
+  for (const [index, unit] of all.slice(start.from, start.to).entries()) {
+    const pieces = split(unit);
+    // A value that has shrunk since the previous page has fewer pieces.
+    const piece = index === 0 ? Math.min(start.piece, pieces.length - 1) : 0;
+    units.push(...pieces.slice(piece, piece + 1));
+    if (piece < pieces.length - 1) return { units, slice: { start, endsMidUnit: true } };
+  }
+  return { units, slice: { start, endsMidUnit: false } };
+}
