@@ -1,5 +1,6 @@
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
+import { int, perPage, record, table, text } from '../../answer/spec.ts';
 import { exportJson } from './export-json.ts';
 
 const harness = await openHarness();
@@ -10,7 +11,7 @@ const ask = (limit: number | undefined) => (cursor: string | undefined) =>
 
 test('joins the pages into the answer that one call would give', async () => {
   const { structured: whole } = await ask(undefined)(undefined);
-  const { structured } = await exportJson(ask(10));
+  const { structured } = await exportJson({}, ask(10));
   expect(whole?.['guests']).toHaveLength(harness.demo.world.guests.size);
   // Only a later page has the containers whose settings are hidden.
   const summary = `${(await ask(10)(undefined)).tables?.headline} Some data couldn't be read.`;
@@ -19,10 +20,44 @@ test('joins the pages into the answer that one call would give', async () => {
 
 test('keeps the summary if later pages have no gaps of their own', async () => {
   const list = (args: object) => harness.call('list_guests', { ...args }, { form: 'structured', tables: true });
-  const { structured } = await exportJson((cursor) => list({ limit: 10, cursor }));
+  const { structured } = await exportJson({}, (cursor) => list({ limit: 10, cursor }));
   expect(structured?.['summary']).toBe((await list({})).structured?.['summary']);
 });
 
 test('fails if a later page does', async () => {
-  expect((await exportJson((cursor) => ask(10)(cursor && 'damaged'))).isError).toBe(true);
+  expect((await exportJson({}, (cursor) => ask(10)(cursor && 'damaged'))).isError).toBe(true);
+});
+
+const scanOutput = {
+  counts: perPage(record({ warnings: int() })),
+  findings: table({ id: text() }),
+  ignored: perPage(table({ id: text() })),
+};
+
+/** Stands in for a tool whose scan takes two pages. */
+function scanOf(firstPage: object, secondPage: object) {
+  const tables = [{ name: 'findings', paged: true }];
+  const unfinished = { shown: { findings: { so_far: true } }, notes: ['not finished'], cursor: 'more' };
+  return async (cursor: string | undefined) =>
+    cursor === undefined
+      ? { structured: { ...firstPage, ...unfinished }, tables: { tables, headline: 'No problems found.', cursor: 'more' } }
+      : { structured: secondPage, tables: { tables, headline: 'Guest 900 is down.' } };
+}
+
+test("joins the findings, counts and verdicts of a scan's pages", async () => {
+  const first = { counts: { warnings: 0 }, findings: [], ignored: [{ id: 'a' }] };
+  const second = { counts: { warnings: 1 }, findings: [{ id: 'b' }], ignored: [{ id: 'c' }] };
+  const { structured } = await exportJson(scanOutput, scanOf(first, second));
+  expect(structured).toMatchObject({ ...second, ignored: [{ id: 'a' }, { id: 'c' }], notes: [] });
+  expect(structured?.['summary']).toContain('Guest 900 is down.');
+  expect(structured).not.toHaveProperty('cursor');
+});
+
+test('adds up the counts of each cluster apart', async () => {
+  const counts = (north: number, south: number) => [
+    { cluster: 'north', warnings: north },
+    { cluster: 'south', warnings: south },
+  ];
+  const { structured } = await exportJson(scanOutput, scanOf({ counts: counts(1, 2) }, { counts: counts(10, 20) }));
+  expect(structured?.['counts']).toEqual(counts(11, 22));
 });

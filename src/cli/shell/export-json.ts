@@ -1,62 +1,94 @@
-/** `call --output json` for the lists of what a cluster has: joins all pages into one answer. */
+/** `call --output json` for the lists that a cluster's size bounds: joins all pages into one answer. */
+import type { OutputSpec } from '../../answer/spec.ts';
+import { sectionKey } from '../../answer/structured-shape.ts';
 import { sentences } from '../../answer/summary.ts';
+import { sum } from '../../answer/units.ts';
 import { rawOf } from '../../api/lenient.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { type ReadPage, readPages } from './read-pages.ts';
 
 type Structured = Readonly<Record<string, unknown>>;
-
-/** The tools whose lists are bounded by the cluster's size, unlike tasks and logs, which go back as far as anyone pages. */
-export const INVENTORY_TOOLS: ReadonlySet<string> = new Set(['list_guests', 'list_node_network', 'list_storage_content']);
 
 /** Worst first. */
 const COVERAGES = ['partial', 'unknown', 'complete'];
 
 /**
- * Reads all pages, and merges their rows and gaps. Returns the failed call instead if any page fails, because half a list
- * would pass for the whole.
+ * Reads all pages, and merges their rows and gaps. Returns the failed call instead if any page fails.
  *
- * @param readPage must return tables too, and structured answers that no length limit has cut
+ * @param output the tool's sections, with their names from earlier releases
+ * @param readPage must return structured answers that no length limit has cut
  */
-export async function exportJson(readPage: (cursor: string | undefined) => Promise<ToolOutcome>): Promise<ToolOutcome> {
-  const firstOutcome = await readPage(undefined);
-  const pagedTable = firstOutcome.tables?.tables.find((table) => table.paged)?.name;
-  if (firstOutcome.structured?.['cursor'] === undefined || pagedTable === undefined) return firstOutcome;
-  const pages: Structured[] = [firstOutcome.structured];
-  for (let cursor = firstOutcome.tables?.cursor; cursor !== undefined; ) {
-    const next = await readPage(cursor);
-    if (next.structured === undefined) return next;
-    pages.push(next.structured);
-    cursor = next.tables?.cursor;
-  }
-  return { ...firstOutcome, structured: mergePages(pages, pagedTable, firstOutcome.tables?.headline) };
+export async function exportJson(output: OutputSpec, readPage: ReadPage): Promise<ToolOutcome> {
+  const first = await readPage(undefined);
+  const pagedTable = first.tables?.tables.find((table) => table.paged)?.name;
+  if (first.structured?.['cursor'] === undefined || first.tables === undefined || pagedTable === undefined) return first;
+  const outcomes = await readPages({ ...first, tables: first.tables }, readPage);
+  if ('isError' in outcomes) return outcomes;
+  const pages = outcomes.map(({ structured = {} }) => structured);
+  const headlines = outcomes.map(({ tables }) => tables.headline);
+  const summary = mergeSummaries(pages, headlines, pagedTable);
+  return { ...first, structured: { ...mergePages(pages, pagedTable), summary, ...mergeSections(pages, output, pagedTable) } };
 }
 
-/** Returns the first page, with the rows, gaps and notes of all pages, and without the two fields about paging. */
-function mergePages(pages: readonly Structured[], pagedTable: string, headline: string | undefined): Structured {
+function valuesOf(pages: readonly Structured[], key: string): readonly unknown[] {
+  return pages.flatMap((page) => page[key] ?? []);
+}
+
+/** Returns the first page, with the gaps, notes and steps of all pages, and without the two fields about paging. */
+function mergePages(pages: readonly Structured[], pagedTable: string): Structured {
   const { cursor: _cursor, shown: _shown, ...firstPage } = pages[0] ?? {};
-  const fromAllPages = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
-  const notes = pages.flatMap((page) => notesToKeep(page, pagedTable));
-  // The headline mentions only the first page's gaps, so later ones need a sentence of their own.
-  const hasLaterGaps = gapCount(pages) > gapCount([firstPage]);
+  // The first note of an unfinished page says only that it is unfinished.
+  const notes = pages.flatMap((page) => valuesOf([page], 'notes').slice(isUnfinished(page, pagedTable) ? 1 : 0));
+  const steps = distinct(valuesOf(pages, 'next'));
   return {
     ...firstPage,
-    summary: sentences([headline, hasLaterGaps && "Some data couldn't be read"]),
-    [pagedTable]: fromAllPages(pagedTable),
-    coverage: COVERAGES.find((coverage) => fromAllPages('coverage').includes(coverage)),
-    coverage_why: distinct(fromAllPages('coverage_why')).join('; ') || undefined,
-    problems: distinct(fromAllPages('problems')),
-    hidden: distinct(fromAllPages('hidden')),
-    redacted: fromAllPages('redacted').reduce((sum: number, count) => sum + Number(count), 0),
+    coverage: COVERAGES.find((coverage) => valuesOf(pages, 'coverage').includes(coverage)),
+    coverage_why: distinct(valuesOf(pages, 'coverage_why')).join('; ') || undefined,
+    problems: distinct(valuesOf(pages, 'problems')),
+    hidden: distinct(valuesOf(pages, 'hidden')),
+    redacted: sum(valuesOf(pages, 'redacted').map(Number)),
     notes: distinct(notes),
+    ...(steps.length > 0 && { next: steps }),
   };
 }
 
-/** Drops the first note of an unfinished page, which says only that it is unfinished. */
-function notesToKeep(page: Structured, pagedTable: string): readonly unknown[] {
-  const notes = [page['notes'] ?? []].flat();
-  const progress = rawOf(rawOf(page['shown'])[pagedTable]);
-  const isUnfinished = Boolean(progress['so_far']);
-  return isUnfinished ? notes.slice(1) : notes;
+function mergeSummaries(pages: readonly Structured[], headlines: readonly string[], pagedTable: string): string {
+  const verdicts = unique(headlines);
+  // Each page of a scan judges only what it has read, so the first page's all-clear must not stand for the others.
+  if (verdicts.length > 1 && pages.some((page) => isUnfinished(page, pagedTable)))
+    return sentences([`This joins ${pages.length} pages`, ...verdicts]);
+  // The headline mentions only the first page's gaps, so later ones need a sentence of their own.
+  const hasLaterGaps = gapCount(pages) > gapCount(pages.slice(0, 1));
+  return sentences([verdicts[0], hasLaterGaps && "Some data couldn't be read"]);
+}
+
+/** Merges the sections that differ from page to page. All others are whole on the first. */
+function mergeSections(pages: readonly Structured[], output: OutputSpec, pagedTable: string): Structured {
+  const others = Object.entries(output).flatMap(([name, spec]): [string, unknown][] => {
+    const key = sectionKey(name);
+    const rows = valuesOf(pages, key);
+    if (rows.length === 0) return [];
+    if (spec.from !== undefined && sectionKey(spec.from) === pagedTable) return [[key, rows]];
+    if (!('perPage' in spec)) return [];
+    if (spec.form === 'table') return [[key, distinct(rows)]];
+    // In an answer about several clusters, a record is a table with a row for each.
+    const totals = [...groupBy(rows.map(rawOf), (row) => row['cluster']).values()].map(addUp);
+    return [[key, pages.some((page) => Array.isArray(page[key])) ? totals : totals[0]]];
+  });
+  return { [pagedTable]: valuesOf(pages, pagedTable), ...Object.fromEntries(others) };
+}
+
+function addUp(records: readonly Structured[]): Structured {
+  const totals: Record<string, unknown> = {};
+  for (const [key, value] of records.flatMap(Object.entries))
+    totals[key] = typeof value === 'number' ? Number(totals[key] ?? 0) + value : value;
+  return totals;
+}
+
+function isUnfinished(page: Structured, pagedTable: string): boolean {
+  return rawOf(rawOf(page['shown'])[pagedTable])['so_far'] === true;
 }
 
 function gapCount(pages: readonly Structured[]): number {

@@ -2,6 +2,7 @@
 import { stringify } from 'csv-stringify/sync';
 import type { ExportedTable, Tables } from '../../answer/render-tables.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
+import { type ExportedPage, type ReadPage, readPages } from './read-pages.ts';
 import { UsageError } from './tool-words.ts';
 
 export interface Export {
@@ -15,8 +16,7 @@ export interface ExportRequest {
   /** The table to write. Default: the one with a cursor, the one that the tool is named after, or else the longest. */
   readonly table: string | undefined;
   readonly limit: number | undefined;
-  /** Calls the tool for one page. */
-  ask(cursor: string | undefined): Promise<ToolOutcome>;
+  readonly ask: ReadPage;
 }
 
 /** Returns the failed call instead if any page fails, because half a list would pass for the whole. */
@@ -28,21 +28,16 @@ export async function exportTable({
 }: ExportRequest): Promise<Export | ToolOutcome> {
   const first = await ask(undefined);
   if (first.tables === undefined || first.errorKind !== undefined) return { ...first, isError: true };
-  const { headline, tables, gaps } = first.tables;
+  const { headline, tables } = first.tables;
   const chosen = chooseTable(first.tables, table, tool);
   const otherNames = tables.flatMap(({ name }) => (name === chosen.name ? [] : [name]));
-  const remarks = new Set([headline, ...gaps]);
-  let { rows } = chosen;
-  let { cursor } = first.tables;
-  while (chosen.paged && cursor !== undefined && rows.length < limit) {
-    const next = await ask(cursor);
-    if (next.tables === undefined) return next;
-    rows = rows.concat(next.tables.tables.find(({ name }) => name === chosen.name)?.rows ?? []);
-    for (const line of next.tables.gaps) remarks.add(line);
-    cursor = next.tables.cursor;
-  }
+  const rowsOf = (pages: readonly ExportedPage[]) =>
+    pages.flatMap((page) => page.tables.tables.find(({ name }) => name === chosen.name)?.rows ?? []);
+  const pages = await readPages({ ...first, tables: first.tables }, ask, (read) => !chosen.paged || rowsOf(read).length >= limit);
+  if ('isError' in pages) return pages;
+  const remarks = new Set([headline, ...pages.flatMap((page) => page.tables.gaps)]);
   if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
-  return { csv: toCsv({ ...chosen, rows: rows.slice(0, limit) }), remarks: [...remarks] };
+  return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks] };
 }
 
 function mainTable(tables: readonly ExportedTable[], tool: string): ExportedTable | undefined {
