@@ -27,15 +27,15 @@ export function namedRows<T>(rows: readonly Raw[], key: string, make: (name: str
     .map(({ made }) => made);
 }
 
-/** Sanitises user-written text: one line, truncated, secrets redacted, double encoding repaired. */
-export function lineOf(text: string, max = 200): string {
+/** Sanitises user-written text: one line, secrets redacted, double encoding repaired. */
+export function lineOf(text: string, max = Number.POSITIVE_INFINITY): string {
   return oneLine(scrubFreeText(repairMojibake(text)).text, max);
 }
 
-/** Sanitises a comment field: one line, truncated, secrets redacted. */
+/** Sanitises a comment field: one line, secrets redacted. */
 export function commentOf(value: unknown): string | undefined {
   const text = textOf(value);
-  return text === undefined ? undefined : oneLine(scrubFreeText(text).text, 160);
+  return text === undefined ? undefined : oneLine(scrubFreeText(text).text, Number.POSITIVE_INFINITY);
 }
 
 /** Settings that hold long free text. */
@@ -67,6 +67,6 @@ export function flat(value: unknown): string | undefined {
 }
 
 /** {@link lineOf} for a field that may be absent or blank. */
-export function oneLineOf(value: unknown, max: number): string | undefined {
+export function oneLineOf(value: unknown, max?: number): string | undefined {
   return lineOf(textOf(value) ?? '', max) || undefined;
 }

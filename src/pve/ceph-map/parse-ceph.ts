@@ -5,6 +5,9 @@ import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, ro
 import { oneLine } from '../../redact/plain-text.ts';
 import { unique } from '../../util/collections/unique.ts';
 
+/** A health check's summary is quoted in headlines and findings. */
+const MAX_SUMMARY_CHARS = 200;
+
 /** A problem that Ceph's own health check found. */
 export interface CephCheck {
   /** For example, `OSD_DOWN` or `PG_DEGRADED`. */
@@ -135,7 +138,7 @@ function parseChecks(health: Raw): readonly CephCheck[] {
       return {
         check: oneLine(check, 60),
         severity: textOf(row['severity']) ?? 'unknown',
-        summary: lineOf(textOf(rawOf(row['summary'])['message']) ?? ''),
+        summary: lineOf(textOf(rawOf(row['summary'])['message']) ?? '', MAX_SUMMARY_CHARS),
         details: rowsOf(row['detail']).flatMap((detail) => {
           const message = textOf(detail['message']);
           return message === undefined ? [] : [lineOf(message)];

@@ -1,7 +1,7 @@
 import { attempt } from '../../api/attempt.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { gather, mergeGaps, type Reading } from '../../api/reading.ts';
-import { oneLine } from '../../redact/plain-text.ts';
+import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type CephDaemon, parseCephDaemons, shortText } from '../ceph-map/parse-ceph.ts';
 import { type CephReading, firstWithCeph } from './read-ceph.ts';
@@ -85,7 +85,7 @@ export function parseCephSettings(data: unknown) {
         {
           section: shortText(row['section']) ?? 'global',
           name,
-          value: value === undefined ? undefined : oneLine(value, 200),
+          value: value && cleanText(value),
           /** Restricts the setting to matching daemons, e.g. `class:ssd` or `host:a`. */
           mask: shortText(row['mask']),
         },

@@ -83,14 +83,14 @@ export async function readFirewallAliases(call: Call, level: FirewallLevel): Pro
 }
 
 /**
- * Reads the IP sets of the datacenter or a guest. Entries cost one request per set, so they are read for the first 30 sets only.
+ * Reads the IP sets of the datacenter or a guest. Entries cost one request per set, so they are read for the first `maxReads` sets only.
  */
-export async function readIpSets(call: Call, level: FirewallLevel): Promise<Reading<readonly IpSet[]>> {
+export async function readIpSets(call: Call, level: FirewallLevel, maxReads: number): Promise<Reading<readonly IpSet[]>> {
   if (level.scope !== 'cluster' && level.scope !== 'guest') return { data: [], ...NO_GAPS };
   const names = parseNamed((await getIpSets(call, level)).data, 'name');
   const contents = await fanOut(
     call,
-    names.slice(0, MAX_CONTENT_READS),
+    names.slice(0, maxReads),
     () => ({}),
     async ({ name }) => parseIpSetEntries((await getIpSet(call, level, name)).data),
   );
@@ -99,7 +99,7 @@ export async function readIpSets(call: Call, level: FirewallLevel): Promise<Read
       const entries = contents.byItem.get(item);
       return { ...item, entries: entries?.map(({ entry }) => entry), commented: entries?.filter(({ comment }) => comment) };
     }),
-    ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_CONTENT_READS, 'IP sets')),
+    ...mergeGaps(contents.gaps, limitGaps(names.length, maxReads, 'IP sets')),
   };
 }
 
@@ -119,21 +119,26 @@ export function getIpSet(call: Call, level: SetLevel, name: string) {
 }
 
 /**
- * Reads the datacenter's security groups, optionally filtered by `only`. Rules are read for the first 30 groups (one request each).
+ * Reads the datacenter's security groups, optionally filtered by `only`. Rules cost one request per group, so they are
+ * read for the first `maxReads` groups only.
  */
-export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>): Promise<Reading<readonly SecurityGroup[]>> {
+export async function readSecurityGroups(
+  call: Call,
+  only?: ReadonlySet<string>,
+  maxReads = MAX_CONTENT_READS,
+): Promise<Reading<readonly SecurityGroup[]>> {
   const names = parseNamed((await call.get('/cluster/firewall/groups', {})).data, 'group').filter(
     (g) => only === undefined || only.has(g.name),
   );
   const contents = await fanOut(
     call,
-    names.slice(0, MAX_CONTENT_READS),
+    names.slice(0, maxReads),
     () => ({}),
     async ({ name }) => parseFirewallRules((await call.get('/cluster/firewall/groups/{group}', { group: name })).data),
   );
   return {
     data: names.map((item) => ({ ...item, rules: contents.byItem.get(item) })),
-    ...mergeGaps(contents.gaps, limitGaps(names.length, MAX_CONTENT_READS, 'security groups')),
+    ...mergeGaps(contents.gaps, limitGaps(names.length, maxReads, 'security groups')),
   };
 }
 

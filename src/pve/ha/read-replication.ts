@@ -169,7 +169,7 @@ export function parseReplicationRow(row: Raw): readonly { readonly job: Replicat
         nextSync: timeOf(row['next_sync']),
         duration: numberOf(row['duration']),
         failCount: intOf(row['fail_count']) ?? 0,
-        error: error && shortenError(lineOf(error, Number.POSITIVE_INFINITY), MAX_STATUS_CHARS),
+        error: error && shortenError(lineOf(error), MAX_STATUS_CHARS),
         running: row['pid'] !== undefined && row['pid'] !== null,
       },
     },

@@ -78,7 +78,7 @@ export function parseMediatedTypes(data: unknown) {
     name: cleaned(row['name']),
     /** Number of instances that can still be created. */
     available: intOf(row['available']),
-    description: oneLineOf(row['description'], 160),
+    description: oneLineOf(row['description']),
   }));
 }
 

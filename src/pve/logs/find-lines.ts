@@ -211,7 +211,7 @@ function toSearchable(entry: JournalEntry): Searchable {
 
 function shortenQuote(quote: Quote | undefined): Pick<FoundLine, 'text' | 'isCut' | 'kind'> {
   if (quote === undefined) return { text: undefined, isCut: true, kind: undefined };
-  const line = lineOf(quote.text, Number.POSITIVE_INFINITY);
+  const line = lineOf(quote.text);
   const text = shortenError(line, MAX_LINE_CHARS);
   return { text, isCut: quote.isCut || line.length > MAX_LINE_CHARS, kind: `${shapeOf(withoutStamps(text))} ${namesIn(text)}` };
 }

@@ -32,7 +32,7 @@ export function containing<E extends JournalEntry>(grep: string, shownOf: ShownO
     const prefix = ((mayBeTime ? timePrefix(entry) : '') + prefixOf(entry)).toLowerCase();
     // Redaction is costly, so first rule out the lines whose raw text lacks a word.
     if (!words.every((word) => prefix.includes(word) || entry.message.includes(word))) return false;
-    return (prefix + lineOf(shownOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
+    return (prefix + lineOf(shownOf(entry)).toLowerCase()).includes(phrase);
   };
 }
 
@@ -52,7 +52,7 @@ export function hasPattern<E extends JournalEntry>(
   // Every match contains `pattern.word`, so lines without it are ruled out cheaply.
   const isWordInProgramName = entry.program.toLowerCase().includes(pattern.word);
   if (!isWordInProgramName && !entry.message.includes(pattern.word)) return false;
-  const message = lineOf(shownOf(entry), Number.POSITIVE_INFINITY);
+  const message = lineOf(shownOf(entry));
   // Check the shown text too, because the word could be in a withheld part, which must not affect the result.
   if (!isWordInProgramName && !message.toLowerCase().includes(pattern.word)) return false;
   // An anchored pattern can mean the start of the message, so try it without a prefix too.

@@ -176,13 +176,11 @@ export function parseClusterLog(data: unknown): readonly ClusterLogEntry[] {
         .join(' ');
       const line = priorityName === undefined ? `${head}: ${message}` : `${head} [${priorityName}]: ${message}`;
       const uid = numberOf(row['uid']) ?? 0;
-      return [
-        { time, node, user, tag, priority, message: lineOf(message, Number.POSITIVE_INFINITY), uid, line: cleanLine(line) },
-      ];
+      return [{ time, node, user, tag, priority, message: lineOf(message), uid, line: cleanLine(line) }];
     })
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0) || b.uid - a.uid || byText(a.line, b.line));
 }
 
 export function cleanLine(line: string): string {
-  return shortenError(lineOf(line, Number.POSITIVE_INFINITY), MAX_LINE_CHARS);
+  return shortenError(lineOf(line), MAX_LINE_CHARS);
 }

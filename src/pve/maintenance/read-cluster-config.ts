@@ -1,8 +1,7 @@
 import { cleaned, commentOf, flat, flatSettings, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
 import { decodeBase64Text } from '../../redact/encodings.ts';
-import { cleanText, oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 
 export interface DatacenterOptions {
@@ -90,7 +89,7 @@ export function parseMetricServerDetails(data: unknown): string | undefined {
 /** OpenTelemetry attributes, which the API sends as Base64. They are user-defined, so they are scrubbed as free text. */
 function attributesOf(value: unknown): string | undefined {
   const text = textOf(value);
-  return text === undefined ? undefined : oneLine(scrubFreeText(decodeBase64Text(text) ?? text).text, 200);
+  return text === undefined ? undefined : commentOf(decodeBase64Text(text) ?? text);
 }
 
 /** A scheduled job that syncs users and groups from a directory. */

@@ -1,7 +1,5 @@
-import { cleaned, commentOf, namedRows } from '../../answer/shown-text.ts';
+import { cleaned, commentOf, lineOf, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, byText, intOf, isRaw, listOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import type { NodeVersions, Package } from '../nodes/read-node-versions.ts';
@@ -179,7 +177,7 @@ function parseRepository(row: Raw, file: string | undefined) {
   const words = [row['URIs'], row['Suites'], row['Components']].flatMap((list) => textList(list));
   return {
     /** The source line with secrets redacted, such as `http://download.proxmox.com/debian/pve trixie pve-no-subscription`. */
-    source: oneLine(scrubFreeText(words.join(' ')).text, 200),
+    source: lineOf(words.join(' ')),
     // A repository without this field is enabled.
     enabled: boolOf(row['Enabled']) ?? true,
     file,

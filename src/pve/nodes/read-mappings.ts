@@ -55,7 +55,7 @@ export function parseMappings(data: unknown, kind: MappingEntry['kind']): readon
       const id = cleaned(row['id']);
       if (id === undefined) return [];
       // The API double-encodes these descriptions as UTF-8, which `oneLineOf` repairs.
-      const comment = oneLineOf(row['description'], 120);
+      const comment = oneLineOf(row['description']);
       const liveMigration = boolOf(row['live-migration-capable']);
       const entries: readonly unknown[] = Array.isArray(row['map']) ? row['map'] : [];
       return entries.map((entry) => {

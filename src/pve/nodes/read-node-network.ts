@@ -1,9 +1,7 @@
-import { cleaned, cleanedList, namedRows } from '../../answer/shown-text.ts';
+import { cleaned, cleanedList, commentOf, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, intOf, listOf, type Raw, textOf } from '../../api/lenient.ts';
 import { type Gaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
-import { oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 /** A configured network interface, or an unconfigured NIC detected on the node. */
@@ -130,7 +128,7 @@ function prefixed(prefix: string, text: string | undefined): string | undefined 
 /** Comments are written by users, so they are scrubbed as free text. */
 function parseComment(row: Raw): string | undefined {
   const text = [textOf(row['comments']), textOf(row['comments6'])].filter((c) => c !== undefined).join(' ');
-  return text.trim() === '' ? undefined : oneLine(scrubFreeText(text).text, 160);
+  return text.trim() === '' ? undefined : commentOf(text);
 }
 
 function parsePorts(value: unknown): readonly string[] {

@@ -13,7 +13,7 @@ import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 
-/** Maximum number of VNets whose subnets are read; each costs a request. */
+/** How many VNets' subnets are read by default; each costs a request. */
 export const MAX_SUBNET_READS = 24;
 
 /** `applied` if the object has no pending changes; otherwise `new`, `changed` or `deleted`. */
@@ -42,7 +42,7 @@ export interface Sdn {
   readonly zones?: readonly SdnObject[] | undefined;
   readonly vnets?: readonly SdnObject[] | undefined;
   readonly subnets?: readonly SdnSubnet[] | undefined;
-  /** Number of VNets whose subnets were not read because of `MAX_SUBNET_READS`. */
+  /** Number of VNets whose subnets were not read, because there are too many. */
   readonly vnetsLeft: number;
   readonly controllers?: readonly SdnObject[] | undefined;
   readonly ipams?: readonly SdnObject[] | undefined;
@@ -60,7 +60,11 @@ export interface Sdn {
  * Source: GET /cluster/sdn/{zones,vnets,controllers}, /cluster/sdn/fabrics/all (9.0+) and /cluster/sdn/vnets/{vnet}/subnets, all
  * with pending=1, and /cluster/sdn/{ipams,dns}; rows filtered by SDN.Audit.
  */
-export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Promise<Reading<Sdn>> {
+export async function readSdn(
+  call: Call,
+  sections: ReadonlySet<SdnSection>,
+  maxSubnetReads = MAX_SUBNET_READS,
+): Promise<Reading<Sdn>> {
   const wants = (section: SdnSection) => sections.has(section);
   const fabricsKnown = !wants('fabrics') || atLeast(await call.release(), '9.0');
   const withPendingChanges = { pending: 1 };
@@ -85,7 +89,7 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
   const lacksSdnPackages = requested.length > 0 && requested.every((section) => section?.missing);
   if (lacksSdnPackages) return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
   const { zones, vnets, controllers, ipams, dns, fabrics } = data;
-  const subnets = wants('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
+  const subnets = wants('subnets') ? await readSubnets(call, vnets.data ?? [], maxSubnetReads) : undefined;
   return {
     data: {
       installed: true,
@@ -127,11 +131,12 @@ async function readSection<T>(wanted: boolean, read: () => Promise<T>): Promise<
 async function readSubnets(
   call: Call,
   vnets: readonly SdnObject[],
+  maxReads: number,
 ): Promise<{ readonly data: readonly SdnSubnet[] | undefined; readonly gaps: Gaps; readonly left: number }> {
   const ids = vnets.map((v) => v.id);
   const perVnet = await fanOut(
     call,
-    ids.slice(0, MAX_SUBNET_READS),
+    ids.slice(0, maxReads),
     () => ({}),
     async (vnet) => {
       try {
@@ -149,7 +154,7 @@ async function readSubnets(
   return {
     data: haveAllFailed ? undefined : data.sort(bySubnet),
     gaps: perVnet.gaps,
-    left: Math.max(0, ids.length - MAX_SUBNET_READS),
+    left: Math.max(0, ids.length - maxReads),
   };
 }
 

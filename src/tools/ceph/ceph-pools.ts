@@ -1,6 +1,6 @@
 /** What get_ceph_status says about pools, OSDs and daemons, and about the storages and guests on each pool. */
 
-import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
+import { counted, formatBytes, wholePercent } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { describeRuleShortage, osdUsage } from '../../health/ceph/ceph-parts.ts';
@@ -20,7 +20,6 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import type { DeadDaemon } from './ceph-lines.ts';
 
-const MAX_NAMED_GUESTS = 12;
 /** More OSDs than this are counted instead of named. */
 const MAX_NAMED_OSDS = 24;
 /** From this usage on, a note mentions the fullest OSD, and how full an OSD's failure would leave the others of its node. */
@@ -81,7 +80,7 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
       problem: problems.join('; ') || undefined,
       free: isStopped ? 0 : freeSpaceInPool(map, pool, CEPH_FULL_RATIO)?.bytes,
       storages: nonEmpty(storages),
-      guests: problems.length === 0 ? undefined : shortList(vmids, MAX_NAMED_GUESTS) || noGuestsText,
+      guests: problems.length === 0 ? undefined : vmids.join(', ') || noGuestsText,
     };
   });
 }

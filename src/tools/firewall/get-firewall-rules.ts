@@ -13,6 +13,7 @@ import {
   type FirewallRule,
   guestFilters,
   levelEnabled,
+  MAX_CONTENT_READS,
   policies,
   readFirewallAliases,
   readFirewallMacros,
@@ -32,6 +33,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
+import { MAX_NAMED_READS } from '../common/named-reads.ts';
 import { guest, node } from '../common/params.ts';
 
 const SECTIONS = ['rules', 'options', 'groups', 'aliases', 'ipsets', 'macros'] as const;
@@ -95,9 +97,10 @@ export const getFirewallRules = defineTool({
   },
   nodeOf: (args) => args.node,
   ifGuestElsewhere: 'follow the guest',
-  async run(args, call) {
+  async run(args, call, { isExport }) {
     const target = await resolveLevel(args, call);
-    const firewall = await readFirewall(call, target, args.sections);
+    const maxReads = args.sections !== undefined || isExport === true ? MAX_NAMED_READS : MAX_CONTENT_READS;
+    const firewall = await readFirewall(call, target, args.sections, maxReads);
     return buildAnswer(target, firewall, args.sections);
   },
 });
@@ -113,7 +116,7 @@ function isWanted(section: Section, sections: Sections): boolean {
 type Firewall = Awaited<ReturnType<typeof readFirewall>>;
 
 /** Reads one level of the firewall, and what it takes from the datacenter: the main switch, security groups and macros. */
-async function readFirewall(call: Call, { level, label, guest: owner }: ResolvedLevel, sections: Sections) {
+async function readFirewall(call: Call, { level, label, guest: owner }: ResolvedLevel, sections: Sections, maxReads: number) {
   const wants = (section: Section): boolean => isWanted(section, sections);
   const where = 'node' in level ? { node: level.node } : {};
   const hasAliasesAndSets = level.scope === 'cluster' || level.scope === 'guest';
@@ -123,7 +126,7 @@ async function readFirewall(call: Call, { level, label, guest: owner }: Resolved
       options: optionsRead,
       rules: attempt(where, () => readFirewallRules(call, level)),
       aliases: wants('aliases') && hasAliasesAndSets ? attempt(where, () => readFirewallAliases(call, level)) : NOT_ASKED,
-      ipsets: wants('ipsets') && hasAliasesAndSets ? attemptReading(() => readIpSets(call, level), where) : NOT_ASKED,
+      ipsets: wants('ipsets') && hasAliasesAndSets ? attemptReading(() => readIpSets(call, level, maxReads), where) : NOT_ASKED,
       config: owner ? attempt(where, () => readGuestConfig(call, owner, { current: true })) : NOT_ASKED,
     }),
     wants('macros') ? attempt({}, () => readFirewallMacros(call)) : NOT_ASKED,
@@ -133,10 +136,10 @@ async function readFirewall(call: Call, { level, label, guest: owner }: Resolved
   if (level.scope === 'vnet' && options === undefined && rules === undefined)
     throw vnetError(level.vnet, (await optionsRead).problems);
 
-  const groups = wants('groups') ? await readRelevantGroups(call, level, rules ?? []) : NOT_ASKED;
+  const groups = wants('groups') ? await readRelevantGroups(call, level, rules ?? [], maxReads) : NOT_ASKED;
   const datacenterGaps = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
   const gaps = mergeGaps(deniedAsHidden(levelSettings, `${label} firewall`), datacenterGaps);
-  return { ...levelSettings.data, groups: groups.data, macros: macros.data, datacenterOptions: datacenter.data, gaps };
+  return { ...levelSettings.data, groups: groups.data, macros: macros.data, datacenterOptions: datacenter.data, gaps, maxReads };
 }
 
 /** Reads all security groups for the datacenter; for other levels, only the groups that their rules refer to. */
@@ -144,10 +147,11 @@ async function readRelevantGroups(
   call: Call,
   level: FirewallLevel,
   rules: readonly FirewallRule[],
+  maxReads: number,
 ): Promise<Reading<readonly SecurityGroup[] | undefined>> {
-  if (level.scope === 'cluster') return attemptReading(() => readSecurityGroups(call, undefined));
+  if (level.scope === 'cluster') return attemptReading(() => readSecurityGroups(call, undefined, maxReads));
   const names = new Set(rules.filter(({ type }) => type === 'group').map(({ action }) => action));
-  return names.size === 0 ? NOT_ASKED : attemptReading(() => readSecurityGroups(call, names));
+  return names.size === 0 ? NOT_ASKED : attemptReading(() => readSecurityGroups(call, names, maxReads));
 }
 
 function buildAnswer({ level, label, notes }: ResolvedLevel, firewall: Firewall, sections: Sections) {
@@ -173,9 +177,30 @@ function buildAnswer({ level, label, notes }: ResolvedLevel, firewall: Firewall,
     notes,
     next: [
       ...(rules?.some(isInvalid) ? [suggestCall('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
+      ...unreadHint(level, firewall),
       ...pathHint(level, config?.nics),
     ],
   };
+}
+
+/** Suggests asking by name for the sections that have more items than were read. */
+function unreadHint(level: FirewallLevel, { groups = [], ipsets = [], maxReads }: Firewall): readonly Words[] {
+  const sections = Object.entries({ groups, ipsets }).flatMap(([name, items]) => (items.length > maxReads ? [name] : []));
+  if (sections.length === 0 || maxReads === MAX_NAMED_READS) return [];
+  return [suggestCall('get_firewall_rules', `${levelArgument(level)}sections=${sections.join()} reads the others too`)];
+}
+
+function levelArgument(level: FirewallLevel): string {
+  switch (level.scope) {
+    case 'cluster':
+      return '';
+    case 'node':
+      return `node=${level.node} `;
+    case 'guest':
+      return `vmid=${level.vmid} `;
+    case 'vnet':
+      return `vnet=${level.vnet} `;
+  }
 }
 
 function pathHint(level: FirewallLevel, nics: readonly GuestNic[] = []): readonly Words[] {

@@ -17,7 +17,7 @@ import { conditionOf, guestHeadline } from './guest-headline.ts';
 import { guestNext } from './guest-next.ts';
 import { guestNotes, LEFT_OUT_OF_SEVERAL } from './guest-notes.ts';
 import { guestOutput } from './guest-output.ts';
-import { briefSections, GuestListLimiter, guestSections, WHOLE_LISTS } from './guest-sections.ts';
+import { briefSections, GuestListLimiter, guestSections, type Lists, WHOLE_LISTS } from './guest-sections.ts';
 import { shortenedForText } from './guest-text-sections.ts';
 import { migrationNotes, readMigration } from './migration-answer.ts';
 import { GUEST_SECTIONS, readGuestDetails, readLiveGuest } from './read-guest-details.ts';
@@ -38,10 +38,12 @@ export const getGuest = defineTool({
   params: { ...guest, sections: z.array(z.enum(SECTIONS)).min(1).optional() },
   severalGuests: true,
   output: guestOutput,
-  async run(args, call, { isMultiGuest }) {
+  async run(args, call, { isMultiGuest, isExport }) {
     const resolved = await resolveGuest(call, args);
     const data = await readGuest(call, resolved, args.sections, isMultiGuest === true);
-    return data.review.isBrief ? briefAnswer(data, resolved.notes) : fullAnswer(call, data, resolved.notes);
+    const isWhole = isExport === true || args.sections !== undefined;
+    const lists = isWhole ? WHOLE_LISTS : new GuestListLimiter(resolved.guest.vmid);
+    return data.review.isBrief ? briefAnswer(data, lists, resolved.notes) : fullAnswer(call, data, lists, resolved.notes);
   },
 });
 
@@ -83,21 +85,19 @@ async function readGuest(
 }
 
 /** Answers for one of several guests. */
-function briefAnswer({ review, migration, gaps }: GuestData, argumentNotes: readonly string[]): GuestAnswer {
+function briefAnswer({ review, migration, gaps }: GuestData, limiter: Lists, argumentNotes: readonly string[]): GuestAnswer {
   const { guest } = review;
   const { headline, subline, hasProblem } = guestHeadline(review, migration, gaps);
   // The limiter records what it cuts from the sections, so its notes must be taken afterwards.
-  const limiter = new GuestListLimiter(guest.vmid);
   const sections = briefSections(review, limiter);
   const shortVerdict = hasProblem ? `${statusOf(guest)} with a problem` : statusOf(guest);
   return { headline, subline, shortVerdict, sections, gaps, notes: [...argumentNotes, LEFT_OUT_OF_SEVERAL, ...limiter.notes()] };
 }
 
-async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly string[]): Promise<GuestAnswer> {
+async function fullAnswer(call: Call, data: GuestData, limiter: Lists, argumentNotes: readonly string[]): Promise<GuestAnswer> {
   const { review, migration, gaps } = data;
   const { guest, inventory } = review;
   const { headline, subline, clausesInHeadline } = guestHeadline(review, migration, gaps);
-  const limiter = new GuestListLimiter(guest.vmid);
   const sections = guestSections(call, review, migration, limiter);
   const settingsGaps = hiddenSettingsGaps(data);
   // A logged problem is either an `error` in a task that still succeeded, or a backup job that failed on this guest.
@@ -115,7 +115,6 @@ async function fullAnswer(call: Call, data: GuestData, argumentNotes: readonly s
     },
     sections,
     sectionsForText: shortenedForText(sections, review, clausesInHeadline),
-    sectionsForExport: guestSections(call, review, migration, WHOLE_LISTS),
     gaps,
     gapsToHighlight: settingsGaps,
     gapsAlreadyInHeadline: mergeGaps(settingsGaps, offlineGaps(inventory, new Set([guest.node]))),
