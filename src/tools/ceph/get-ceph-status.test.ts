@@ -19,7 +19,9 @@ describe('get_ceph_status', () => {
     expect(text.split('\n')[0]).toBe("Ceph has OSDs down (osd.3). Ceph's status is HEALTH_WARN.");
     // These include the OSDs, the rules, the storages, and the journal of the node whose OSD is down.
     expect(stats.requests).toBeLessThanOrEqual(14);
-    expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual(['get_incident_timeline', 'get_incident_timeline']);
+    // The last step leads to the degraded placement groups that the table has no room for.
+    const tools = linesOf(text, 'Next').map((step) => step.split(' ')[0]);
+    expect(tools).toEqual(['get_incident_timeline', 'get_incident_timeline', 'get_ceph_status']);
     expect(recordOf(text, 'ceph')).toMatchObject({
       monitors: `${ceph.monitors.length} of ${ceph.monitors.length} in quorum (${ceph.monitors.join(', ')})`,
       osds: `${ceph.osds.length} (${up} up, ${ceph.osds.length} in)`,
