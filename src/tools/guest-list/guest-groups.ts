@@ -77,23 +77,31 @@ export function planGrouping(by: ComparedColumn, sort: Sort | 'disk', askedField
 
 /** Returns a row for each value. A guest with several values, such as tags, is in several rows. */
 export function groupRows(guests: readonly Examined[], { by, totals }: Grouping): readonly Row[] {
-  const memberships = guests.flatMap((guest) => labelsOf(guest.values.get(by.name), by).map((label) => ({ label, guest })));
+  const memberships = guests.flatMap((guest) => groupsOf(guest.values.get(by.name), by).map((group) => ({ ...group, guest })));
   // Proxmox VE ignores the case of tags.
   const groups = groupBy(memberships, ({ label }) => (by.name === 'tags' ? label.toLowerCase() : label));
   return [...groups.values()].map((members) => ({
     value: members[0].label,
+    amount: members[0].amount,
     ...totalsOf(unique(members.map(({ guest }) => guest)), totals),
   }));
 }
 
-function labelsOf(value: GuestValue = NOT_APPLICABLE, by: ComparedColumn): readonly string[] {
+interface Group {
+  readonly label: string;
+  /** Set if the value is a number or a size, so that 32 sorts after 4. */
+  readonly amount?: number | undefined;
+}
+
+function groupsOf(value: GuestValue = NOT_APPLICABLE, by: ComparedColumn): readonly Group[] {
   const { items, whyUnknown } = value;
-  if (items.length === 0) return [whyUnknown === undefined ? String(NOT_APPLICABLE.cell) : UNKNOWN];
+  if (items.length === 0) return [{ label: whyUnknown === undefined ? String(NOT_APPLICABLE.cell) : UNKNOWN }];
   const remark = isOnlyConfigured(value) ? ' (configured)' : '';
   return items.map((item) => {
     // Some settings have a value `none` of their own.
-    if (item === undefined) return by.scale === 'setting' ? NOT_SET : NONE;
-    return `${by.scale === 'bytes' ? formatGiB(Number(item)) : item}${remark}`;
+    if (item === undefined) return { label: by.scale === 'setting' ? NOT_SET : NONE };
+    const label = `${by.scale === 'bytes' ? formatGiB(Number(item)) : item}${remark}`;
+    return { label, amount: typeof item === 'number' ? item : undefined };
   });
 }
 
@@ -120,7 +128,9 @@ export function totalsOf(guests: readonly Examined[], totals: readonly string[] 
 /** Values ascending, totals descending. */
 export function groupKeyOf(order: string, row: Row): SortKey {
   const value = String(row['value']);
-  return order === 'value' ? [value] : [-Number(row[order] ?? -1), value];
+  if (order !== 'value') return [-Number(row[order] ?? -1), value];
+  const amount = row['amount'];
+  return typeof amount === 'number' ? [amount, value] : [value];
 }
 
 /** Writes a row's sizes in GiB, since the usual `1.2 TiB` is too coarse to check a total against a contract. */

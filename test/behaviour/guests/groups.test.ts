@@ -40,6 +40,11 @@ test.each([
   expect((await ask({ by: 'node', sort })).groups.map(({ value }) => value)).toEqual(values);
 });
 
+test('sort=name orders numbers by their amount', async () => {
+  const { groups } = await ask({ by: 'memory', sort: 'name' });
+  expect(groups.map(({ value }) => value)).toEqual(['1 GiB', '2 GiB', '35 GiB', '1200 GiB']);
+});
+
 test('sort=memory orders guests by their size, not by the share in use', async () => {
   const { structured } = await askSmall({ guests: { 100: { memory: 1 }, 101: { memory: 8, uses: 1 } } }, 'list_guests', {
     sort: 'memory',
