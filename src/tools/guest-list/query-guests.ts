@@ -19,6 +19,7 @@ import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
 import { type ComparedColumn, compareColumn } from './compared-columns.ts';
 import { type Condition, parseConditions } from './conditions.ts';
+import type { Filters } from './guest-filters.ts';
 import {
   GROUP_COLUMNS,
   groupKeyOf,
@@ -39,6 +40,7 @@ export interface Population {
   readonly inventory: Inventory;
   /** Whether the token sees all guests. */
   readonly coverage: Gaps;
+  readonly filters: Filters;
   sortedBy(sort: Sort): readonly Listed[];
 }
 
@@ -49,6 +51,11 @@ const BRIEF_COLUMNS = ['vmid', 'type', 'name', 'node', 'status'];
 /** The share of the call's time for finding the guests, if `fields=` needs further reads afterwards. */
 const SIFTING_SHARE = 2 / 3;
 const MAX_QUOTED_CHARS = 70;
+/**
+ * Sorts after any cluster's name. A position that ends with it lies behind the guests of all clusters that have the same key,
+ * so the next page skips none of them.
+ */
+const AFTER_ALL_CLUSTERS = '\uffff';
 
 interface Outcome extends Sifting {
   /** The guests that are known to meet all conditions. */
@@ -78,11 +85,19 @@ export async function listMatches(
   const { matches, undecided, stop } = outcome;
 
   const rows = matches.map((match) => ({ guest: match.guest, row: { ...match.row, ...cellsOf(match, compared) } }));
-  const unfinished = stop && { after: key(stop.after.row), why: stop.why };
-  const tableAnswer = await guestRows(call, population.inventory, rows, { key, fields, sifted: { compared, unfinished } }, page);
+  const unfinished = stop && { after: [...key(stop.after.row), AFTER_ALL_CLUSTERS], why: stop.why };
+  // One row beyond the limit shows that more follow. Without it, the cursor of a slower cluster could pass over them.
+  const rowsToRead = { ...page, limit: page.limit === undefined ? undefined : page.limit + 1 };
+  const tableAnswer = await guestRows(
+    call,
+    population.inventory,
+    rows,
+    { key, fields, sifted: { compared, unfinished } },
+    rowsToRead,
+  );
   const seesAllMatches = !isContinued && stop === undefined;
   const countText = isContinued
-    ? `${counted(matches.length, 'further guest')} ${matchText(matches, conditions)}`
+    ? `${counted(matches.length, 'further guest')} ${matchText(matches, conditions, population.filters)}`
     : countMatches(population, outcome, conditions);
   const gaps = unknownValueGaps(undecided);
   return {
@@ -187,16 +202,21 @@ function unknownValueGaps(unknownValues: readonly UnknownValue[]): Gaps {
   return unreadGaps(unknownValues.length > 0, 'the guests under "unknown" are missing from a count or a total');
 }
 
-function countMatches({ inventory, coverage }: Population, { matches, stop }: Outcome, conditions: readonly Condition[]): string {
+function countMatches(
+  { inventory, coverage, filters }: Population,
+  { matches, stop }: Outcome,
+  conditions: readonly Condition[],
+): string {
   const allGuests = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
   if (conditions.length === 0 && matches.length === inventory.guests.length) return `Found ${allGuests}`;
   if (conditions.length === 0) return `Counted ${matches.length} of ${allGuests}`;
-  return `${stop === undefined ? '' : 'At least '}${matches.length} of ${allGuests} ${matchText(matches, conditions)}`;
+  return `${stop === undefined ? '' : 'At least '}${matches.length} of ${allGuests} ${matchText(matches, conditions, filters)}`;
 }
 
-/** Repeats the conditions as they were understood, if they are short. */
-function matchText(matches: readonly Examined[], conditions: readonly Condition[]): string {
-  const texts = inSentence(conditions.map(({ text }) => text));
+/** Repeats the conditions as they were understood, and the filters, if all of that is short. */
+function matchText(matches: readonly Examined[], conditions: readonly Condition[], filters: Filters): string {
+  const filterTexts = Object.entries(filters).map(([name, value]) => `${name}=${value}`);
+  const texts = inSentence([...conditions.map(({ text }) => text), ...filterTexts]);
   const verb = matches.length === 1 ? 'matches' : 'match';
   return texts === '' || texts.length > MAX_QUOTED_CHARS ? verb : `${verb} ${texts}`;
 }
