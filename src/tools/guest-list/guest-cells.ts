@@ -11,6 +11,7 @@ import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import type { InsidePart } from '../../pve/guests/read-inside.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { REDACTED } from '../../redact/marker.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { isKey, type SettingLine } from '../common/match-settings.ts';
 import { shortNotes } from '../guests/short-notes.ts';
@@ -197,9 +198,14 @@ function vcpusOf(config: GuestConfig): GuestValue {
   return byDefault(cpus, `${cpus ?? 'all'} (default)`);
 }
 
-/** A condition also searches the part of long notes that the cell leaves out. */
+/**
+ * A condition also searches what the cell leaves out, unless the cell hides a secret: some are found only once the HTML around
+ * them is gone, and so are still in the full notes.
+ */
 function notesOf({ notes }: GuestConfig): GuestValue {
-  return notes === undefined ? UNSET : { ...known(shortNotes(notes)), synonyms: [notes] };
+  if (notes === undefined) return UNSET;
+  const shown = shortNotes(notes);
+  return { ...known(shown), synonyms: shown.includes(REDACTED) ? [] : [notes] };
 }
 
 function snapshotsOf(facts: GuestFacts): GuestValue {
