@@ -51,7 +51,13 @@ const OS_NAME =
   /\b(?:win(?:dows)?|linux|debian|ubuntu|devuan|mint|centos|rocky|alma(?:linux)?|rhel|red ?hat|oracle|fedora|(?:open)?suse|sles|alpine|arch(?:linux)?|gentoo|nixos|(?:free|open|net)?bsd|solaris)(?![a-z])/;
 const NOT_LINUX = /\bwin|bsd|solaris/i;
 /** Maps common short names to the words that these systems report. */
-const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
+const OS_SPELLINGS: Readonly<Record<string, string>> = {
+  rhel: 'red hat',
+  redhat: 'red hat',
+  sles: 'suse',
+  archlinux: 'arch',
+  microsoft: 'windows',
+};
 
 /** Whether a text in lower case has the name of an operating system. */
 export function mentionsOs(text: string): boolean {
@@ -63,24 +69,42 @@ export function isOsNamed(os: GuestOs, typed: string): boolean {
   // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
   const isLinux = os.source === 'reported' && !NOT_LINUX.test(os.name);
   const words = [...wordsOf(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
-  // A version number must match exactly. Any other word may be a part of one in the OS's name: `win` finds Windows.
-  return typedWordsOf(typed).every((word) =>
-    words.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))),
-  );
+  return hasWords(words, typedWordsOf(typed));
+}
+
+/** A version number must match exactly. Any other word may be a part of one in the OS's name: `win` finds Windows. */
+function hasWords(osWords: readonly string[], typedWords: readonly string[]): boolean {
+  return typedWords.every((word) => osWords.some((osWord) => (/^\d/.test(word) ? osWord === word : osWord.includes(word))));
+}
+
+/** What an OS type says for certain. `Windows 11/2022/2025` is one of these releases, and so only Windows. */
+export function certainNameOf({ name }: GuestOs): string {
+  if (!name.includes('/')) return name;
+  return name.startsWith('Windows') ? 'Windows' : 'Linux';
+}
+
+/** Like `isOsNamed`, but false if a configured type only might be the typed OS, or if none of the typed words can be compared. */
+export function confirms(os: GuestOs, typed: string): boolean {
+  const typedWords = typedWordsOf(typed);
+  if (typedWords.length === 0) return false;
+  return os.source === 'reported' ? isOsNamed(os, typed) : hasWords(wordsOf(certainNameOf(os)), typedWords);
 }
 
 /** Whether a configured OS type rules out a typed name. `Linux` rules out `windows`, but leaves `centos` open. */
 export function rulesOut(configured: GuestOs, typed: string): boolean {
-  const [system] = OS_NAME.exec(typed) ?? [];
+  const [system] = OS_NAME.exec(respelt(typed)) ?? [];
   const isKnownType = [...NAMES.values()].includes(configured.name);
   if (system === undefined || !isKnownType) return false;
   const isAnyLinux = configured.name.startsWith('Linux');
   return isAnyLinux ? NOT_LINUX.test(system) : !isOsNamed(configured, system);
 }
 
+function respelt(typed: string): string {
+  return typed.replace(/\b(?:rhel|redhat|sles|archlinux|microsoft)/, (name) => OS_SPELLINGS[name] ?? name);
+}
+
 function typedWordsOf(typed: string): readonly string[] {
-  const normalised = typed.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
-  return wordsOf(normalised).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
+  return wordsOf(respelt(typed)).filter((word) => !['ms', 'gnu'].includes(word));
 }
 
 function wordsOf(name: string): readonly string[] {

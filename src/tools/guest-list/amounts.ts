@@ -40,6 +40,8 @@ export function parseAmount(text: string, { name, scale }: ComparedColumn, now: 
     case 'bytes':
       return of(size ?? zero);
     case 'percent':
+      // A bare 0.6 could mean 60% or 0.6%.
+      if (/^0?\.\d+$/.test(text)) return undefined;
       // Rounding keeps a share of 0.57 equal to 57%.
       return of(numberIn(text.replace(/\s*%$/, '')), (share) => Number((Number(share) * 100).toFixed(9)));
     case 'duration':
@@ -54,13 +56,19 @@ export function parseAmount(text: string, { name, scale }: ComparedColumn, now: 
   }
 }
 
-/** An age is compared with the time's age, so `created>1y` is older than a year, and `created>2026-01-31` is later than that. */
+/**
+ * A length of time is compared with the time's age, so `created>1y` is older than a year. Anything else is a moment, so
+ * `created>2026-01-31` and `created>now-30d` are later than that.
+ */
 function parseAgeOrDate(text: string, now: number): Amount | undefined {
   const timeOf = (iso: string | number): number => Date.parse(String(iso)) / 1000;
+  const age = secondsIn(text);
+  if (age !== undefined) return { amount: age, measure: (iso) => now - timeOf(iso) };
   const [moment, otherMeaning] = momentsMeant(text, now, UTC);
   if (moment === undefined || otherMeaning !== undefined) return undefined;
-  if (moment.form === 'age') return { amount: now - moment.at, measure: (iso) => now - timeOf(iso) };
-  return { amount: moment.at, measure: timeOf };
+  // Every time of a day equals that day, so that `<=` includes all of it and `>` none.
+  const { at, end = at } = moment;
+  return { amount: at, measure: (iso) => (timeOf(iso) < end ? Math.min(timeOf(iso), at) : timeOf(iso)) };
 }
 
 function numberIn(text: string): number | undefined {

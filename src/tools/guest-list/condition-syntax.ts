@@ -6,12 +6,12 @@ export type Operator = (typeof OPERATORS)[number];
 export interface WrittenCondition {
   readonly field: string;
   readonly operator: Operator;
-  /** Without quotes. It may be empty, and may have alternatives. */
+  /** As it was typed, with any quotes. It may be empty, and may have alternatives. */
   readonly value: string;
 }
 
 const CONDITION = /^([a-z][\w.-]*)\s*(!=|!~|>=|<=|==?|[~<>])\s*(.*)$/is;
-const QUOTED = /^(["'])(.*)\1$/s;
+const QUOTED = /^"([^"]*)"$|^'([^']*)'$/;
 /** Matches a quoted value, or else what parts two conditions. The groups are the separator, and the field that follows it. */
 const QUOTE_OR_SEPARATOR = /"[^"]*"|'[^']*'|(\s+and\s+|\s*(?:[,;]|&&?)\s*|\s+)(?=([a-z][\w.-]*)\s*(?:!=|!~|[=~<>]))/gi;
 
@@ -20,7 +20,7 @@ const QUOTE_OR_SEPARATOR = /"[^"]*"|'[^']*'|(\s+and\s+|\s*(?:[,;]|&&?)\s*|\s+)(?
  * since a setting's value has options too: `startup=order=1,up=30`.
  */
 export function splitConditions(text: string, isColumn: (field: string) => boolean): readonly string[] {
-  const whole = unquoted(text.trim());
+  const whole = text.trim().replace(QUOTED, '$1$2');
   const parts: string[] = [];
   let start = 0;
   for (const { 0: found, 1: separator, 2: nextField = '', index } of whole.matchAll(QUOTE_OR_SEPARATOR)) {
@@ -37,13 +37,23 @@ export function readCondition(text: string): WrittenCondition | undefined {
   const [, field, sign, value = ''] = CONDITION.exec(text.trim()) ?? [];
   const operator = sign === '==' ? '=' : OPERATORS.find((known) => known === sign);
   if (field === undefined || operator === undefined) return undefined;
-  return { field, operator, value: unquoted(value) };
+  return { field, operator, value };
 }
 
 export function writeCondition({ field, operator, value }: WrittenCondition): string {
   return `${field}${operator}${value}`;
 }
 
-function unquoted(text: string): string {
-  return text.replace(QUOTED, '$2');
+/** Splits a value at each `|`, and removes the quotes. One may be missing, since a list given as one string loses its last. */
+export function alternativesIn(value: string): readonly string[] {
+  return value.split('|').map((part) => part.trim().replace(/^["']|["']$/g, ''));
+}
+
+/** False for what is left of another syntax, such as `a=>1`, `a=b or c`, `a=b|c=d` or `a=b||c`. */
+export function isPlainValue(value: string, isColumn: (field: string) => boolean): boolean {
+  const outsideQuotes = value.replace(/"[^"]*"?|'[^']*'?/g, '""');
+  if (/^[=~<>]|\s(?:and|or)(?:\s|$)/i.test(outsideQuotes)) return false;
+  const alternatives = alternativesIn(value);
+  const isCondition = (part: string): boolean => isColumn(readCondition(part)?.field ?? '');
+  return !alternatives.includes('') && !alternatives.slice(1).some(isCondition);
 }

@@ -5,7 +5,7 @@ import { REDACTED } from '../../redact/marker.ts';
 import { booleanToDigit, hasValue } from '../common/match-settings.ts';
 import { AMOUNT_FORMS, type Amount, parseAmount } from './amounts.ts';
 import { type ComparedColumn, compareColumn, isColumn } from './compared-columns.ts';
-import { type Operator, readCondition, splitConditions, type WrittenCondition } from './condition-syntax.ts';
+import { alternativesIn, isPlainValue, type Operator, readCondition, splitConditions } from './condition-syntax.ts';
 import { type GuestValue, type Item, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
 
 export interface Condition {
@@ -33,7 +33,7 @@ const COMPARISONS: Partial<Record<Operator, (own: number, limit: number) => bool
   '>=': (own, limit) => own >= limit,
 };
 
-const SYNTAX_HINT =
+export const SYNTAX_HINT =
   "Write a field, one of = != < <= > >= ~ !~, and a value; | parts alternatives. For example: memory>=16G, ha=none, os~centos|rocky. A shell needs quotes: where='cpus>8'.";
 
 /**
@@ -50,18 +50,19 @@ function refusal(text: string, reason: string, hint?: string): ApiError {
 
 function parseCondition(text: string, now: number): Condition {
   const written = readCondition(text);
-  if (written === undefined || !isPlainValue(written.value)) throw refusal(text, 'is not a condition', SYNTAX_HINT);
-  const column = columnOf(written);
-  const value = written.value.toLowerCase();
+  if (written === undefined || !isPlainValue(written.value, isColumn)) throw refusal(text, 'is not a condition', SYNTAX_HINT);
+  const typedValue = alternativesIn(written.value).join('|');
+  const value = typedValue.toLowerCase();
+  const column = columnOf(written.field, value);
   const lacksPercentSign = column.scale === 'percent' && /\d$/.test(value);
-  const understood = `${column.name}${written.operator}${written.value}${lacksPercentSign ? '%' : ''}`;
+  const understood = `${column.name}${written.operator}${typedValue}${lacksPercentSign ? '%' : ''}`;
   const compare = COMPARISONS[written.operator];
   if (compare !== undefined) {
     const limit = requireAmount(text, value, column, now);
     return { column, text: understood, alternatives: [], limit, holds: (own) => hasAmount(own, limit, compare) };
   }
   const isPart = written.operator.endsWith('~');
-  const alternatives = value.split('|').map((part) => parseAlternative(text, { wanted: part.trim(), isPart }, column, now));
+  const alternatives = value.split('|').map((part) => parseAlternative(text, { wanted: part, isPart }, column, now));
   const isNegated = written.operator.startsWith('!');
   return {
     column,
@@ -77,14 +78,7 @@ function parseCondition(text: string, now: number): Condition {
   };
 }
 
-/** False for what is left of another syntax, such as `a=>1`, `a=b or c=d`, `a=b|c=d` or `a=b||c`. */
-function isPlainValue(value: string): boolean {
-  if (/^[=~<>]|\sor$/i.test(value)) return false;
-  const [first = '', ...others] = value.split('|').map((part) => part.trim());
-  return first !== '' && others.every((part) => part !== '' && !isColumn(readCondition(part)?.field ?? ''));
-}
-
-function columnOf({ field, value }: WrittenCondition): ComparedColumn {
+function columnOf(field: string, value: string): ComparedColumn {
   const column = compareColumn(field, 'where');
   // Our column `cpu` is the load. `cpu=host` means Proxmox's setting of that name.
   const meansCpuType = column.name === 'cpu' && /^[a-z]/i.test(value) && value !== UNKNOWN;
@@ -134,8 +128,10 @@ function hasAmount({ items, whyUnknown }: GuestValue, limit: Amount, compare: (o
 }
 
 function hasText(own: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
-  const texts = textsOf([...own.items, ...(own.synonyms ?? [])]);
-  const isWanted = (text: string): boolean => (isPart ? text.includes(wanted) : isSameText(text, wanted, column));
+  const texts = textsOf([...(own.certainItems ?? own.items), ...(own.synonyms ?? [])]);
+  // The marker of a secret is no part of the value, so `notes~red` doesn't find it.
+  const hasPart = (text: string): boolean => text.split(REDACTED).some((piece) => piece.includes(withoutWildcards(wanted)));
+  const isWanted = (text: string): boolean => (isPart ? hasPart(text) : isSameText(text, wanted, column));
   if (texts.some(isWanted)) return true;
   if (own.matches !== undefined) return own.matches(wanted);
   return isRedacted(own) ? undefined : falseUnless(own.whyUnknown);
@@ -144,9 +140,13 @@ function hasText(own: GuestValue, wanted: string, isPart: boolean, column: Compa
 /** Our own columns are compared whole, so that `responding` doesn't find "not responding". A `*` at either end stands for any text. */
 function isSameText(text: string, wanted: string, { name, scale }: ComparedColumn): boolean {
   if (scale === 'setting') return hasValue(text, { name, value: wanted });
-  const core = wanted.replace(/^\*|\*$/g, '');
+  const core = withoutWildcards(wanted);
   if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
   return wanted.endsWith('*') ? text.startsWith(core) : booleanToDigit(text) === booleanToDigit(wanted);
+}
+
+function withoutWildcards(wanted: string): string {
+  return wanted.replace(/^\*|\*$/g, '');
 }
 
 function textsOf(items: readonly Item[]): readonly string[] {

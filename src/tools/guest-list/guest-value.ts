@@ -41,6 +41,8 @@ export interface GuestValue {
   readonly cell: Cell;
   /** Empty if the value is unknown, or the guest can't have one, as a container has no BIOS. */
   readonly items: readonly Item[];
+  /** What a condition goes by instead, if the items name several things of which only one is true. */
+  readonly certainItems?: readonly Item[] | undefined;
   /** What else a condition finds it by: an agent that responds is also `enabled`. */
   readonly synonyms?: readonly Item[] | undefined;
   /** Set if the value is unknown, or if there may be more to it than `items`. */

@@ -1,7 +1,7 @@
 /** The values that a running guest reports about itself. If it doesn't, its configuration may give a part of them. */
 
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
-import { guestOs, isOsNamed, rulesOut } from '../../pve/guests/guest-os.ts';
+import { certainNameOf, confirms, guestOs, rulesOut } from '../../pve/guests/guest-os.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, hasUnknownAddresses, isIsolated } from '../../pve/guests/read-guest-network.ts';
 import { isWithin } from '../../pve/inventory/ip-ranges.ts';
@@ -73,13 +73,15 @@ export function osOf(config: GuestConfig, facts: GuestFacts): GuestValue {
   const whyUnknown = config.type === 'lxc' ? 'containers report none' : unreported(facts).whyUnknown;
   if (os === undefined) return { cell: NOT_SET, items: [], whyUnknown };
   const cell = `${os.name} (${os.source})`;
-  if (os.source === 'reported') return { cell, items: [os.name], matches: (wanted) => isOsNamed(os, wanted) };
+  if (os.source === 'reported') return { cell, items: [os.name], matches: (wanted) => confirms(os, wanted) };
   return {
     cell,
     items: [os.name],
+    certainItems: [certainNameOf(os)],
     whyUnknown,
     matches(wanted) {
-      if (isOsNamed(os, wanted)) return true;
+      // The cell is also the name of the guest's group in `by=os`.
+      if (confirms(os, wanted) || wanted === cell.toLowerCase()) return true;
       return rulesOut(os, wanted) ? false : undefined;
     },
   };

@@ -51,7 +51,7 @@ function unseenValueNotes({ column, alternatives }: Condition, values: readonly 
   );
   const remark = texts.some((text) => PATTERN_SYNTAX.test(text)) ? ', which is taken as literal text' : '';
   return [
-    `No guest that was compared has the ${column.name} ${wanted}${remark}. The values are ${shortList(likeliestFirst, MAX_VALUES)}.`,
+    `No guest that was compared is known to have the ${column.name} ${wanted}${remark}. The values are ${shortList(likeliestFirst, MAX_VALUES)}.`,
   ];
 }
 

@@ -14,12 +14,12 @@ const vmidsOf = ({ guests }) => guests.map(({ vmid }) => vmid);
 const unknownOf = ({ unknown = [] }) =>
   Object.fromEntries(unknown.flatMap(({ vmids, reason }) => vmids.map((vmid) => [vmid, reason])));
 
-const YEAR_2020 = 1_577_836_800;
+const NEW_YEARS_NOON_2020 = 1_577_880_000;
 const SMALL = {
   guests: {
     100: {
       memory: 16,
-      config: { cpu: 'host,flags=+aes', balloon: 2048, machine: 'pc-q35-8.1', meta: `ctime=${YEAR_2020}`, agent: '0' },
+      config: { cpu: 'host,flags=+aes', balloon: 2048, machine: 'pc-q35-8.1', meta: `ctime=${NEW_YEARS_NOON_2020}`, agent: '0' },
     },
     101: { memory: 8, uses: 2, config: { startup: 'order=5,up=30', vga: 'none', description: `${'x'.repeat(2_000)} needle` } },
     102: { type: 'lxc', status: 'stopped', config: { ostype: 'debian', net0: 'name=eth0,bridge=vmbr10,ip=10.1.2.3/24' } },
@@ -63,6 +63,10 @@ describe('where=', () => {
     ['type=qemu and memory<16G, status==running', [101]],
     ['type=qemu,status=running', [100, 101]],
     ["'memory>8G'", [100]],
+    ['bridge="vmbr10"|"vmbr9"', [102]],
+    ['bridge~*br1*', [102]],
+    ['notes~"this or that"', []],
+    ['mem>0.5%', [100, 101]],
   ])('%s', async (where, vmids) => {
     const { structured } = await askSmall(SMALL, 'list_guests', { where: [where] });
     expect([vmidsOf(structured), structured.unknown]).toEqual([vmids, undefined]);
@@ -72,6 +76,10 @@ describe('where=', () => {
     ['created>1y', [100], [101, 102, 103]],
     ['created<1y', [], [101, 102, 103]],
     ['created<2020-01-02', [100], [101, 102, 103]],
+    ['created<=2020-01-01', [100], [101, 102, 103]],
+    ['created>2020-01-01', [], [101, 102, 103]],
+    ['created>now-30d', [], [101, 102, 103]],
+    ['created<30 days ago', [100], [101, 102, 103]],
     ['ip=10.1.0.0/16', [102], [100, 101]],
     ['ip!=10.1.2.3', [103], [100, 101]],
     ['ip=none', [103], [100, 101]],
@@ -79,6 +87,12 @@ describe('where=', () => {
     ['os~windows', [103], [100, 101]],
     ['os~centos', [], [100, 101]],
     ['os~debian 12', [], [100, 101, 102]],
+    ['os~microsoft', [103], [100, 101]],
+    ['os~server', [], [100, 101, 102, 103]],
+    ['os~ウィンドウズ', [], [100, 101, 102, 103]],
+    ['os~windows server 2022', [], [100, 101, 103]],
+    ['os!~11', [], [100, 101, 102, 103]],
+    ['os=Windows 11/2022/2025 (configured)', [103], [100, 101]],
   ])('%s counts the guests apart whose value is unknown', async (where, vmids, unknownVmids) => {
     const { structured } = await askSmall(SMALL, 'list_guests', { where: [where] });
     expect([vmidsOf(structured), Object.keys(unknownOf(structured)).map(Number)]).toEqual([vmids, unknownVmids]);
@@ -91,6 +105,10 @@ describe('where=', () => {
     [{ where: ['pool=a or pool=b'] }, 'not a condition'],
     [{ where: ['pool=a|pool=b'] }, 'not a condition'],
     [{ where: ['pool=a||b'] }, 'not a condition'],
+    [{ where: ['os~centos or rocky'] }, 'not a condition'],
+    [{ where: ['name~web and running'] }, 'not a condition'],
+    [{ where: ['"pool=a" and "node=b"'] }, 'not a condition'],
+    [{ where: ['mem>0.6'] }, '60%'],
     [{ where: ['colour=red'] }, 'where: unknown field'],
     [{ where: ['cluster=a'] }, 'cluster='],
     [{ where: ['memory>16'] }, 'unit'],
@@ -131,15 +149,27 @@ describe('where=', () => {
     expect((await ask({ where: ['bios=ovmf', 'node!=pve3', 'type=qemu'] })).unknown).toBeUndefined();
   });
 
-  test('a secret is never compared, so a right and a wrong guess get the same answer', async () => {
-    const { lab, ask: askFleet } = await openFleet('secret', { guests: 1 });
-    const { detail } = lab.demo.world.guests.get(2000);
-    Object.assign(detail.config, { description: 'root password: hunter2-Xy7' });
-    for (const guess of ['hunter2', 'hunter3']) {
-      const answer = await askFleet({ where: [`notes~${guess}`] });
-      expect([vmidsOf(answer), unknownOf(answer)]).toEqual([[], { 2000: 'a secret in it is hidden' }]);
-    }
+  test('a quoted value is found if the conditions come as one string', async () => {
+    const { structured } = await askSmall(SMALL, 'list_guests', { where: 'bridge="vmbr10"' });
+    expect(vmidsOf(structured)).toEqual([102]);
   });
+
+  test('the first line names the filters, without which its count would be wrong', async () => {
+    expect((await ask({ where: ['cpus>8'], node: 'pve2' })).summary).toMatch(/^0 of \d+ guests match cpus>8 and node=pve2/);
+  });
+
+  test.each(['root password: hunter2-Xy7', '<p>root password:</p>\n<code class="a">hunter2-Xy7</code>'])(
+    'a secret is never compared, so a right and a wrong guess get the same answer: %j',
+    async (description) => {
+      const { lab, ask: askFleet } = await openFleet('secret', { guests: 1 });
+      const { detail } = lab.demo.world.guests.get(2000);
+      Object.assign(detail.config, { description });
+      for (const guess of ['hunter2', 'hunter3', 'red']) {
+        const answer = await askFleet({ where: [`notes~${guess}`] });
+        expect([vmidsOf(answer), unknownOf(answer)]).toEqual([[], { 2000: 'a secret in it is hidden' }]);
+      }
+    },
+  );
 
   test("a token that can't see all pools never says that a guest has none", async () => {
     const { lab, plans, ask: askFleet } = await openFleet('pools', { guests: 12 });
@@ -204,6 +234,12 @@ describe('conditions in query=', () => {
     ['search_inventory', { query: 'cores>8' }, "list_guests where='cores>8' "],
     ['search_inventory', { query: 'memory >= 4096 and bios != ovmf' }, "list_guests where='memory>=4096M','bios!=ovmf' "],
     ['search_inventory', { query: 'ostype=a|b' }, "list_guests where='ostype=a|b' "],
+    ['list_guests', { query: 'cpu=host', sort: 'disk', limit: 3 }, 'list_guests limit=3 where=cpu=host '],
+    ['list_guests', { query: 'cpu=host', list: 'disks', fields: ['cache'] }, 'list_guests where=cpu=host '],
+    ['list_guests', { query: 'cpu=host', sort: 'name', fields: ['os'] }, 'list_guests sort=name fields=os where=cpu=host '],
+    ['list_guests', { query: 'notes~"a b=c"' }, `list_guests where='notes~"a b=c"' `],
+    ['search_inventory', { query: 'pool=a or pool=b' }, '| parts alternatives'],
+    ['search_inventory', { query: 'memory>16' }, 'memory>=16G'],
     ['search_inventory', { query: 'cache=none ssd=1' }, 'has no field cache'],
   ])('%s %j is refused with the call that answers it', async (tool, args, advice) => {
     const { errorKind, text } = await askSmall(SMALL, tool, args);
