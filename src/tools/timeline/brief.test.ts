@@ -47,3 +47,13 @@ test("a console that failed isn't counted among the sessions", () => {
   const failed = taskOn('vncproxy', 100, 30, { state: 'failed', status: 'Failed to run vncproxy.' });
   expect(shownOf([...consoles(5), failed]).at(-1)?.what).toMatch(/^5 console sessions/);
 });
+
+test("the row counts each of a guest's repeated sessions", () => {
+  const repeated = Array.from({ length: 20 }, (_, at) => taskOn('vncproxy', 100, 10 + at));
+  expect(shownOf([...consoles(4), ...repeated]).at(-1)?.what).toMatch(/^24 console sessions/);
+});
+
+test("the row names a node's shell before the guests, since its changes leave no task", () => {
+  const shell = task('vncshell', { upid: 'UPID:n1:00000001:00000001:00000001:vncshell::root@pam:', start: NOW - 30, end: NOW });
+  expect(shownOf([shell, ...consoles(20)]).at(-1)?.what).toMatch(/, on n1, 219, /);
+});

@@ -26,8 +26,9 @@ export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSes
 
   const count = sessions.reduce((sum, { runs = 1 }) => sum + runs, 0);
   const users = unique(sessions.flatMap((session) => taskOf(session)?.user ?? []));
-  // A node's shell has no guest.
-  const targets = unique(sessions.flatMap(({ vmid, node }) => vmid ?? node ?? []));
+  // The nodes' shells come first, so that the list doesn't cut them off: what is changed in them leaves no task.
+  const nodes = sessions.filter(({ vmid }) => vmid === undefined).flatMap(({ node }) => node ?? []);
+  const targets = unique([...nodes, ...sessions.flatMap(({ vmid }) => vmid ?? [])]);
   const what = `${counted(count, 'console session')} since ${isoMinute(first.time)}, by ${shortList(users)}, on ${shortList(targets)}`;
   const summary: TimelineEvent = { time: last.time, source: 'task', level: 'info', node: undefined, vmid: undefined, what };
   return { events: events.map((event) => (event === last ? summary : event)), folded: new Set(sessions) };
