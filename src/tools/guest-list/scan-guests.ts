@@ -15,8 +15,8 @@ export const MAX_GUESTS = 1_000;
  * rows, and guests shouldn't be queried for rows that aren't shown.
  */
 export const MAX_LIVE_QUERIED_GUESTS = 300;
-/** Each batch ends with idle connections, so batches are large. */
-const GUESTS_PER_BATCH = 250;
+/** Number of guests to read at once. It is large, so that guests that wait for a silent agent leave room for the others. */
+const GUESTS_AT_ONCE = 250;
 
 export interface ListScan<T> {
   /** The guests up to where the scan stopped, including those that couldn't be read. */
@@ -50,7 +50,7 @@ export async function scanGuests<T>(
   const callWithProgress: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
   const { results, gaps, stoppedAfter } = await readByGuest(callWithProgress, guests, readOne, {
     maxGuests,
-    atOnce: GUESTS_PER_BATCH,
+    atOnce: GUESTS_AT_ONCE,
     keepsOrder: true,
   });
   const reachedCount = stoppedAfter === undefined ? guests.length : guests.findIndex(({ vmid }) => vmid === stoppedAfter) + 1;
