@@ -3,7 +3,7 @@ import type { AccessUser } from '../../pve/access/read-access.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
 import { accessFindings, administrators, factorOf } from './access-findings.ts';
 import type { KnownObjects } from './dangling-entries.ts';
-import { type AccessFacts, holdersOf } from './holders.ts';
+import { type AccessFacts, holdersOf, rightsOf } from './holders.ts';
 
 const NOW = 2_000_000_000;
 const DAY = 86_400;
@@ -358,4 +358,17 @@ test('a group is not deleted while somebody manages its members, nor if it turns
     ['idle', ['pveum group delete idle']],
     ['managed', undefined],
   ]);
+});
+
+test('a token is judged on the paths of its own entries, also where its user has none', () => {
+  const users = [user('a@pve', { tokens: [token('a@pve!t', true, 'never')] })];
+  const acl = [entry('/', 'a@pve', 'Operator'), entry('/vms/100', 'a@pve!t', 'Operator', 'token')];
+  expect(codes(facts({ users, acl }))).toContain('info token-never-expires a@pve!t');
+});
+
+test("a separated token isn't listed on the paths of its user's groups", () => {
+  const owner = user('a@pve', { groups: ['ops'], tokens: [token('a@pve!t', true, 'never')] });
+  const acl = [entry('/vms', 'ops', 'Operator', 'group'), entry('/', 'a@pve!t', 'Operator', 'token')];
+  const rights = rightsOf(facts({ users: [owner], acl }), owner);
+  expect(rights.filter(({ path }) => path === '/vms').map(({ principal }) => principal)).toEqual(['a@pve']);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseInterfaces, parsePendingNetwork } from '../../pve/nodes/read-node-network.ts';
-import { findAbsentNics, networkFaults, unusedNics } from './network-faults.ts';
+import { findAbsentNics, findInterface, networkFaults, unusedNics } from './network-faults.ts';
 
 const up = { active: 1, autostart: 1 };
 const nic = (iface: string, more = {}) => ({ iface, type: 'eth', active: 1, exists: 1, ...more });
@@ -107,4 +107,9 @@ test("a VLAN's NIC that was gone before doesn't count against the pending change
 test("the node's own port on a bridge of Open vSwitch is no way out", () => {
   const ovsBridge = { iface: 'vmbr0', type: 'OVSBridge', ovs_ports: 'eno9 mgmt', ...up };
   expect(faultsOf(ovsBridge, { iface: 'mgmt', type: 'OVSIntPort', ...up })).toEqual([['vmbr0', 'ports', ['eno9 missing'], true]]);
+});
+
+test("an interface's own name goes before another's alternative name", () => {
+  const interfaces = parseInterfaces([nic('eno1', { altnames: ['eno2'] }), nic('eno2')]);
+  expect(findInterface('eno2', interfaces)?.name).toBe('eno2');
 });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { parseAccessRoles, parseAccessUsers, parseGroups, parseTfa } from './read-access.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { parseAccessRoles, parseAccessUsers, parseGroups, parseTfa, readAccess } from './read-access.ts';
 
 describe('users', () => {
   test('flags and timestamps can be strings, and tokens can be a list', () => {
@@ -67,4 +68,14 @@ test('second factors: disabled ones are listed separately', () => {
       {},
     ]),
   ).toEqual([{ user: 'a@pve', enabled: ['recovery', 'totp'], disabled: ['webauthn'] }]);
+});
+
+test('a user is in the groups that either list gives', async () => {
+  const responses: Readonly<Record<string, unknown>> = {
+    '/access/permissions': Object.fromEntries(['/', '/access', '/access/groups'].map((path) => [path, { 'Sys.Audit': 1 }])),
+    '/access/users': [{ userid: 'a@pve', groups: 'ops' }, { userid: 'b@pve' }],
+    '/access/groups': [{ groupid: 'dev', users: 'a@pve' }],
+  };
+  const { data } = await readAccess(stubCall((path) => responses[path] ?? []));
+  expect(data.users?.map(({ groups }) => groups)).toEqual([['dev', 'ops'], []]);
 });

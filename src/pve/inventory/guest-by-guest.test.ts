@@ -2,6 +2,7 @@ import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { describe, expect, test, vi } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import type { SortKey } from '../../answer/spec.ts';
+import { withTimeout } from '../../api/call.ts';
 import { ApiError, cancelledError } from '../../api/errors.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
@@ -127,6 +128,26 @@ describe('slow guests', () => {
     expect(late).toEqual([]);
   });
 
+  test('fill the window and no more, in the order of the list', async () => {
+    const { call, read, startedAt } = timed(() => 1_000);
+    await readByGuest(call, onNodes(48, 8), read, { atOnce: 16 });
+    expect([...startedAt].filter(([, at]) => at === 0).map(([vmid]) => vmid)).toEqual(vmids(guests(16)));
+  });
+
+  test('are still read in the last moments if the list is short', async () => {
+    const { call, read } = timed(() => 10);
+    const { results } = await readEachGuest(withTimeout(call, LIMIT_MS.anotherGuest - 1), guests(3), read);
+    expect(results.map(({ data }) => data)).toEqual([100, 101, 102]);
+  });
+
+  test("leave a later guest's failure to the page that has that guest", async () => {
+    const { call, read } = timed(({ vmid }) => (vmid === 102 ? 60_000 : 10));
+    const readOrFail = (guest: Guest) =>
+      guest.vmid % 2 === 1 ? Promise.reject(new ApiError('upstream', 'Broken.')) : read(guest);
+    const page = await readByGuest(call, guests(4), readOrFail);
+    expect([page.stoppedAfter, page.gaps.problems.map(({ where }) => where.vmid)]).toEqual([101, [101]]);
+  });
+
   test('end the page before the first unread guest, and no read begins when time is nearly up', async () => {
     const { clock, call, read, startedAt } = timed(({ node }) => (node === 'pve1' ? 6_000 : 10));
     const lastStart = call.remaining() - LIMIT_MS.anotherGuest;
@@ -157,4 +178,14 @@ test('a cancelled scan starts no further guests', async () => {
   );
   await expect(scan).rejects.toMatchObject({ kind: 'cancelled' });
   expect(read).toHaveBeenCalledTimes(4);
+});
+
+test('a scan without pages reports each guest that failed', async () => {
+  const read = () => Promise.reject(new ApiError('upstream', 'Broken.'));
+  const { gaps, lateCount } = await readEachGuest(
+    stubCall(() => []),
+    guests(2),
+    read,
+  );
+  expect([lateCount, gaps.problems.map(({ where }) => where.vmid)]).toEqual([0, [100, 101]]);
 });

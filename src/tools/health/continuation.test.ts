@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { suggestedCalls } from '../../../test/support/follow-next.ts';
+import { openHarness } from '../../../test/support/harness.ts';
 import { shortId } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { checkOf } from '../../health/run/select-checks.ts';
@@ -29,4 +31,20 @@ test('many late checks are asked for by area only after a quick look, since a de
 test('no call is suggested if none is smaller', () => {
   const requested = FIREWALL_COMPARISONS.map(checkOf);
   expect(narrowerScopes(late(requested), requested, { deep: true })).toEqual([]);
+});
+
+test('after a quick look, the comparisons share a call with the other late checks', () => {
+  const some = ['G20', 'F10'].map(checkOf);
+  expect(narrowerScopes(late(some), healthChecks, { deep: false })).toEqual(['check=G20,F10']);
+});
+
+test('a deep check that runs out of time names the comparisons, and not their areas', async () => {
+  const slow = await openHarness({ nodes: 2, guests: 30, coarseHistory: true });
+  try {
+    slow.demo.faults.add({ kind: 'slow', match: /\/(?:qemu|lxc)\/\d+\//, delayMs: 2_000 });
+    const { text } = await slow.call('check_health', { deep: true, area: ['guests', 'firewall'] });
+    expect(suggestedCalls(text).map(({ call }) => call)).toContainEqual(['check_health', { check: 'F01,F10' }]);
+  } finally {
+    await slow.close();
+  }
 });

@@ -11,6 +11,8 @@ test.each([
   ["a script's snapshots", daily('qmsnapshot', { id: '100', user: 'cron@pve!snap' }), [5]],
   ["a person's starts", daily('qmstart', { id: '100', user: 'ada@pve' }), [1, 1, 1, 1, 1]],
   ["root's starts within one day", daily('qmstart', { id: '100', start: NOW }), [1, 1, 1, 1, 1]],
+  ["a person's backups of a whole node", daily('vzdump', { user: 'ada@pve' }), [1, 1, 1, 1, 1]],
+  ["root's backups of one guest within one day", daily('vzdump', { id: '100', start: NOW }), [1, 1, 1, 1, 1]],
   ["root's shells", daily('vncshell'), [1, 1, 1, 1, 1]],
 ])('%s in a week', (_, tasks, expected) => {
   expect(counts(tasks)).toEqual(expected);

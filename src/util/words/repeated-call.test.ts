@@ -27,3 +27,8 @@ test("keeps the rest of the advice, and other tools' calls with the same argumen
   const advice = phrase`${onlyWith('get_guest', 'Use get_guest vmid=100 first. ')}${suggestCall('get_guest_status', 'vmid=100')}`;
   expect(String(withoutCall(advice, { tool: 'get_guest', args: { vmid: 100 } }))).toBe('get_guest_status vmid=100');
 });
+
+test("a mention outside the advice about the tool isn't a call", () => {
+  const advice = phrase`Unlike get_guest, ${suggestCall('get_guest', 'vmid=100 shows one.')}`;
+  expect(withoutCall(advice, { tool: 'get_guest', args: {} })).toBe(advice);
+});

@@ -18,3 +18,13 @@ test.each([
     await slow.close();
   }
 });
+
+test('with time to spare, list_snapshots reads more than 500 guests', async () => {
+  const large = await openHarness({ nodes: 2, guests: 560 });
+  try {
+    await large.call('list_snapshots', { limit: 1 });
+    expect(large.demo.requests.filter(({ path }) => path.endsWith('/snapshot')).length).toBeGreaterThan(500);
+  } finally {
+    await large.close();
+  }
+});

@@ -46,10 +46,10 @@ const halfSwitched = (bridge: string): GivenFacts => ({
   details: details(detail(guest(100), { net0: `virtio=BC:24:11:00:00:01,bridge=${bridge}` })),
 });
 /** The only guest is on another node. */
-function lostPort(bridge: string, part: Partial<NodeInterface> = {}): GivenFacts {
+function lostPort(bridge: string, part: Partial<NodeInterface> = {}, ...others: NodeInterface[]): GivenFacts {
   const away = guest(100, { node: 'n2' });
   return {
-    ...network(iface('vmbr0', 'bridge'), iface('vmbr1', 'bridge', { ports: ['enp9s0'], ...part })),
+    ...network(iface('vmbr0', 'bridge'), iface('vmbr1', 'bridge', { ports: ['enp9s0'], ...part }), ...others),
     allGuests: [away],
     details: details(detail(away, { net0: `virtio=BC:24:11:00:00:01,bridge=${bridge}` })),
   };
@@ -208,6 +208,12 @@ test.each<[string, string, GivenFacts, string | undefined]>([
   ['W06', 'no guest anywhere has the bridge', lostPort('vmbr0'), 'info'],
   ['W06', 'a guest that was moved away has it', lostPort('vmbr1'), 'warning'],
   ['W06', 'the node has an address on it by DHCP', lostPort('vmbr0', { method: 'dhcp' }), 'critical'],
+  [
+    'W06',
+    'a VLAN on it has an address',
+    lostPort('vmbr0', {}, iface('vmbr1.5', 'vlan', { vlanDevice: 'vmbr1', addresses: ['10.0.5.1/24'] })),
+    'critical',
+  ],
   ['W11', 'two paths to a storage', network(nic('eno2', '10.0.5.1/24'), nic('eno3', '10.0.5.2/24')), 'info'],
   [
     'W11',
