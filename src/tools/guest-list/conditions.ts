@@ -5,7 +5,14 @@ import { REDACTED } from '../../redact/marker.ts';
 import { booleanToDigit, hasValue } from '../common/match-settings.ts';
 import { AMOUNT_FORMS, type Amount, parseAmount } from './amounts.ts';
 import { type ComparedColumn, compareColumn, isColumn } from './compared-columns.ts';
-import { alternativesIn, isPlainValue, type Operator, readCondition, splitConditions } from './condition-syntax.ts';
+import {
+  alternativesIn,
+  isPlainValue,
+  type Operator,
+  readCondition,
+  splitConditions,
+  type WrittenCondition,
+} from './condition-syntax.ts';
 import { type GuestValue, type Item, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
 
 export interface Condition {
@@ -53,7 +60,7 @@ function parseCondition(text: string, now: number): Condition {
   if (written === undefined || !isPlainValue(written.value, isColumn)) throw refusal(text, 'is not a condition', SYNTAX_HINT);
   const typedValue = alternativesIn(written.value).join('|');
   const value = typedValue.toLowerCase();
-  const column = columnOf(written.field, value);
+  const column = columnOf(written, value);
   const lacksPercentSign = column.scale === 'percent' && /\d$/.test(value);
   const understood = `${column.name}${written.operator}${typedValue}${lacksPercentSign ? '%' : ''}`;
   const compare = COMPARISONS[written.operator];
@@ -78,11 +85,18 @@ function parseCondition(text: string, now: number): Condition {
   };
 }
 
-function columnOf(field: string, value: string): ComparedColumn {
+function columnOf({ field, operator }: WrittenCondition, value: string): ComparedColumn {
   const column = compareColumn(field, 'where');
+  // The configuration shows which VMs have no agent, so no agent is asked whether it responds.
+  const asksForNoAgent = column.name === 'agent' && operator === '=' && value.split('|').every(isOff);
+  if (asksForNoAgent) return { ...column, needs: ['config'] };
   // Our column `cpu` is the load. `cpu=host` means Proxmox's setting of that name.
   const meansCpuType = column.name === 'cpu' && /^[a-z]/i.test(value) && value !== UNKNOWN;
   return meansCpuType ? compareColumn('cpu_type', 'where') : column;
+}
+
+function isOff(wanted: string): boolean {
+  return wanted === NONE || wanted === NOT_SET || booleanToDigit(wanted) === '0';
 }
 
 function requireAmount(text: string, wanted: string, column: ComparedColumn, now: number): Amount {

@@ -17,7 +17,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { resolveFields } from '../common/fields.ts';
 import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
-import { type ComparedColumn, compareColumn } from './compared-columns.ts';
+import { type ComparedColumn, compareColumn, costOf } from './compared-columns.ts';
 import { type Condition, parseConditions } from './conditions.ts';
 import type { Filters } from './guest-filters.ts';
 import {
@@ -86,15 +86,7 @@ export async function listMatches(
 
   const rows = matches.map((match) => ({ guest: match.guest, row: { ...match.row, ...cellsOf(match, compared) } }));
   const unfinished = stop && { after: [...key(stop.after.row), AFTER_ALL_CLUSTERS], why: stop.why };
-  // One row beyond the limit shows that more follow. Without it, the cursor of a slower cluster could pass over them.
-  const rowsToRead = { ...page, limit: page.limit === undefined ? undefined : page.limit + 1 };
-  const tableAnswer = await guestRows(
-    call,
-    population.inventory,
-    rows,
-    { key, fields, sifted: { compared, unfinished } },
-    rowsToRead,
-  );
+  const tableAnswer = await guestRows(call, population.inventory, rows, { key, fields, sifted: { compared, unfinished } }, page);
   const seesAllMatches = !isContinued && stop === undefined;
   const countText = isContinued
     ? `${counted(matches.length, 'further guest')} ${matchText(matches, conditions, population.filters)}`
@@ -173,7 +165,9 @@ function groupColumnOf(by: string): ComparedColumn {
 
 function askFor(conditions: readonly Condition[], furtherNames: readonly string[]): Question {
   const columns = [...conditions.map(({ column }) => column), ...furtherNames.map((name) => compareColumn(name, 'by'))];
-  return { conditions, columns: [...new Map(columns.map((column) => [column.name, column])).values()] };
+  // If two conditions need different data for one column, the more thorough read serves both.
+  const costliestLast = columns.toSorted((a, b) => costOf(a) - costOf(b));
+  return { conditions, columns: [...new Map(costliestLast.map((column) => [column.name, column])).values()] };
 }
 
 async function findMatches(call: Call, population: Population, listed: readonly Listed[], question: Question): Promise<Outcome> {

@@ -203,6 +203,17 @@ describe('where=', () => {
     );
   });
 
+  test('no agent is asked which VMs lack one, unless another condition needs that', async () => {
+    const { lab, plans, ask: askFleet } = await openFleet('agents', { guests: 16 });
+    const vms = plans.filter(({ isVm }) => isVm);
+    const withoutAgent = vms.filter(({ agent }) => agent === 'off');
+    expect(vmidsOf(await askFleet({ where: ['agent=none|disabled'] }))).toEqual(vmidsOf({ guests: withoutAgent }));
+    expect(lab.count(/\/agent\//)).toBe(0);
+    const both = await askFleet({ where: ['agent!=responding', 'agent=no'] });
+    expect(vmidsOf(both)).toEqual(vmidsOf({ guests: withoutAgent }));
+    expect(lab.count(/\/agent\//)).toBeGreaterThan(0);
+  });
+
   test.each([[[]], [['vmid', 'snapshots']]])('if time runs out, the cursor finds each match once (fields=%j)', async (fields) => {
     const { lab, plans, ask: askFleet } = await openFleet('slow', { guests: 40 });
     lab.takes = ({ path }) => (/(?:config|snapshot)$/.test(path) ? 2_500 * (path.endsWith('config') ? 2 : 1) : 0);
