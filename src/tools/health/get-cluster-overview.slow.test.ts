@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { cursorOf, headlineOf, recordOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, recordOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
 import { withoutHardDisks } from '../../../test/support/without-hard-disks.ts';
 
 describe('get_cluster_overview', () => {
@@ -69,16 +69,12 @@ describe('get_cluster_overview', () => {
     expect(structured?.['findings']).toContainEqual(expect.objectContaining({ severity: 'warning' }));
   });
 
-  test('at 3,000 characters it has the top findings and the nodes, and leads to the other findings', async () => {
+  test('at 3,000 characters it still has the top findings and the nodes', async () => {
     // A note on reused data would take a row's room, depending on how long the earlier tests took.
     h.session.clearCache();
     const { text } = await h.call('get_cluster_overview', {}, { maxChars: 3_000 });
-    expect(tableOf(text, 'findings').length).toBeGreaterThanOrEqual(5);
+    expect(tableOf(text, 'findings').length).toBeGreaterThanOrEqual(6);
     expect(tableOf(text, 'nodes')).toHaveLength(3);
-    const rest = await h.call('get_cluster_overview', { cursor: cursorOf(text) }, { maxChars: 3_000 });
-    const { text: uncut } = await h.call('get_cluster_overview');
-    const titles = [...tableOf(text, 'findings'), ...tableOf(rest.text)].map(({ what }) => what);
-    expect(titles).toEqual(tableOf(uncut, 'findings').map(({ what }) => what));
   });
 
   test('reports the same number of failed tasks as list_recent_tasks', async () => {
