@@ -31,7 +31,7 @@ test('fails if a later page does', async () => {
 const scanOutput = {
   counts: perPage(record({ warnings: int() })),
   findings: table({ id: text() }),
-  ignored: perPage(table({ id: text() })),
+  ignored: table({ id: text() }),
 };
 
 /** Stands in for a tool whose scan takes two pages. */
@@ -40,7 +40,10 @@ function scanOf(firstPage: object, secondPage: object) {
   const unfinished = { shown: { findings: { so_far: true } }, notes: ['not finished'], cursor: 'more' };
   return async (cursor: string | undefined) =>
     cursor === undefined
-      ? { structured: { ...firstPage, ...unfinished }, tables: { tables, headline: 'No problems found.', cursor: 'more' } }
+      ? {
+          structured: { ...firstPage, ...unfinished },
+          tables: { tables, headline: 'No problems found.', cursor: 'more', isUnfinished: true },
+        }
       : { structured: secondPage, tables: { tables, headline: 'Guest 900 is down.' } };
 }
 

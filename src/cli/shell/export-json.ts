@@ -6,8 +6,7 @@ import { sum } from '../../answer/units.ts';
 import { rawOf } from '../../api/lenient.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { unique } from '../../util/collections/unique.ts';
-import { type ReadPage, readPages } from './read-pages.ts';
+import { type ExportedPage, isScan, joinHeadlines, joinSideRows, type ReadPage, readPages } from './read-pages.ts';
 
 type Structured = Readonly<Record<string, unknown>>;
 
@@ -27,9 +26,11 @@ export async function exportJson(output: OutputSpec, readPage: ReadPage): Promis
   const outcomes = await readPages({ ...first, tables: first.tables }, readPage);
   if ('isError' in outcomes) return outcomes;
   const pages = outcomes.map(({ structured = {} }) => structured);
-  const headlines = outcomes.map(({ tables }) => tables.headline);
-  const summary = mergeSummaries(pages, headlines, pagedTable);
-  return { ...first, structured: { ...mergePages(pages, pagedTable), summary, ...mergeSections(pages, output, pagedTable) } };
+  // The headline mentions only the first page's gaps, so later ones need a sentence of their own.
+  const hasLaterGaps = gapCount(pages) > gapCount(pages.slice(0, 1));
+  const summary = joinHeadlines(outcomes) ?? sentences([first.tables.headline, hasLaterGaps && "Some data couldn't be read"]);
+  const sections = { ...(isScan(outcomes) && mergeSideSections(pages, output)), ...mergePagedRows(pages, output, pagedTable) };
+  return { ...first, structured: { ...mergePages(outcomes), summary, ...sections } };
 }
 
 function valuesOf(pages: readonly Structured[], key: string): readonly unknown[] {
@@ -37,10 +38,13 @@ function valuesOf(pages: readonly Structured[], key: string): readonly unknown[]
 }
 
 /** Returns the first page, with the gaps, notes and steps of all pages, and without the two fields about paging. */
-function mergePages(pages: readonly Structured[], pagedTable: string): Structured {
+function mergePages(outcomes: readonly ExportedPage[]): Structured {
+  const pages = outcomes.map(({ structured = {} }) => structured);
   const { cursor: _cursor, shown: _shown, ...firstPage } = pages[0] ?? {};
   // The first note of an unfinished page says only that it is unfinished.
-  const notes = pages.flatMap((page) => valuesOf([page], 'notes').slice(isUnfinished(page, pagedTable) ? 1 : 0));
+  const notes = outcomes.flatMap(({ structured = {}, tables }) =>
+    valuesOf([structured], 'notes').slice(tables.isUnfinished ? 1 : 0),
+  );
   const steps = distinct(valuesOf(pages, 'next'));
   return {
     ...firstPage,
@@ -54,30 +58,27 @@ function mergePages(pages: readonly Structured[], pagedTable: string): Structure
   };
 }
 
-function mergeSummaries(pages: readonly Structured[], headlines: readonly string[], pagedTable: string): string {
-  const verdicts = unique(headlines);
-  // Each page of a scan judges only what it has read, so the first page's all-clear must not stand for the others.
-  if (verdicts.length > 1 && pages.some((page) => isUnfinished(page, pagedTable)))
-    return sentences([`This joins ${pages.length} pages`, ...verdicts]);
-  // The headline mentions only the first page's gaps, so later ones need a sentence of their own.
-  const hasLaterGaps = gapCount(pages) > gapCount(pages.slice(0, 1));
-  return sentences([verdicts[0], hasLaterGaps && "Some data couldn't be read"]);
+/** Joins the rows of the paged table, under its name and those from earlier releases. */
+function mergePagedRows(pages: readonly Structured[], output: OutputSpec, pagedTable: string): Structured {
+  const earlierKeys = Object.entries(output)
+    .filter(([, { from }]) => from !== undefined && sectionKey(from) === pagedTable)
+    .map(([name]) => sectionKey(name));
+  return Object.fromEntries([pagedTable, ...earlierKeys].map((key) => [key, valuesOf(pages, key)]));
 }
 
-/** Merges the sections that differ from page to page. All others are whole on the first. */
-function mergeSections(pages: readonly Structured[], output: OutputSpec, pagedTable: string): Structured {
-  const others = Object.entries(output).flatMap(([name, spec]): [string, unknown][] => {
+/** Joins the tables of a scan's pages, and adds up their counts. */
+function mergeSideSections(pages: readonly Structured[], output: OutputSpec): Structured {
+  const merged = Object.entries(output).flatMap(([name, spec]): [string, unknown][] => {
     const key = sectionKey(name);
     const rows = valuesOf(pages, key);
     if (rows.length === 0) return [];
-    if (spec.from !== undefined && sectionKey(spec.from) === pagedTable) return [[key, rows]];
-    if (!('perPage' in spec)) return [];
-    if (spec.form === 'table') return [[key, distinct(rows)]];
+    if (spec.form === 'table') return [[key, joinSideRows(pages.map((page) => valuesOf([page], key)))]];
+    if (spec.form !== 'record' || spec.perPage !== true) return [];
     // In an answer about several clusters, a record is a table with a row for each.
     const totals = [...groupBy(rows.map(rawOf), (row) => row['cluster']).values()].map(addUp);
     return [[key, pages.some((page) => Array.isArray(page[key])) ? totals : totals[0]]];
   });
-  return { [pagedTable]: valuesOf(pages, pagedTable), ...Object.fromEntries(others) };
+  return Object.fromEntries(merged);
 }
 
 function addUp(records: readonly Structured[]): Structured {
@@ -85,10 +86,6 @@ function addUp(records: readonly Structured[]): Structured {
   for (const [key, value] of records.flatMap(Object.entries))
     totals[key] = typeof value === 'number' ? Number(totals[key] ?? 0) + value : value;
   return totals;
-}
-
-function isUnfinished(page: Structured, pagedTable: string): boolean {
-  return rawOf(rawOf(page['shown'])[pagedTable])['so_far'] === true;
 }
 
 function gapCount(pages: readonly Structured[]): number {

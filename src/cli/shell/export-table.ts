@@ -2,7 +2,8 @@
 import { stringify } from 'csv-stringify/sync';
 import type { ExportedTable, Tables } from '../../answer/render-tables.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
-import { type ExportedPage, type ReadPage, readPages } from './read-pages.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { type ExportedPage, isScan, joinHeadlines, joinSideRows, type ReadPage, readPages } from './read-pages.ts';
 import { UsageError } from './tool-words.ts';
 
 export interface Export {
@@ -28,14 +29,23 @@ export async function exportTable({
 }: ExportRequest): Promise<Export | ToolOutcome> {
   const first = await ask(undefined);
   if (first.tables === undefined || first.errorKind !== undefined) return { ...first, isError: true };
-  const { headline, tables } = first.tables;
-  const chosen = chooseTable(first.tables, table, tool);
-  const otherNames = tables.flatMap(({ name }) => (name === chosen.name ? [] : [name]));
-  const rowsOf = (pages: readonly ExportedPage[]) =>
-    pages.flatMap((page) => page.tables.tables.find(({ name }) => name === chosen.name)?.rows ?? []);
-  const pages = await readPages({ ...first, tables: first.tables }, ask, (read) => !chosen.paged || rowsOf(read).length >= limit);
+  const name = table ?? mainTable(first.tables.tables, tool)?.name;
+  const tableIn = ({ tables }: ExportedPage) => tables.tables.find((candidate) => candidate.name === name);
+  const firstPage = { ...first, tables: first.tables };
+  const isPaged = tableIn(firstPage)?.paged === true;
+  const rowsOf = (pages: readonly ExportedPage[]) => {
+    const rowsByPage = pages.map((page) => tableIn(page)?.rows ?? []);
+    return isPaged ? rowsByPage.flat() : joinSideRows(rowsByPage);
+  };
+  // A scan's side table can continue, or even begin, on a later page.
+  const pages = await readPages(firstPage, ask, (read) => !(isPaged || isScan(read)) || rowsOf(read).length >= limit);
   if ('isError' in pages) return pages;
-  const remarks = new Set([headline, ...pages.flatMap((page) => page.tables.gaps)]);
+  const chosen = pages.flatMap((page) => tableIn(page) ?? [])[0];
+  if (chosen === undefined) throw noSuchTable(first.tables);
+  const otherNames = unique(pages.flatMap(({ tables }) => tables.tables.map((other) => other.name))).filter(
+    (other) => other !== name,
+  );
+  const remarks = new Set([joinHeadlines(pages) ?? first.tables.headline, ...pages.flatMap((page) => page.tables.gaps)]);
   if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
   return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks] };
 }
@@ -48,11 +58,9 @@ function mainTable(tables: readonly ExportedTable[], tool: string): ExportedTabl
   );
 }
 
-function chooseTable({ headline, tables, gaps }: Tables, wanted: string | undefined, tool: string): ExportedTable {
-  const table = wanted === undefined ? mainTable(tables, tool) : tables.find(({ name }) => name === wanted);
-  if (table !== undefined) return table;
-  if (tables.length > 0) throw new UsageError(`--table: this answer has ${tables.map(({ name }) => name).join(', ')}`);
-  throw new UsageError([`--output csv: this answer has no table: ${headline}`, ...gaps].join('\n'));
+function noSuchTable({ headline, tables, gaps }: Tables): UsageError {
+  if (tables.length > 0) return new UsageError(`--table: this answer has ${tables.map(({ name }) => name).join(', ')}`);
+  return new UsageError([`--output csv: this answer has no table: ${headline}`, ...gaps].join('\n'));
 }
 
 /** The byte order mark makes Excel read the file as UTF-8. Text that a spreadsheet would run as a formula gets a leading `'`. */

@@ -1,6 +1,8 @@
 /** Follows an answer's cursor for an export. */
 import type { Tables } from '../../answer/render-tables.ts';
+import { sentences } from '../../answer/summary.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /** Calls the tool for one page, with its tables. */
 export type ReadPage = (cursor: string | undefined) => Promise<ToolOutcome>;
@@ -26,4 +28,25 @@ export async function readPages(
     cursor = tables.cursor;
   }
   return pages;
+}
+
+/** Whether each page has read only a part of the cluster, so that its headline and side tables cover only that part. */
+export function isScan(pages: readonly ExportedPage[]): boolean {
+  return pages.some(({ tables }) => tables.isUnfinished);
+}
+
+/** Joins the headlines of a scan if they differ, because the first page's all-clear must not stand for the others. */
+export function joinHeadlines(pages: readonly ExportedPage[]): string | undefined {
+  const headlines = unique(pages.map(({ tables }) => tables.headline));
+  return isScan(pages) && headlines.length > 1 ? sentences([`This joins ${pages.length} pages`, ...headlines]) : undefined;
+}
+
+/** Joins a side table's rows, without those that a page repeats from an earlier one. */
+export function joinSideRows<Row>(rowsByPage: readonly (readonly Row[])[]): readonly Row[] {
+  const seen = new Set<string>();
+  return rowsByPage.flatMap((rows) => {
+    const newRows = rows.filter((row) => !seen.has(JSON.stringify(row)));
+    for (const row of newRows) seen.add(JSON.stringify(row));
+    return newRows;
+  });
 }
