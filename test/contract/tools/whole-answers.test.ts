@@ -128,3 +128,13 @@ it("a password in a job's notes template stays hidden", async () => {
   lab.jobs[0]['notes-template'] = '{{guestname}} password: Zebra-Crossing-77';
   expect(tableOf((await lab.ask('list_backup_jobs')).text)[0].options).toBe('notes-template={{guestname}} password: [redacted]');
 });
+
+it.each([
+  [3, false],
+  [300, true],
+])("get_task tells a script whether it leaves out some of a log's %i lines", async (length, omitsLogLines) => {
+  const log = Array.from({ length }, (_, index) => ({ n: index + 1, t: LONG_WORDS[index % LONG_WORDS.length] }));
+  const lab = labServing({ '/nodes/{node}/tasks/{upid}/log': log });
+  lab.addTask('qmstart', 100, 600);
+  expect(await lab.ask('get_task', { upid: lab.tasks[0].upid })).toMatchObject({ omitsLogLines });
+});

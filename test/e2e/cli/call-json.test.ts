@@ -22,3 +22,21 @@ it.each([
 it('a list of tasks stays a page, and standard error says so', async () => {
   expect(await callDemo('list_recent_tasks')).toMatchObject({ answer: { cursor: expect.any(String) }, saysOnePage: true });
 });
+
+it.each([
+  [['--node', 'pve1'], true],
+  [['--node', 'pve1', '--source', 'firewall'], true],
+  [['--node', 'pve1', '--source', 'ceph'], false],
+  [['--node', 'pve1', '--grep', 'no such line', '--since', '1m'], false],
+  [['--node', 'pve1', '--lines', '1'], false],
+])('standard error says if a log may have more lines than were asked for: %j', async (words, isPart) => {
+  const { stderr } = await runCliInProcess(['call', 'get_node_log', ...words, '--output', 'json', '--demo', '--toolsets', 'all']);
+  expect(stderr.includes('only a part of the log')).toBe(isPart);
+});
+
+it('a page that was asked for gets no remark', async () => {
+  expect(await callDemo('list_storage', '--limit', '1')).toMatchObject({
+    answer: { cursor: expect.any(String) },
+    saysOnePage: false,
+  });
+});
