@@ -1,9 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { NO_GAPS } from '../api/reading.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
 import { decodeCursor, encodeCursor } from './cursor.ts';
 import { renderAnswer } from './render.ts';
-import { entries, list, type OutputSpec, prose, record, table, text, verbatim, whole } from './spec.ts';
+import { deprecated, entries, list, type OutputSpec, prose, record, table, text, verbatim, whole } from './spec.ts';
+import { withoutCursor } from './text-lines.ts';
 
 const output: OutputSpec = {
   state: record({ level: text(), members: list() }),
@@ -107,4 +108,37 @@ it("keeps the key cursor for the paged table's rows", () => {
   const sets = { rows: rowsOf(2, 900), key: ({ name }) => [name] };
   const { structured } = render({ sets }, { form: 'structured', limit: 1 });
   expect(structured).toMatchObject({ cursor: 'page', next: [expect.stringMatching(REST)] });
+});
+
+it('shows the last piece of a value that has shrunk since the previous page', () => {
+  const rest = [{ section: 'log', from: 0, piece: 5, to: 1, of: 1 }];
+  expect(wordsIn([render({ log: 'item1x' }, { rest })])).toEqual(['item1x']);
+});
+
+it('offers the rest of a section once, although an earlier name repeats it', () => {
+  const offerRest = vi.fn(() => ({ cursor: 'rest', call: 'REST' }));
+  const withOldName = { ...output, old: { ...deprecated(output.sets), from: 'sets' } };
+  const options = { form: 'structured', maxChars: 3_000, now: 0, redacted: 0, cursorFor: () => '', offerRest } as const;
+  renderAnswer(withOldName, { headline: 'Things.', sections: { sets: rowsOf(300) }, gaps: NO_GAPS }, options);
+  expect(offerRest).toHaveBeenLastCalledWith([expect.objectContaining({ section: 'sets' })]);
+});
+
+it("doesn't repeat the answer's steps with its rest", () => {
+  const answer = { headline: 'Things.', sections: { sets: rowsOf(3) }, gaps: NO_GAPS, next: ['list_others'] };
+  const rest = [{ section: 'sets', from: 1, piece: 0, to: undefined, of: 3 }];
+  const { text } = renderAnswer(output, answer, {
+    form: 'text',
+    maxChars: 3_000,
+    now: 0,
+    redacted: 0,
+    cursorFor: () => '',
+    rest,
+  });
+  expect(text).not.toContain('list_others');
+});
+
+it('can be shown without its cursors', () => {
+  const { text } = render({ sets: { rows: rowsOf(2, 900), key: ({ name }) => [name] } }, { limit: 1 });
+  expect(text.match(/cursor=/g)).toHaveLength(2);
+  expect(withoutCursor(text)).not.toContain('cursor=');
 });

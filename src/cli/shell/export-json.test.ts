@@ -1,6 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
 import { int, perPage, record, table, text } from '../../answer/spec.ts';
+import { healthOutput } from '../../tools/health/health-answer.ts';
 import { exportJson } from './export-json.ts';
 
 const harness = await openHarness();
@@ -63,4 +64,35 @@ test('adds up the counts of each cluster apart', async () => {
   ];
   const { structured } = await exportJson(scanOutput, scanOf({ counts: counts(1, 2) }, { counts: counts(10, 20) }));
   expect(structured?.['counts']).toEqual(counts(11, 22));
+});
+
+test("adds up check_health's counts, and keeps the steps of later pages", async () => {
+  const pages = scanOf({ counts: { accepted: 1 } }, { counts: { accepted: 2 }, next: ['get_guest vmid=900'] });
+  const { structured } = await exportJson(healthOutput, pages);
+  expect(structured).toMatchObject({ counts: { accepted: 3 }, next: ['get_guest vmid=900'] });
+});
+
+test('has a row once that every page of a scan repeats', async () => {
+  const page = { ignored: [{ id: 'a' }] };
+  expect((await exportJson(scanOutput, scanOf(page, page))).structured).toMatchObject(page);
+});
+
+test('joins the paged table under its earlier name too', async () => {
+  const output = { ...scanOutput, issues: { ...scanOutput.findings, from: 'findings' } };
+  const pageWith = (id: string) => ({ findings: [{ id }], issues: [{ id }] });
+  const scan = scanOf(pageWith('a'), pageWith('b'));
+  const asList = async (cursor: string | undefined) => {
+    const page = await scan(cursor);
+    return { ...page, tables: { ...page.tables, isUnfinished: false } };
+  };
+  expect((await exportJson(output, asList)).structured?.['issues']).toEqual([{ id: 'a' }, { id: 'b' }]);
+});
+
+test('fails if a later page says that no server responded', async () => {
+  const scan = scanOf({}, {});
+  const outcome = await exportJson(scanOutput, async (cursor) => ({
+    ...(await scan(cursor)),
+    errorKind: cursor && 'unreachable',
+  }));
+  expect(outcome).toMatchObject({ isError: true, errorKind: 'unreachable' });
 });

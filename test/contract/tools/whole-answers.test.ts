@@ -138,3 +138,70 @@ it.each([
   lab.addTask('qmstart', 100, 600);
   expect(await lab.ask('get_task', { upid: lab.tasks[0].upid })).toMatchObject({ omitsLogLines });
 });
+
+function labWithLongBridges(): HomeLab {
+  return Object.assign(labWith(100), {
+    interfaces: names(3, 'vmbr').map((iface) => ({ iface, type: 'bridge', options: LONG_ITEMS })),
+  });
+}
+
+it('the rest of a later page is about that page, and has no rows beyond its limit', async () => {
+  const server = labWithLongBridges().serve();
+  const first = await server.ask('list_node_network', { limit: 3 });
+  const second = await server.ask('list_node_network', { cursor: cursorsOf(first)[0], limit: 1 });
+  const rest = await server.ask('list_node_network', { cursor: cursorsOf(second).at(-1) });
+  await server.close();
+  expect(tableOf(rest.text).map(({ iface }) => iface)).toEqual(tableOf(second.text).map(({ iface }) => iface));
+  expect(rest.text).not.toContain('repeated or missing');
+});
+
+it("a cursor that can't hold its arguments says to repeat them", async () => {
+  const lab = labWith();
+  lab.addGuest(100, { config: { description: LONG_ITEMS.join(' ') } });
+  const where = names(12, 'name!=no-guest-has-this-name-');
+  const { text } = await lab.ask('list_guests', { where, fields: ['vmid', 'notes'] }, { maxChars: 1_000 });
+  expect(text).toContain('Next: the same call with cursor=');
+});
+
+it('the rest of a health check with other columns is grouped for those columns', async () => {
+  const lab = labWith(100);
+  for (let vmid = 101; vmid < 130; vmid += 1) lab.addGuest(vmid, { backupAges: [] });
+  const server = lab.serve();
+  const first = await server.ask('check_health', { check: ['B10'], fields: ['id', 'on'] }, { maxChars: 1_000 });
+  await server.pass(120);
+  const rest = await server.ask('check_health', { cursor: cursorsOf(first).at(-1), fields: ['id', 'remark'] });
+  await server.close();
+  expect(rest.sent).not.toEqual([]);
+});
+
+const MANY_ITEMS = [
+  ['get_firewall_rules', 'ipsets', '/cluster/firewall/ipset', 'name', '/cluster/firewall/ipset/{name}'],
+  ['get_sdn', 'subnets', '/cluster/sdn/vnets', 'vnet', '/cluster/sdn/vnets/{vnet}/subnets'],
+];
+
+it.each(MANY_ITEMS)(
+  "%s reads at most 300 %s by name or for an export, and doesn't advise it again",
+  async (tool, section, list, key, item) => {
+    let readCount = 0;
+    const readItem = () => {
+      readCount += 1;
+      return [];
+    };
+    const lab = labServing({ [list]: names(301, 'n').map((name) => ({ [key]: name })), [item]: readItem });
+    await lab.ask(tool, { sections: [section] });
+    expect(readCount).toBe(300);
+    const { text } = await lab.ask(tool, {}, { tables: true });
+    expect(readCount).toBe(600);
+    expect(text).not.toContain('reads the others');
+  },
+);
+
+it("an export has all of a guest's rows, and all storages for a new guest", async () => {
+  const lab = labWith(100);
+  const snapshots = names(20, 'snap').map((name, index) => ({ name, snaptime: 1_700_000_000 + index }));
+  lab.responses = { '/nodes/{node}/qemu/{vmid}/snapshot': snapshots };
+  lab.storages.push(...names(30, 'pool').map((storage) => ({ ...lab.storages[1], storage, pool: storage })));
+  const forExport = { form: 'structured', tables: true, maxChars: 2 ** 28 };
+  expect.soft((await lab.ask('get_guest', { vmid: 100 }, forExport)).structured.snapshots).toHaveLength(20);
+  expect.soft((await lab.ask('check_capacity', { disk: '10G' }, forExport)).structured.candidate_storages).toHaveLength(31);
+});
