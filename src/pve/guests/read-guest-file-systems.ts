@@ -9,7 +9,7 @@ import type { FileSystem } from './read-agent.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
 import { AGENT_SPARED } from './spare-agent.ts';
 
-export interface GuestFileSystem {
+interface GuestFileSystem {
   readonly guest: Guest;
   readonly mount: string;
   /** A fraction from 0 to 1. */

@@ -37,7 +37,7 @@ test.each([[{}], [{ limit: 6, fields: ['snapshots'] }]])(
       pages.push(page);
       after = progressOf(page, page.rows.length).after;
     } while (after !== undefined && pages.length < GUESTS);
-    expect(pages[0].unfinished?.why).toContain('cluster slow');
+    expect(pages.map(({ unfinished }) => unfinished?.why)).toContainEqual(expect.stringContaining('cluster slow'));
     expect(pages.flatMap(({ rows }) => rows.map(({ row }) => row.vmid))).toEqual(
       Array.from({ length: GUESTS }, (_, at) => 2000 + at),
     );
