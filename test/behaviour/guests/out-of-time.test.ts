@@ -13,3 +13,11 @@ test.each([
   expect(summary.match(/Time ran out/g), summary).toHaveLength(1);
   expect(cursor).toBeDefined();
 });
+
+test('a scan that runs out of time sends none of the requests that were still queued', async () => {
+  const lab = await openWorkers({ nodes: 1, guests: 120 });
+  lab.takes = ({ path }) => (path.endsWith('/config') ? 2_000 : 0);
+  const { structured } = await lab.run(lab.start({ role: 'auditor' }).call('list_guests', { where: ['onboot=1'] }));
+  expect(structured.cursor).toBeDefined();
+  expect(lab.peak).toBe(3);
+});
