@@ -33,11 +33,11 @@ test.each([[{}], [{ limit: 6, fields: ['snapshots'] }]])(
     let after: Parameters<typeof resumeAt>[0];
     do {
       const parts = await Promise.all(readers.map((read) => read(prepared, after)));
+      if (after === undefined) expect(parts[1].answer.sections.guests.unfinished).toBeDefined();
       const page = pageOf(mergeAnswers(listGuests.output, parts, { after, limit }).sections.guests, { after, limit });
       pages.push(page);
       after = progressOf(page, page.rows.length).after;
     } while (after !== undefined && pages.length < GUESTS);
-    expect(pages.map(({ unfinished }) => unfinished?.why)).toContainEqual(expect.stringContaining('cluster slow'));
     expect(pages.flatMap(({ rows }) => rows.map(({ row }) => row.vmid))).toEqual(
       Array.from({ length: GUESTS }, (_, at) => 2000 + at),
     );

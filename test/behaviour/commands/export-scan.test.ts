@@ -1,9 +1,9 @@
 /** An export of a scan that takes several pages covers them all, in its side tables and its summary too. */
 import { expect, it, onTestFinished } from 'vitest';
-import { labWith } from '../../../test/support/several-labs.ts';
-import { listGuests } from '../../tools/guest-list/list-guests.ts';
-import { exportJson } from './export-json.ts';
-import { exportTable } from './export-table.ts';
+import { exportJson } from '../../../src/cli/shell/export-json.ts';
+import { exportTable } from '../../../src/cli/shell/export-table.ts';
+import { listGuests } from '../../../src/tools/guest-list/list-guests.ts';
+import { labWith } from '../../support/several-labs.ts';
 
 const VMIDS = Array.from({ length: 60 }, (_, index) => 100 + index);
 
