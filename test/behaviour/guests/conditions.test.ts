@@ -181,6 +181,11 @@ describe('where=', () => {
     expect(unknownOf(answer)[vmid]).toBe("this token can't see all pools");
   });
 
+  test('"all" is no condition, and leaves the others in force', async () => {
+    const { structured } = await askSmall(SMALL, 'list_guests', { where: ['all', 'memory>8G'], by: 'all' });
+    expect(vmidsOf(structured)).toEqual([100]);
+  });
+
   test('a value that no guest has is pointed out, with the likeliest one first', async () => {
     const { notes } = await ask({ where: ['tags=prod|pord'] });
     expect(notes).toContainEqual(expect.stringMatching(/tags "pord"\. The values are prod,/));
