@@ -22,7 +22,9 @@ const PLAIN_CALLS = catalog.flatMap(({ name, schema }) =>
 function misdirectedLines(tool: string, { text, isError }: { text: string; isError: boolean }): readonly string[] {
   const isAboutCluster = toolNamed(tool).product !== pbs && !isError;
   return suggestedCalls(text).flatMap(({ line, call: [next, args] }) => {
-    const isWrong = toolNamed(next).product === pbs ? line.includes('cluster=') : isAboutCluster && !('cluster' in args);
+    // A cursor is signed for the clusters that it came from, and leads back to them.
+    const keepsCluster = 'cluster' in args || 'cursor' in args;
+    const isWrong = toolNamed(next).product === pbs ? line.includes('cluster=') : isAboutCluster && !keepsCluster;
     return isWrong ? [`${tool} | ${line}`] : [];
   });
 }
