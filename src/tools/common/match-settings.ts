@@ -93,7 +93,7 @@ const MAIN_OPTIONS = ['', 'enabled', 'current', 'order'];
  */
 export function hasValue(actual: string, { name, value: wanted }: Setting): boolean {
   const value = actual.toLowerCase();
-  if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));
+  if (wanted === '' || wanted.endsWith('*')) return value.includes(withoutWildcards(wanted));
   if (isSizeWithUnit(wanted)) return bytesOf(wanted) === bytesOfSetting(name, value);
   if (/^\d+$/.test(booleanToDigit(wanted))) return booleanToDigit(mainValueOf(value)) === booleanToDigit(wanted);
   // A machine type can carry a version, as in pc-q35-8.1, and `pc` alone is i440fx.
@@ -107,6 +107,12 @@ export function hasPart(text: string, part: string): boolean {
   return spaceSeparated(text).includes(spaceSeparated(part));
 }
 
+/** Removes a `*` at either end. */
+export function withoutWildcards(wanted: string): string {
+  return wanted.replace(/^\*|\*$/g, '');
+}
+
+/** Returns a setting's value without its further options: `1` for `enabled=1,fstrim_cloned_disks=1`. */
 export function mainValueOf(value: string): string {
   const options = propertiesOf(value);
   return MAIN_OPTIONS.map((key) => options.get(key)).find((part) => part !== undefined) ?? '';

@@ -24,7 +24,11 @@ export function isColumn(field: string): boolean {
   return findField(GUEST_FIELDS, field) !== undefined;
 }
 
-/** @throws ApiError `bad-argument` for an unknown field, and for one that can't be read for all guests */
+/**
+ * Returns the column that a field in `where=` or `by=` means.
+ *
+ * @throws ApiError `bad-argument` for an unknown field, and for one that can't be read for all guests
+ */
 export function compareColumn(field: string, argument: 'where' | 'by'): ComparedColumn {
   if (field.toLowerCase() === 'cluster')
     throw new ApiError('bad-argument', `${argument}: cluster is not a guest's field.`, {

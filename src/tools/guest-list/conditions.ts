@@ -2,7 +2,7 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { REDACTED } from '../../redact/marker.ts';
-import { booleanToDigit, hasValue } from '../common/match-settings.ts';
+import { booleanToDigit, hasValue, withoutWildcards } from '../common/match-settings.ts';
 import { AMOUNT_FORMS, type Amount, parseAmount } from './amounts.ts';
 import { type ComparedColumn, compareColumn, isColumn } from './compared-columns.ts';
 import {
@@ -157,10 +157,6 @@ function isSameText(text: string, wanted: string, { name, scale }: ComparedColum
   const core = withoutWildcards(wanted);
   if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
   return wanted.endsWith('*') ? text.startsWith(core) : booleanToDigit(text) === booleanToDigit(wanted);
-}
-
-function withoutWildcards(wanted: string): string {
-  return wanted.replace(/^\*|\*$/g, '');
 }
 
 function textsOf(items: readonly Item[]): readonly string[] {

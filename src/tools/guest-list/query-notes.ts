@@ -41,8 +41,9 @@ export function queryNotes(
 function unseenValueNotes({ column, alternatives }: Condition, values: readonly GuestValue[]): readonly string[] {
   if (column.scale !== 'text' && column.scale !== 'setting') return [];
   const unseen = alternatives.filter(({ text, matches }) => !KEYWORDS.has(text) && !values.some((value) => matches(value)));
+  if (unseen.length === 0) return [];
   const items = unique(values.flatMap((value) => value.items)).map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));
-  if (unseen.length === 0 || items.length === 0) return [];
+  if (items.length === 0) return [];
   const texts = unseen.map(({ text }) => text);
   const likeliestFirst = unique([...texts.flatMap((text) => nearest(text, items)), ...items.toSorted()]);
   const wanted = inSentence(
