@@ -11,6 +11,7 @@ import { readDependencies, type TracedDependencies } from '../../models/dependen
 import type { Call } from '../../pve/api/call.ts';
 import type { Rights } from '../../pve/api/rights.ts';
 import type { Inventory } from '../../pve/inventory/inventory.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { findVnet } from '../../pve/sdn/vnets.ts';
 import { FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
@@ -29,13 +30,18 @@ interface Depth {
   readonly readsJournal: boolean;
 }
 
+export interface GuestNetworkExamination extends SubjectExamination {
+  /** The interfaces of the guest's node; undefined if they couldn't be read. */
+  readonly nodeNetwork: NodeNetwork | undefined;
+}
+
 /** Returns undefined if there is nothing to check, or the guest's configuration wasn't read. */
 export async function examineGuestNetwork(
   call: Call,
   inventory: Inventory,
   detail: GuestDetail,
   depth: Depth,
-): Promise<Reading<SubjectExamination | undefined>> {
+): Promise<Reading<GuestNetworkExamination | undefined>> {
   const { guest, config } = detail;
   if (guest.template || config === undefined || config.nics.length === 0) return withGaps(undefined);
   const directDependencies = { ...directDependenciesOf(guest, config), storages: [] };
@@ -51,9 +57,20 @@ export async function examineGuestNetwork(
   };
 
   // Finding out whether bridges are hidden takes several requests, and matters only if one isn't listed.
+  const { data: traced } = await readDependencies(assumingVisibleBridges(call), inventory, directDependencies);
+  const { data, ...gaps } = await examineBridges(call, subject, [...directDependencies.bridges, ...pendingBridges], traced);
+  return withGaps({ ...data, nodeNetwork: traced.nodeLayout.network }, gaps);
+}
+
+/** Runs the checks, and reads the SDN configuration and the token's privileges only if the bridges call for them. */
+async function examineBridges(
+  call: Call,
+  subject: Subject,
+  bridges: readonly string[],
+  traced: TracedDependencies,
+): Promise<Reading<SubjectExamination>> {
+  const { inventory } = traced.nodeLayout;
   const trustingCall = assumingVisibleBridges(call);
-  const { data: traced } = await readDependencies(trustingCall, inventory, directDependencies);
-  const bridges = [...directDependencies.bridges, ...pendingBridges];
   const needsNoVnets = subject.skipsOtherGuests && bridges.every((bridge) => isUp(bridge, traced));
   if (needsNoVnets) return examineWithGaps(trustingCall, inventory, withoutSdn(subject));
   if (bridges.every((bridge) => isListed(bridge, traced))) return examineWithGaps(trustingCall, inventory, subject);

@@ -219,7 +219,7 @@ function compareAddresses(a: GuestAddress, b: GuestAddress): number {
 }
 
 /** Strips the prefix length from an address. */
-function ipOf(address: string): string {
+export function ipOf(address: string): string {
   return normaliseIp(address.split('/')[0] ?? '');
 }
 
@@ -255,13 +255,41 @@ const INTERNAL_INTERFACE = /^(?:docker|br-[0-9a-f]{12}$|podman|cni|flannel|virbr
 /** Whether the guest has answered, and reports no address at which it could be reached. */
 export function lacksAddress(network: GuestNetwork): boolean {
   if (!hasLiveAddresses(network) || network.nics.length === 0) return false;
-  return network.addresses.every(({ source, interface: name = '' }) => source === 'config' || INTERNAL_INTERFACE.test(name));
+  return network.addresses.every((address) => address.source === 'config' || isInternal(address));
+}
+
+/** A bridge that has taken over a card's MAC address is the guest's way out, whatever it is called. */
+function isInternal({ nic, interface: name = '' }: GuestAddress): boolean {
+  return nic === undefined && INTERNAL_INTERFACE.test(name);
+}
+
+/** Whether the guest reports addresses, but only on interfaces that it has created itself, such as Docker's bridges. */
+export function hasOnlyInternalAddresses(network: GuestNetwork): boolean {
+  return lacksAddress(network) && network.addresses.some(({ source }) => source !== 'config');
 }
 
 export function noAddressNotes(network: GuestNetwork): readonly string[] {
   if (!lacksAddress(network)) return [];
   const nics = network.nics.map(({ key }) => key).join(', ');
   return [`It has no IP address on ${nics}, according to the ${network.liveSource}.`];
+}
+
+/**
+ * Names a container's cards that have no address and no setting that would give them one. A VM's cards are left out, because
+ * most are set up inside it.
+ */
+export function unsetAddressNotes({ nics, addresses }: GuestNetwork, guest: Guest): readonly string[] {
+  if (guest.type !== 'lxc') return [];
+  const hasAddress = (key: string): boolean => addresses.some(({ nic }) => nic === key);
+  const unsetNics = nics.filter(({ key, ip, ip6 }) => ip === undefined && ip6 === undefined && !hasAddress(key));
+  return unsetNics.map(({ key }) => `${key} has neither an address nor DHCP configured.`);
+}
+
+/** Says so if a guest's IPv4 addresses are static, and none comes with a gateway. DHCP on any card can supply one. */
+function unsetGatewayNotes({ nics }: GuestNetwork): readonly string[] {
+  const hasStaticAddress = nics.some(({ ip = '' }) => isIP(ipOf(ip)) === 4);
+  const mayHaveGateway = nics.some(({ ip, gateway }) => gateway !== undefined || ip === 'dhcp' || ip === 'manual');
+  return hasStaticAddress && !mayHaveGateway ? ['No gateway is configured, so IPv4 may reach only its own subnet.'] : [];
 }
 
 export function dhcp6Notes(network: GuestNetwork): readonly string[] {
@@ -274,11 +302,14 @@ function nicsWithoutLease({ nics, addresses }: GuestNetwork, family: 4 | 6 = 4):
   return dhcpNics.filter((key) => !addresses.some(({ nic, address }) => nic === key && isIP(ipOf(address)) === family));
 }
 
-/** Returns notes about differences between live and configured addresses, and about unknown or omitted addresses. */
+/** Returns notes about differences between live and configured addresses, absent settings, and unknown or omitted addresses. */
 export function networkNotes(network: GuestNetwork, guest: Guest): readonly string[] {
-  const notes = [...missingAddressNotes(network), ...dhcp6Notes(network)];
-  // If the guest reports no address at all, the headline says so.
-  if (notes.length === 0 && network.addresses.length > 0) notes.push(...noAddressNotes(network));
+  const notes = [
+    ...missingAddressNotes(network),
+    ...unsetAddressNotes(network, guest),
+    ...unsetGatewayNotes(network),
+    ...dhcp6Notes(network),
+  ];
   const unmatchedInterfaces = new Set(
     network.addresses.flatMap((a) => (a.nic === undefined && a.interface !== undefined ? [a.interface] : [])),
   );

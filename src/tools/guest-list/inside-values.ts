@@ -3,7 +3,12 @@
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { certainNameOf, confirms, guestOs, rulesOut } from '../../pve/guests/guest-os.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { assembleNetwork, hasUnknownAddresses, isIsolated } from '../../pve/guests/read-guest-network.ts';
+import {
+  assembleNetwork,
+  hasOnlyInternalAddresses,
+  hasUnknownAddresses,
+  isIsolated,
+} from '../../pve/guests/read-guest-network.ts';
 import { isWithin } from '../../pve/inventory/ip-ranges.ts';
 import {
   type GuestFacts,
@@ -32,7 +37,8 @@ function unreported(facts: GuestFacts): GuestValue {
  */
 export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly string[] {
   const { config, selfReport } = facts;
-  const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, selfReport?.live);
+  const network = assembleNetwork(config?.nics, selfReport?.live);
+  const { addresses, nics, nicsKnown } = network;
   const labelledAddresses = addresses
     .filter((address) => nic === undefined || address.nic === nic.key)
     .map(({ address, source, nic: key, interface: name }) => {
@@ -40,6 +46,7 @@ export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly strin
       const isCreatedInGuest = nicsKnown && key === undefined;
       return isCreatedInGuest ? `${address} (reported on ${name})` : `${address} (reported)`;
     });
+  if (nic === undefined && hasOnlyInternalAddresses(network)) return ['none on its cards (reported)', ...labelledAddresses];
   const hasGuestAnswered = selfReport?.live !== undefined;
   if (hasGuestAnswered) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
   const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
@@ -51,14 +58,16 @@ export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly strin
 /** A condition can name one of the guest's addresses, or a subnet. */
 export function addressesOf(facts: GuestFacts): GuestValue {
   const { config, selfReport } = facts;
-  const { addresses, nics } = assembleNetwork(config?.nics, selfReport?.live);
+  const network = assembleNetwork(config?.nics, selfReport?.live);
+  const { addresses, nics } = network;
   const ips = addresses.map(({ address }) => address.replace(/\/.*/, ''));
   const areAllConfigured = config !== undefined && (ips.length > 0 ? !hasUnknownAddresses(config) : isIsolated(config));
   const areAllKnown = selfReport?.live !== undefined || areAllConfigured;
+  const usesDhcp = nics.some(({ ip }) => ip === 'dhcp');
   return {
     cell: addressCellOf(facts),
     items: ips.length === 0 && areAllKnown ? UNSET.items : ips,
-    synonyms: nics.some(({ ip }) => ip === 'dhcp') ? ['dhcp'] : undefined,
+    synonyms: [...(usesDhcp ? ['dhcp'] : []), ...(hasOnlyInternalAddresses(network) ? UNSET.items : [])],
     whyUnknown: areAllKnown ? undefined : unreported(facts).whyUnknown,
     matches(wanted) {
       if (ips.some((ip) => isWithin(ip, [wanted]))) return true;

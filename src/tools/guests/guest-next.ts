@@ -16,6 +16,7 @@ import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
 import { worstFault } from './guest-headline.ts';
 import { showNetworkFindings } from './network-findings.ts';
+import { suggestNetworkSteps } from './network-leads.ts';
 import { tasksOnCurrentNode } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { isSerious } from './read-logged-problems.ts';
@@ -26,12 +27,18 @@ const MAX_STEPS = 3;
 export function guestNext(review: GuestReview): readonly Words[] {
   const { guest, inventory, examination } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
-  if (examination === undefined)
-    return [...showNetworkFindings(review.networkExamination).next, ...taskStep(review)].map(asClause);
+  if (examination === undefined) return [...networkSteps(review), ...taskStep(review)].map(asClause);
   // True if there is no symptom at all, or only a clock that is slightly off.
   const seemsHealthy = examination.symptoms.every((symptom) => symptom === 'clock');
   const steps = seemsHealthy ? stepsForHealthyGuest(review, examination) : stepsForSymptoms(review, examination);
   return steps.map(asClause);
+}
+
+/** The steps of an answer whose sections include the network. */
+function networkSteps({ guest, details, networkExamination }: GuestReview): readonly Words[] {
+  if (networkExamination === undefined) return [];
+  const findings = showNetworkFindings(networkExamination);
+  return suggestNetworkSteps(guest.node, details.network, findings, networkExamination.nodeNetwork);
 }
 
 /** The result of the health checks. */

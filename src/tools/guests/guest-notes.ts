@@ -7,7 +7,14 @@ import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../models/guests/guest-memory.ts';
 import { snapshotBlockers } from '../../models/guests/snapshot-blockers.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
-import { dhcp6Notes, missingAddressNotes, networkNotes, noAddressNotes } from '../../pve/guests/read-guest-network.ts';
+import {
+  dhcp6Notes,
+  lacksAddress,
+  missingAddressNotes,
+  networkNotes,
+  noAddressNotes,
+  unsetAddressNotes,
+} from '../../pve/guests/read-guest-network.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
@@ -86,5 +93,6 @@ function addressNotes({ guest, details: { network }, sections }: GuestReview): r
   // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.
   const startedLately = guest.uptime !== undefined && guest.uptime < DAY;
   const missingAddresses = nonEmpty(missingAddressNotes(network)) ?? noAddressNotes(network);
-  return [...missingAddresses, ...(startedLately ? dhcp6Notes(network) : [])];
+  const unsetAddresses = lacksAddress(network) ? unsetAddressNotes(network, guest) : [];
+  return [...missingAddresses, ...unsetAddresses, ...(startedLately ? dhcp6Notes(network) : [])];
 }

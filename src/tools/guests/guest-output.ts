@@ -115,6 +115,7 @@ export const guestOutput = {
     bridge_ports: list(),
     bridge_mtu: int('applies unless the interface sets mtu'),
     bridge_vlan_aware: bool(),
+    node_address: list('on its bridge'),
   }),
   addresses: table({ address: text(), nic: text(), interface: text(), source: text() }),
   users: table({ user: text(), domain: text(), since: time() }),

@@ -6,7 +6,7 @@ import { gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/
 import type { GuestDetail } from '../../health/engine/guest-detail.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
-import { examineGuestNetwork } from '../../health/subject/examine-guest-network.ts';
+import { examineGuestNetwork, type GuestNetworkExamination } from '../../health/subject/examine-guest-network.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { listPendingBridges } from '../../health/subject/subject.ts';
@@ -72,7 +72,7 @@ export interface GuestReview extends GuestEvidence {
   /** The result of the health checks. Only the default answer has one. */
   readonly examination: SubjectExamination | undefined;
   /** The result of the checks of its network, for `sections=network`. */
-  readonly networkExamination?: SubjectExamination | undefined;
+  readonly networkExamination?: GuestNetworkExamination | undefined;
   /** What loads the guest's node. */
   readonly loads?: readonly Load[] | undefined;
 }
@@ -195,7 +195,7 @@ function toGuestDetail({ guest, details: { config, pending } }: GuestQuestion): 
 }
 
 /** Runs the checks of the network if `sections=` asks for that of a single guest. */
-async function runNetworkChecks(call: Call, question: GuestQuestion): Promise<Reading<SubjectExamination | undefined>> {
+async function runNetworkChecks(call: Call, question: GuestQuestion): Promise<Reading<GuestNetworkExamination | undefined>> {
   const { inventory, sections = [], isOneOfSeveral = false } = question;
   if (isOneOfSeveral || !sections.includes('network')) return NOT_ASKED;
   return examineGuestNetwork(call, inventory, toGuestDetail(question), { readsJournal: true });

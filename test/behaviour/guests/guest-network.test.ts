@@ -145,12 +145,12 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
     expect(text).toContain('SDN.Audit');
   });
 
-  test("notes that Docker's address is on none of the guest's cards", async () => {
+  test("says first that Docker's address is on none of the guest's cards", async () => {
     const result = [{ name: 'docker0', 'ip-addresses': [{ 'ip-address': '172.17.0.1' }] }];
     const { text } = await ask((lab) => {
       lab.responses['/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'] = { result };
     });
-    expect(linesOf(text, 'Note').join()).toContain('no IP address on net0');
+    expect(headlineOf(text)).toContain('no IP address on its network cards');
   });
 
   test("reads no VNets for a fault of a running guest's ordinary bridge", async () => {

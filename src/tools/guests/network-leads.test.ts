@@ -1,0 +1,136 @@
+import { describe, expect, test } from 'vitest';
+import { suggestedCalls } from '../../../test/support/follow-next.ts';
+import { HomeLab } from '../../../test/support/home-lab.ts';
+import { LOST_PORT, useBridge } from '../../../test/support/lab-networks.ts';
+import { headlineOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
+import { rows } from '../../view/answers.ts';
+
+/** A lab whose guest 100 reports 10.0.0.100/24. */
+function labWith(plant = (_lab) => {}, guest = {}) {
+  const lab = new HomeLab();
+  lab.addGuest(100, guest);
+  plant(lab);
+  return lab;
+}
+const container = (settings: string, own = {}) => ({
+  type: 'lxc',
+  config: { net0: `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:64${settings}` },
+  ...own,
+});
+const callsOf = ({ text }) => suggestedCalls(text).map(({ call }) => call);
+const toolsOf = (answer) => callsOf(answer).map(([tool]) => tool);
+const nodeAddressOf = ({ viewData }) => rows(viewData, 'nics')[0]?.node_address;
+
+describe.each([
+  ['get_guest_network', { vmid: 100 }],
+  ['get_guest', { vmid: 100, sections: ['network'] }],
+])('%s', (tool, args) => {
+  const ask = (plant = undefined, guest = {}) => labWith(plant, guest).ask(tool, args);
+
+  test("leads to a clone that has the guest's address", async () => {
+    const lab = labWith((lab) => lab.addGuest(102, { address: '10.0.0.100' }));
+    const [, search] = callsOf(await lab.ask(tool, args)).find(([name]) => name === 'search_inventory');
+    const { text } = await lab.ask('search_inventory', search);
+    expect(tableOf(text).map(({ id }) => id)).toEqual(['100', '102']);
+  });
+
+  test("shows the node's address to a guest in the same subnet, and leaves it at that", async () => {
+    const answer = await ask((lab) => useBridge(lab, { cidr: '10.0.0.2/24' }));
+    expect(nodeAddressOf(answer)).toEqual(['10.0.0.2/24']);
+    expect(toolsOf(answer)).not.toContain('list_node_network');
+    expect(linesOf(answer.text, 'Note')).toEqual([]);
+  });
+
+  test.each([
+    ['another subnet', { cidr: '10.11.0.2/24' }],
+    ['no port, as for NAT', { cidr: '10.0.0.1/24', bridge_ports: '' }],
+  ])("leads to the node's network if the bridge has %s", async (_, bridge) => {
+    const answer = await ask((lab) => useBridge(lab, bridge));
+    expect(nodeAddressOf(answer)).toEqual([bridge.cidr]);
+    expect(callsOf(answer)).toContainEqual(['list_node_network', { node: 'pve1' }]);
+  });
+
+  test.each([
+    ['no address', { cidr: undefined }],
+    ['neither a port nor an address', { bridge_ports: '' }],
+    ['only an IPv6 address', { cidr6: '2001:db8::2/64' }],
+  ])('sees nothing unusual if the bridge has %s', async (_, bridge) => {
+    expect(toolsOf(await ask((lab) => useBridge(lab, bridge)))).not.toContain('list_node_network');
+  });
+
+  test("compares a tagged card with the node's address in that VLAN only", async () => {
+    const tag = (lab) => useBridge(lab, { cidr: '10.11.0.2/24', bridge_vlan_aware: 1, bridge_vids: '2-4094' }, ',tag=30');
+    const answer = await ask(tag);
+    expect(nodeAddressOf(answer)).toBeUndefined();
+    expect(toolsOf(answer)).not.toContain('list_node_network');
+
+    const withVlan = await ask((lab) => {
+      tag(lab);
+      lab.interfaces.push({ iface: 'vmbr1.30', type: 'vlan', active: 1, autostart: 1, cidr: '10.0.0.3/24' });
+    });
+    expect(nodeAddressOf(withVlan)).toEqual(['10.0.0.3/24']);
+    expect(toolsOf(withVlan)).not.toContain('list_node_network');
+  });
+
+  test('offers no other lead once a finding explains the outage', async () => {
+    expect(toolsOf(await ask((lab) => useBridge(lab, LOST_PORT)))).not.toContain('search_inventory');
+  });
+
+  test("says that a container's card has no address setting", async () => {
+    const answer = await ask(undefined, container('', { address: '169.254.0.9' }));
+    expect(linesOf(answer.text, 'Note').join()).toContain('net0 has neither');
+    expect(toolsOf(answer)).toContain('list_node_network');
+    expect(toolsOf(answer)).not.toContain('search_inventory');
+  });
+
+  test.each([
+    ['a container that has set its own address', container('')],
+    ['a container without a lease', container(',ip=dhcp', { address: '169.254.0.9' })],
+    ['a container with only IPv6', container(',ip6=auto', { address: '169.254.0.9' })],
+    ['a VM without cloud-init', { address: '169.254.0.9' }],
+  ])('misses no address setting in %s', async (_, guest) => {
+    expect((await ask(undefined, guest)).text).not.toContain('has neither');
+  });
+
+  test.each([
+    [',ip=10.0.0.100/24', undefined, true],
+    [',ip=10.0.0.100/24,gw=10.0.0.1', undefined, false],
+    [',ip=10.0.0.100/24', 'name=eth1,bridge=vmbr0,ip=dhcp', false],
+    [',ip=10.0.0.100/24', 'name=eth1,bridge=vmbr0,ip=manual', false],
+    ['', undefined, false],
+  ])('with net0%s and net1 %s, a gateway is missed: %s', async (settings, net1, isMissed) => {
+    const { text } = await ask((lab) => Object.assign(lab.guests[0].config, net1 && { net1 }), container(settings));
+    expect(text.includes('No gateway')).toBe(isMissed);
+  });
+});
+
+describe("a VM with only Docker's addresses", () => {
+  const withOnly = (name: string, mac = '02:42:00:00:00:01') =>
+    labWith((lab) => {
+      lab.addGuest(102);
+      const inner = { name, 'hardware-address': mac, 'ip-addresses': [{ 'ip-address': '172.17.0.1', prefix: 16 }] };
+      const card = { name: 'eth0', 'hardware-address': 'bc:24:11:00:00:66', 'ip-addresses': [{ 'ip-address': '10.0.0.102' }] };
+      lab.responses['/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces'] = (job) => ({
+        result: [lab.guestOf(job).vmid === 100 ? inner : card],
+      });
+    });
+
+  test('has none on its cards, alone and among several', async () => {
+    const lab = withOnly('docker0');
+    expect(headlineOf((await lab.ask('get_guest_network', { vmid: 100 })).text)).toContain('no IP address');
+    const several = await lab.ask('get_guest_network', { vmid: [100, 102] });
+    expect(headlineOf(several.text)).toMatch(/1 without .*\(100\)/);
+  });
+
+  test('is found by ip=none, and its cell says so', async () => {
+    const { viewData } = await withOnly('docker0').ask('list_guests', { where: ['ip=none'] });
+    expect(rows(viewData, 'guests')).toMatchObject([
+      { vmid: 100, ip: ['none on its cards (reported)', expect.stringContaining('172.17.0.1')] },
+    ]);
+  });
+
+  test("does have an address if a bridge inside it has the card's MAC address", async () => {
+    const { text } = await withOnly('virbr1', 'bc:24:11:00:00:64').ask('get_guest_network', { vmid: 100 });
+    expect(headlineOf(text)).toContain('172.17.0.1');
+  });
+});
