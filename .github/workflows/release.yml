@@ -129,13 +129,33 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: gh release create "$GITHUB_REF_NAME" ./*.tgz ./*.mcpb dist/sbom.cdx.json --verify-tag --generate-notes
+
+  registry:
+    # The entry points to the release page. This job runs a downloaded program, so it can't write to the repository.
+    needs: release
+    runs-on: ubuntu-latest
+    permissions:
+      contents: read
+      id-token: write
+    env:
+      PUBLISHER_VERSION: v1.8.1
+      PUBLISHER_SHA256: a06c9096dcb9727c13555b6be26c7effa707b01f06a4c561ba7a3635443cf2cc
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - name: Download mcp-publisher
+        run: |
+          curl --fail --silent --show-error --location --output publisher.tar.gz \
+            "https://github.com/modelcontextprotocol/registry/releases/download/$PUBLISHER_VERSION/mcp-publisher_linux_amd64.tar.gz"
+          echo "$PUBLISHER_SHA256  publisher.tar.gz" | sha256sum --check
+          tar -xzf publisher.tar.gz mcp-publisher
       - name: MCP registry
         run: |
           node dev/build/server-json.mjs "$GITHUB_REPOSITORY" ./*.mcpb > server.json
-          gh release download --repo modelcontextprotocol/registry --pattern 'mcp-publisher_linux_amd64.tar.gz' --output publisher.tar.gz
-          tar -xzf publisher.tar.gz mcp-publisher
           ./mcp-publisher validate
           ./mcp-publisher login github-oidc
           ./mcp-publisher publish
-        env:
-          GH_TOKEN: ${{ github.token }}
