@@ -7,7 +7,7 @@ import type { Tool } from '../../../src/toolkit/define-tool.ts';
 import { catalog } from '../../../src/tools/catalog.ts';
 import { listRepoFiles } from '../../support/tree.ts';
 
-const PAGE = /^(?:README|SETUP|SECURITY|docs\/[\w-]+)\.md$/;
+const PAGE = /^(?:README|SETUP|SECURITY|docs\/[\w-]+|skills\/[\w-]+\/SKILL)\.md$/;
 /** It lists prompts, whose names look like those of tools. */
 const SKIPPED = ['docs/protocol.md'];
 const CALL = /(?<=`|\bcall (?:--demo )?)(?:get|list|check|search|review|explain)_[a-z_]+[^`\n]*/g;

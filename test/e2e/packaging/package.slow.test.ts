@@ -46,6 +46,7 @@ describe('the package', () => {
       'dist/THIRD-PARTY-LICENSES',
       'dist/sbom.cdx.json',
       'package.json',
+      'skills/mcp-proxmox/SKILL.md',
     ]);
     expect(files).toContain('dist/mcp-proxmox.mjs');
     // The limit catches a large library that is bundled by mistake. The bundle isn't minified, so that it can be audited.
