@@ -41,7 +41,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         note: 'For a CSV file of several guests, use `--vmid 100,101 --output csv --table lines`.',
         calls: one('get_guest_config', { vmid: 100, raw: true }),
       },
-      { ask: 'How much memory has each tag?', calls: one('list_guests', { by: 'tags', sort: 'memory' }) },
+      { ask: 'How much memory does each tag have?', calls: one('list_guests', { by: 'tags', sort: 'memory' }) },
       { ask: 'Which Linux guests have over 2 cores?', calls: one('list_guests', { where: ['os~linux', 'cpus>2'] }) },
       { ask: 'Which VMs use the CPU type host?', calls: one('search_inventory', { query: 'cpu=host' }) },
       { ask: 'Can this guest move?', calls: one('get_guest', { vmid: 100, sections: ['migration'] }) },

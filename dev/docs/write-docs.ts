@@ -4,6 +4,7 @@ import { BACKUP_SERVER_TOOLSET, DEFAULT_GROUP, TOOLSETS } from '../../src/config
 import { type EndpointPath, endpointSpec, type Need } from '../../src/pve/api/endpoints.ts';
 import type { Tool } from '../../src/toolkit/define-tool.ts';
 import { readsOf } from '../../test/support/tool-reads.ts';
+import { TOOL_NOTES } from './tool-notes.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the catalogue; a test fails if it is out of date. -->';
 
@@ -19,6 +20,7 @@ export interface Shown {
 /** Generates docs/tools/NAME.md, with the tool's description, parameters and endpoints, and a real answer from the demo cluster. */
 export function toolPage(tool: Tool, shown: readonly Shown[]): string {
   const optIn = !DEFAULT_GROUP.includes(tool.toolset);
+  const notes = TOOL_NOTES[tool.name];
   const lines = [
     NOTE,
     `# ${tool.name}`,
@@ -31,6 +33,7 @@ export function toolPage(tool: Tool, shown: readonly Shown[]): string {
     '',
     ...parameters(tool),
     '',
+    ...(notes === undefined ? [] : [...notes, '']),
     '## Keys of structured output',
     '',
     ...outputKeys(tool),

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../src/answer/units.ts';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { HEALTH_SKIP_NAMES, HEALTH_SKIPS } from '../../src/config/settings.ts';
-import { AREAS } from '../../src/findings/check.ts';
+import { AREAS, type Area } from '../../src/findings/check.ts';
 import { FACT_NAMES, type FactName, factDefinitionOf } from '../../src/health/all-facts.ts';
 import type { Check } from '../../src/health/engine/define-check.ts';
 import { withSources } from '../../src/health/engine/define-fact.ts';
@@ -10,6 +10,25 @@ import { unreadCheck } from '../../src/health/run/unread-check.ts';
 import { groupBy } from '../../src/util/collections/group-by.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the checks themselves; a test fails if it is out of date. -->';
+
+/** What `area=` adds from other areas, as src/health/run/topics.ts decides. */
+const ALARMS_FROM_OTHER_AREAS: Partial<Record<Area, string>> = {
+  cluster: "clocks, and the cluster's services",
+  nodes: 'offline nodes',
+  certificates: 'failed renewals',
+  storage: "disks, pools, Ceph, the root file system, and guests' full, missing or unusable disks",
+  disks:
+    "thin pools, unmounted disks, the root file system, disk faults in the journal, and containers' full disks. With `vmid=`, it covers a VM's full file systems too",
+  ha: "HA's services, and guests that are tied to their node",
+  replication: 'the scheduler',
+  backups: "the backups' storages and their pools, runs that fail or hang, backup locks and the scheduler",
+  guests: "guests' tasks that fail or hang (except backups), crashes, offline nodes, and guests that HA can't keep running",
+  firewall: "the firewall's services",
+  notifications: 'the mail service',
+  updates: 'kernels, releases, and failed updates of the package lists',
+  network:
+    "corosync's links, name servers, duplicate addresses, guests' bridges and VLANs, network cards that hang, and failed reloads",
+};
 
 /** Generates docs/health-checks.md, which lists every check, the thresholds, and the data that is reused or can be skipped. */
 export function healthChecksPage(checks: readonly Check[]): string {
@@ -26,12 +45,10 @@ export function healthChecksPage(checks: readonly Check[]): string {
     { ...unreadCheck, needs: '`report --previous`' },
   ];
   for (const area of AREAS) {
-    lines.push(
-      `## ${area}`,
-      '',
-      '| id | severity | finding | why it matters | thresholds | needs |',
-      '| --- | --- | --- | --- | --- | --- |',
-    );
+    const added = ALARMS_FROM_OTHER_AREAS[area];
+    lines.push(`## ${area}`, '');
+    if (added !== undefined) lines.push(`\`area=${area}\` also returns alarms about ${added}.`, '');
+    lines.push('| id | severity | finding | why it matters | thresholds | needs |', '| --- | --- | --- | --- | --- | --- |');
     for (const c of rows.filter((check) => check.area === area)) {
       const limits = c.thresholds.map((name) => `\`${name}\``).join(', ');
       lines.push(`| ${c.id} | ${c.severity} | ${c.what} | ${c.why} | ${limits} | ${c.needs} |`);

@@ -40,6 +40,7 @@ const FULL_ROOT_FILE_SYSTEM: Loan = { from: [CHECK.rootFileSystemFull] };
 const LOGGED_DISK_FAULTS: Loan = { from: [CHECK.faultInJournal], only: isLoggedDiskFault };
 const HANGING_DISKS: Loan = { from: [CHECK.nodePartHangs], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
 
+/** What each topic borrows. dev/docs/write-health-checks.ts describes it for the manual. */
 const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   storage: [
     { from: ['disks', 'ceph'] },

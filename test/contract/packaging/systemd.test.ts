@@ -75,7 +75,10 @@ it('the timer runs daily, and makes up for a missed run', () => {
   expect(timer).toMatchObject({ OnCalendar: ['06:00'], Persistent: ['true'], WantedBy: ['timers.target'] });
 });
 
-it.each(['SETUP.md', 'docs/service.md'])('%s links the command to the clone, so that an upgrade reaches it', (page) => {
-  const lines = readFileSync(page, 'utf8').match(/npm install --global[^`\n]*/g);
-  expect(lines?.filter((line) => !line.includes('--install-links=false'))).toEqual([]);
-});
+it.each(['SETUP.md', 'docs/service.md', 'docs/upgrade.md'])(
+  '%s links the command to the clone, so that an upgrade reaches it',
+  (page) => {
+    const lines = readFileSync(page, 'utf8').match(/npm install --global[^`\n]*/g);
+    expect(lines?.filter((line) => !line.includes('--install-links=false'))).toEqual([]);
+  },
+);

@@ -21,7 +21,7 @@ function createClone() {
   };
 }
 
-const installLines = ['SETUP.md', 'docs/service.md'].flatMap((page) => {
+const installLines = ['SETUP.md', 'docs/service.md', 'docs/upgrade.md'].flatMap((page) => {
   const lines = readFileSync(page, 'utf8').match(/npm install --global[^`\n]*/g);
   if (lines === null) throw new Error(`${page} has no install line`);
   return [...new Set(lines)];
