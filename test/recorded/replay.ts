@@ -116,6 +116,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     only(query, ['guest']) ? filtered(set.find(path), ({ guest }) => String(guest) === query.guest) : undefined,
   '/nodes/{node}/replication/{id}/log': logPage,
   '/nodes/{node}/rrddata': emptyHistory,
+  '/nodes/{node}/sdn/zones/{zone}/bridges': localBridges,
   '/nodes/{node}/storage': nodeStorages,
   '/nodes/{node}/storage/{storage}/content': storageContent,
   '/nodes/{node}/storage/{storage}/prunebackups': prunePreview,
@@ -138,6 +139,22 @@ function emptyHistory(set: RecordingSet, { path }: ReplayRequest): Recording | u
   const queries = ['hour', 'week', 'month'].flatMap((timeframe) => [{ timeframe }, { timeframe, cf: 'AVERAGE' }]);
   const other = queries.map((query) => set.find(path, query)).find((recording) => recording !== undefined);
   return other?.status === 200 ? mapRows(other, () => []) : undefined;
+}
+
+/** On a healthy node of 9.2.11, the kernel has the ports that the list names. Those of guests are left out, as no reader sees them. */
+function localBridges(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
+  const list = set.find(`/nodes/${params.node}/network`);
+  const interfaces = rowsOf(list);
+  if (params.zone !== 'localnetwork' || !list || !interfaces) return undefined;
+  const isMissing = (name: string) => interfaces.some(({ iface, type, exists }) => iface === name && type === 'eth' && !exists);
+  const data = interfaces
+    .filter(({ type }) => type === 'bridge')
+    .map(({ iface, active, bridge_ports: ports = '', bridge_vlan_aware: isVlanAware = 0 }) => {
+      const names = String(ports).match(/\S+/g) ?? [];
+      const livePorts = names.filter((name) => active && !isMissing(name)).map((name) => ({ name }));
+      return { name: iface, ports: livePorts, vlan_filtering: active ? Number(isVlanAware) : null };
+    });
+  return { ...list, path, params: query, body: { data } };
 }
 
 /** Concrete interface types; group filters (`any_bridge`, ...) follow different rules. */

@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { type Finding, onNode, onPart } from '../../findings/finding.ts';
+import { type Finding, onNode, onPart, type StateAdvice } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
   competingGateways,
@@ -21,6 +21,11 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
+/** The API's list of interfaces is renewed only when the file changes, or a worker of pveproxy ends. */
+const MAY_BE_STALE = 'the API can still show this after a repair';
+const CHECK_MEMBER = 'check the cable and switch port of that member, and that its NIC still has the configured name';
+const CHECK_PORT = 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge';
+
 /** Checks of a node's interfaces. */
 export const networkChecks: readonly Check[] = [
   defineCheck({
@@ -31,7 +36,7 @@ export const networkChecks: readonly Check[] = [
     what: 'Network interface down',
     headline: 'A network interface of <label> is down',
     why: 'it should have come up at boot; anything that uses it has no connectivity',
-    remark: "check the interface's cable and switch port, and that its NIC still has the configured name",
+    remark: `check the interface's cable and switch port, and that its NIC still has the configured name; ${MAY_BE_STALE}`,
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     judge: ({ networks }) =>
@@ -49,7 +54,7 @@ export const networkChecks: readonly Check[] = [
     recheckBeforeAlert: true,
     what: 'Bond with a member down or missing',
     why: 'the bond has lost redundancy; without any member, all that uses it is cut off',
-    remark: 'check the cable and switch port of that member, and that its NIC still has the configured name',
+    remark: CHECK_MEMBER,
     command: 'ssh <node> cat /proc/net/bonding/<name>',
     needs: ['networks'],
     uses: ['details', 'allGuests', 'sdn'],
@@ -64,11 +69,14 @@ export const networkChecks: readonly Check[] = [
     recheckBeforeAlert: true,
     what: 'Bridge with a port down or missing',
     why: "its guests can't reach the network behind that port; new hardware or a new kernel can rename a NIC",
-    remark: 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge',
+    remark: CHECK_PORT,
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     uses: ['details', 'allGuests', 'sdn'],
     uncertainWithout: ['details', 'allGuests'],
+    // A loss that only the kernel shows also disappears if its ports can't be read.
+    cannotProveFixOf: ({ networks }) =>
+      [...networks].flatMap(([node, { unconfirmedBridges = [] }]) => unconfirmedBridges.map((name) => onPart(node, name))),
     judge: (facts) => lostNicFindings(facts, 'ports'),
   }),
   defineCheck({
@@ -161,18 +169,36 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           remark: remarkOnLoss(fault, nic, network),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
+          ...(runsOnOtherPort(fault) ? RUNS_ON_OTHER_PORT : {}),
         }));
       }),
   );
 }
 
+function runsOnOtherPort({ unnamedPorts = [] }: NetworkFault): boolean {
+  return unnamedPorts.length > 0;
+}
+
+const RUNS_ON_OTHER_PORT: StateAdvice = {
+  happened: 'Bridge runs on another port than its file names',
+  headline: 'Bridge <name> on <node> runs on another port than its file names',
+  why: 'the next reload or reboot takes the ports from /etc/network/interfaces',
+  remark: 'before the next reload or reboot, make sure that the file names the right port',
+};
+
 const REMOVAL_IS_PENDING =
   "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
 
-/** Returns undefined if the check's own remark fits. */
-function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string | undefined {
+function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string {
   if (isRemovalPending(fault, nic, network)) return REMOVAL_IS_PENDING;
-  if (nic.device === undefined) return undefined;
+  const repair = describeRepair(fault, nic);
+  return nic.isConfirmed === true ? repair : `${repair}; ${MAY_BE_STALE}`;
+}
+
+function describeRepair({ kind }: NetworkFault, nic: LostNic): string {
+  if (nic.problem === 'detached')
+    return 'check that the NIC is still there; one that was plugged in again or newly entered joins its bridge only when the network is reloaded';
+  if (nic.device === undefined) return kind === 'members' ? CHECK_MEMBER : CHECK_PORT;
   return `check the cable and switch port and, if the NIC was renamed, make its new name the raw device of ${nic.name}`;
 }
 

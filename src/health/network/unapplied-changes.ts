@@ -3,7 +3,6 @@
 import { counted } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type Advice, type Finding, onNode, type StateAdvice } from '../../findings/finding.ts';
-import { absentNicsText, findAbsentNics } from '../../models/nodes/network-faults.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
 import { reloadsStep } from '../../pve/inventory/steps.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -12,6 +11,7 @@ import { NOT_LOADED } from '../../pve/sdn/vnets.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { findPendingHarm, type HarmFacts } from './pending-harm.ts';
 import { onSdnObject } from './sdn-targets.ts';
 
 const APPLY_NODE_CHANGES: Advice = {
@@ -20,14 +20,6 @@ const APPLY_NODE_CHANGES: Advice = {
     steps: ['pvesh set /nodes/<node>/network'],
     risk: 'This applies them. A mistake cuts off the node and its guests, and with HA resets it; first read them, and have a console ready',
   },
-};
-
-/** Reverting is no way out of a pinning: the next boot renames the NICs anyway. */
-const NEEDS_ABSENT_NIC: StateAdvice = {
-  happened: "Network changes not applied, with a NIC that doesn't exist now",
-  why: 'applying them now would cut off whatever uses that NIC',
-  remark:
-    'if you have pinned interface names, neither apply nor revert the changes, but reboot with a console ready; otherwise correct the name before the next reboot',
 };
 
 const APPLY_SDN_CHANGES: Advice = {
@@ -56,7 +48,8 @@ export const unappliedChangeChecks: readonly Check[] = [
     command: 'ssh <node> diff /etc/network/interfaces /etc/network/interfaces.new',
     next: suggestCall('list_node_network', 'node=<node> changes=true shows the diff.'),
     needs: ['networks'],
-    judge: ({ networks }) => [...networks].flatMap(([node, network]) => pendingNodeFindings(node, network)),
+    uses: ['details', 'allGuests', 'sdn', 'membership'],
+    judge: (facts) => [...facts.networks].flatMap(([node, network]) => pendingNodeFindings(node, network, facts)),
   }),
   defineCheck({
     id: CHECK.sdnChangesPending,
@@ -69,10 +62,11 @@ export const unappliedChangeChecks: readonly Check[] = [
     command:
       'pvesh get /cluster/sdn/zones --pending 1 --output-format yaml; pvesh get /cluster/sdn/vnets --pending 1 --output-format yaml',
     needs: ['sdn'],
-    uses: ['networks', 'nodes'],
-    judge: ({ sdn, networks, nodes }) => {
+    uses: ['networks', 'nodes', 'details', 'allGuests', 'membership'],
+    judge: (facts) => {
+      const { sdn, networks, nodes } = facts;
       const findings = [...pendingSdnFindings(sdn.zones, 'zone'), ...pendingSdnFindings(sdn.vnets, 'VNet')];
-      const advice = adviseApplyingSdn(networks, nodes);
+      const advice = adviseApplyingSdn(networks, nodes, facts);
       return findings.map((finding) => ({ ...finding, ...advice }));
     },
   }),
@@ -100,13 +94,13 @@ export const unappliedChangeChecks: readonly Check[] = [
   }),
 ];
 
-function pendingNodeFindings(node: string, network: NodeNetwork): readonly Finding[] {
+function pendingNodeFindings(node: string, network: NodeNetwork, facts: HarmFacts): readonly Finding[] {
   const { pending } = network;
   if (pending === undefined) return [];
   const size = `${counted(pending.added, 'line')} added, ${pending.removed} removed`;
-  const absentNics = findAbsentNics(network);
-  if (absentNics.length === 0) return [{ on: onNode(node), evidence: size, ...APPLY_NODE_CHANGES }];
-  return [{ on: onNode(node), evidence: `${size}; they use ${absentNicsText(absentNics)}`, ...NEEDS_ABSENT_NIC }];
+  const harm = findPendingHarm(node, network, facts);
+  if (harm === undefined) return [{ on: onNode(node), evidence: size, ...APPLY_NODE_CHANGES }];
+  return [{ on: onNode(node), evidence: `${size}; they ${harm.effect}`, cutsOffNode: harm.cutsOffNode, ...harm.advice }];
 }
 
 function pendingSdnFindings(objects: readonly SdnObject[], kind: string): readonly Finding[] {
@@ -118,14 +112,16 @@ function pendingSdnFindings(objects: readonly SdnObject[], kind: string): readon
     }));
 }
 
-/** Applying SDN changes also applies each node's own, so the step is offered only if none of those needs an absent NIC. */
-function adviseApplyingSdn(networks: FactData['networks'] | undefined, nodes: FactData['nodes'] | undefined): Advice {
+/** Applying SDN changes also applies each node's own, so the step is offered only if none of those would do harm. */
+function adviseApplyingSdn(
+  networks: FactData['networks'] | undefined,
+  nodes: FactData['nodes'] | undefined,
+  facts: HarmFacts,
+): Advice {
   for (const [node, network] of networks ?? []) {
-    const absentNics = findAbsentNics(network);
-    if (absentNics.length > 0)
-      return {
-        remark: `don't apply them yet: that also applies the network changes of ${node}, and those use ${absentNicsText(absentNics)}`,
-      };
+    const harm = findPendingHarm(node, network, facts);
+    if (harm !== undefined)
+      return { remark: `don't apply them yet: that also applies the network changes of ${node}, and those ${harm.effect}` };
   }
   const areAllRead = nodes?.every(({ node, status }) => status !== 'online' || networks?.has(node));
   if (areAllRead) return APPLY_SDN_CHANGES;

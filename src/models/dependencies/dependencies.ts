@@ -236,8 +236,10 @@ function carriersOf({ bridge, zone }: Vnet, network: NodeNetwork | undefined): r
 function describeVnet(vnet: Vnet, node: string, { inventory, network }: NodeLayout): NodeDependency {
   const { id, zone } = vnet;
   const figures = zone && describeZoneStatus(zone, node, inventory);
-  const isBridgeUnlisted = vnet.bridge !== undefined && carriersOf(vnet, network).length === 0;
-  const settings = joinParts(describeVnetSettings(vnet), isBridgeUnlisted && `${node} doesn't list ${vnet.bridge}`);
+  const [carrierName] = carriersOf(vnet, network);
+  const carrier = runningInterfaces(network).find(({ name }) => name === carrierName);
+  const isBridgeUnlisted = vnet.bridge !== undefined && carrier === undefined;
+  const settings = joinParts(describeVnetSettings(vnet, carrier), isBridgeUnlisted && `${node} doesn't list ${vnet.bridge}`);
   return { kind: 'VNet', name: id, zone: zone?.id, figures, settings };
 }
 

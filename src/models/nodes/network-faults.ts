@@ -18,7 +18,10 @@ type NicProblem = 'missing' | 'down';
 
 export interface LostNic {
   readonly name: string;
-  readonly problem: NicProblem;
+  /** `detached`: the list shows nothing wrong with it, but the kernel doesn't have it in its bridge. */
+  readonly problem: NicProblem | 'detached';
+  /** True if the kernel's ports confirm the loss. The list alone can be out of date. */
+  readonly isConfirmed?: boolean;
   /** For a VLAN interface such as `vlan20`, the NIC below it, which has the problem. */
   readonly device?: string;
 }
@@ -30,6 +33,8 @@ export interface NetworkFault {
   readonly lost: readonly LostNic[];
   /** Whether the interface has no way out of the node left. */
   readonly isCutOff: boolean;
+  /** The ports that a bridge runs on although the file doesn't name them, as after an edit by hand without a reload. */
+  readonly unnamedPorts?: readonly string[];
 }
 
 /** Names that only NICs get. The API lists every NIC that exists, but no interface defined in another file. */
@@ -56,7 +61,7 @@ export function hasDefaultRoute({ method, gateways, options }: NodeInterface): b
   );
 }
 
-function isBond({ type }: NodeInterface): boolean {
+export function isBond({ type }: NodeInterface): boolean {
   return type === 'bond' || type === 'OVSBond';
 }
 
@@ -86,7 +91,7 @@ export function absentNicsText(names: readonly string[]): string {
   return `${shortList(names)}, which ${names.length === 1 ? "doesn't" : "don't"} exist now`;
 }
 
-function withoutVlan(name: string): string {
+export function withoutVlan(name: string): string {
   return name.replace(/\.\d+$/, '');
 }
 
@@ -94,9 +99,13 @@ function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | u
   if (!iface.autostart && !iface.active) return undefined;
   const interfaces = runningInterfaces(network);
   const uplinks = uplinksOf(iface, interfaces);
-  const lostNics = uplinks.flatMap((name) => findLostNic(name, interfaces) ?? []);
-  if (lostNics.length > 0)
-    return { iface, kind: isBond(iface) ? 'members' : 'ports', lost: lostNics, isCutOff: lostNics.length === uplinks.length };
+  const livePorts = iface.active ? network.livePorts?.get(iface.name) : undefined;
+  const lost = uplinks.flatMap((name) => judgePort(name, interfaces, livePorts) ?? []);
+  if (lost.length > 0) {
+    const unnamedPorts = listUnnamedPorts(uplinks, livePorts ?? [], interfaces);
+    const isCutOff = lost.length === uplinks.length && unnamedPorts.length === 0;
+    return { iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff, unnamedPorts };
+  }
 
   if (iface.active || awaitsChanges(iface.name, network)) return undefined;
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
@@ -107,8 +116,51 @@ function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | u
 }
 
 /** Returns an interface's ports, without the node's own ports on a bridge of Open vSwitch, which lead nowhere else. */
-function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInterface[]): readonly string[] {
+export function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInterface[]): readonly string[] {
   return ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
+}
+
+/** Judges a port by the list and, if they were read, by the kernel's ports. Those show that it exists, but not that it is up. */
+function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts?: readonly string[]): LostNic | undefined {
+  const listedLoss = findLostNic(name, interfaces);
+  if (livePorts === undefined) return listedLoss;
+  const isAttached = livePorts.includes(name) || aliasesOf(name, interfaces).some((alias) => livePorts.includes(alias));
+  if (isAttached) return listedLoss?.problem === 'down' ? listedLoss : undefined;
+  if (listedLoss !== undefined) return { ...listedLoss, isConfirmed: true };
+  return isUplinkDevice(name, interfaces) ? { name, problem: 'detached', isConfirmed: true } : undefined;
+}
+
+function listUnnamedPorts(
+  uplinks: readonly string[],
+  livePorts: readonly string[],
+  interfaces: readonly NodeInterface[],
+): readonly string[] {
+  const namedPorts = uplinks.flatMap((name) => [name, ...aliasesOf(name, interfaces)]);
+  return livePorts.filter((port) => !namedPorts.includes(port) && isUplinkDevice(port, interfaces));
+}
+
+/** Returns a port's other names. The kernel uses a NIC's main name, and the file may use an alternative one. */
+function aliasesOf(port: string, interfaces: readonly NodeInterface[]): readonly string[] {
+  const device = withoutVlan(port);
+  const vlanSuffix = port.slice(device.length);
+  return derive(interfaces, listNameGroups)
+    .filter((names) => names.includes(device))
+    .flatMap((names) => names.map((name) => name + vlanSuffix));
+}
+
+function listNameGroups(interfaces: readonly NodeInterface[]): readonly (readonly string[])[] {
+  return interfaces.flatMap(({ name, altNames }) => (altNames.length === 0 ? [] : [[name, ...altNames]]));
+}
+
+/**
+ * Whether a port is a NIC, a bond that is up, or a VLAN of one. False for the links that SDN and scripts add, and for words
+ * such as `regex`. A bond that is down has a fault of its own.
+ */
+function isUplinkDevice(port: string, interfaces: readonly NodeInterface[]): boolean {
+  const name = findInterface(port, interfaces)?.vlanDevice ?? withoutVlan(port);
+  const device = findInterface(name, interfaces);
+  if (device === undefined) return NIC_NAME.test(name);
+  return device.type === 'eth' || (device.type === 'bond' && device.active);
 }
 
 /** Judges a port or, if it is a VLAN interface that hasn't come up, the NIC below it. */
@@ -159,21 +211,24 @@ function nicProblem(port: string, interfaces: readonly NodeInterface[]): NicProb
  *
  * @param shown the lost NICs to name
  */
-export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: readonly LostNic[] = lost): string {
-  const words = { missing: "doesn't exist", down: 'is down' };
+export function faultText(fault: NetworkFault, shown: readonly LostNic[] = fault.lost): string {
+  const { iface, kind, lost, isCutOff, unnamedPorts = [] } = fault;
+  const words = { missing: "doesn't exist", down: 'is down', detached: "is gone or isn't attached" };
   if (kind === 'missing' || kind === 'down') return words[kind];
   const part = kind === 'members' ? 'member' : 'port';
   const remainingPorts = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
   const subjectOf = ({ name, device }: LostNic): string =>
     device === undefined ? `${part} ${name}` : `NIC ${device} of ${part} ${name}`;
   const lostText = shortList(shown.map((nic) => `${subjectOf(nic)} ${words[nic.problem]}`));
+  if (unnamedPorts.length > 0) return `${lostText}; it runs on ${shortList(unnamedPorts)}, which the file doesn't name`;
   return `${lostText}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(remainingPorts)}`}`;
 }
 
 /** NICs that the node has but doesn't use. A missing NIC may be among them under a new name. */
 export function unusedNics(network: NodeNetwork): readonly string[] {
   const interfaces = runningInterfaces(network);
-  const used = new Set(interfaces.flatMap((entry) => entry.ports));
+  const livePorts = [...(network.livePorts?.values() ?? [])].flat();
+  const used = new Set([...interfaces.flatMap((entry) => entry.ports), ...livePorts]);
   return interfaces.flatMap((entry) =>
     entry.type === 'eth' && entry.exists === true && !entry.active && !used.has(entry.name) ? [entry.name] : [],
   );

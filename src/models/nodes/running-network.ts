@@ -5,6 +5,7 @@
 
 import { type NodeInterface, type NodeNetwork, parseInterfaces } from '../../pve/nodes/read-node-network.ts';
 import { derive } from '../../util/collections/derive.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 /** What a diff shows of one of its two files. */
@@ -21,9 +22,13 @@ interface FileExcerpt {
   readonly vids: Map<string, string>;
   /** The type of each bridge, bond, VLAN interface and part of Open vSwitch, with the same keys. */
   readonly types: Map<string, string>;
+  /** The addresses as they are written, each with the key of its interface. `dhcp` stands for a lease. */
+  readonly addresses: { readonly stanza: string; readonly cidr: string }[];
+  readonly gateways: string[];
 }
 
 const HUNK_MARK = '@@';
+const LEASE = 'dhcp';
 const PORTS_KEYWORD = /^(?:bridge[-_]ports|(?:bond[-_])?slaves|ovs_ports|ovs_bonds)$/;
 const VLAN_DEVICE_KEYWORD = /^vlan[-_]raw[-_]device$/;
 const VIDS_KEYWORD = /^bridge[-_]vids$/;
@@ -37,6 +42,8 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
     vlanDevices: new Map(),
     vids: new Map(),
     types: new Map(),
+    addresses: [],
+    gateways: [],
   };
   let stanza = HUNK_MARK;
   for (const line of diff.split('\n')) {
@@ -51,6 +58,9 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
       stanza = values[0] ?? '';
       excerpt.defined.add(stanza);
     }
+    if (keyword === 'iface' && values.includes(LEASE)) excerpt.addresses.push({ stanza, cidr: LEASE });
+    if (keyword === 'address') excerpt.addresses.push({ stanza, cidr: values.join('') });
+    if (keyword === 'gateway') excerpt.gateways.push(...values);
     if (keyword === 'auto') for (const name of values) excerpt.started.add(name);
     if (PORTS_KEYWORD.test(keyword)) excerpt.ports.set(stanza, values.filter(isPortName));
     if (VLAN_DEVICE_KEYWORD.test(keyword)) excerpt.vlanDevices.set(stanza, values.join(' '));
@@ -92,6 +102,47 @@ export function awaitsChanges(name: string, network: NodeNetwork): boolean {
   const { running, edited } = derive(network, parseDiff);
   const isNewlyStarted = edited.started.has(name) && !running.started.has(name);
   return isNewlyStarted || isNewlyDefined(name, network);
+}
+
+/** What the diff takes out of the file. An interface's name is undefined if its stanza begins above the hunk. */
+interface RemovedSettings {
+  /** The addresses that no interface keeps, without their prefix lengths. One that gives way to a lease may stay the same. */
+  readonly addresses: readonly { readonly iface: string | undefined; readonly address: string }[];
+  /** Whether an address goes to another interface. */
+  readonly movesAddress: boolean;
+  /** The addresses that the diff shows of the edited file, also those of bridges that the token can't see. */
+  readonly editedAddresses: readonly string[];
+  readonly gateways: readonly string[];
+  /** The interfaces that lose their `auto` line. */
+  readonly autostarts: readonly string[];
+  /** The bridges and bonds that stay, but lose all their ports. */
+  readonly emptied: readonly (string | undefined)[];
+}
+
+export function findRemovedSettings(network: NodeNetwork): RemovedSettings {
+  return derive(network, compareExcerpts);
+}
+
+function compareExcerpts(network: NodeNetwork): RemovedSettings {
+  const { running, edited } = derive(network, parseDiff);
+  const nameOf = (stanza: string): string | undefined => (stanza.startsWith(HUNK_MARK) ? undefined : stanza);
+  const addressOf = (cidr: string): string => cidr.replace(/\/.*/, '');
+  const holders = groupBy(edited.addresses, ({ cidr }) => addressOf(cidr));
+  const holdersOf = (cidr: string): readonly string[] => holders.get(addressOf(cidr))?.map(({ stanza }) => stanza) ?? [];
+  const takenAway = running.addresses.filter(({ stanza, cidr }) => !holdersOf(cidr).includes(stanza));
+  const isReplaced = (stanza: string, cidr: string): boolean =>
+    cidr === LEASE ? edited.addresses.length > 0 : holdersOf(LEASE).includes(stanza);
+  const removed = takenAway.filter(({ stanza, cidr }) => holdersOf(cidr).length === 0 && !isReplaced(stanza, cidr));
+  const stays = (stanza: string): boolean => nameOf(stanza) === undefined || edited.defined.has(stanza);
+  const isEmptied = (stanza: string): boolean => stays(stanza) && (edited.ports.get(stanza) ?? []).length === 0;
+  return {
+    addresses: removed.map(({ stanza, cidr }) => ({ iface: nameOf(stanza), address: addressOf(cidr) })),
+    movesAddress: takenAway.some(({ cidr }) => holdersOf(cidr).length > 0),
+    editedAddresses: edited.addresses.map(({ cidr }) => cidr),
+    gateways: edited.gateways.length === 0 ? running.gateways : [],
+    autostarts: [...running.started].filter((name) => !edited.started.has(name)),
+    emptied: [...running.ports].flatMap(([stanza, ports]) => (ports.length > 0 && isEmptied(stanza) ? [nameOf(stanza)] : [])),
+  };
 }
 
 /** Returns the ports or members that a listed interface has now. */

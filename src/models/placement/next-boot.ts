@@ -11,9 +11,11 @@ import { type GuestConfig, hasHookScript, summarizeConfig } from '../../pve/gues
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { appliesSdnAtBoot } from '../../pve/sdn/vnets.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { configuredGuests, type Host, type Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';
+import { findLostUplink } from './network-cuts.ts';
 import { linksOf } from './obstacles/links.ts';
 import { parseGuest } from './obstacles/parsed-guest.ts';
 import { judgeColdStart } from './obstacles/start.ts';
@@ -34,20 +36,27 @@ export interface BootChecks {
 
 /** Judges a guest's start when its own node boots. Returns undefined if its configuration wasn't read. */
 function judgeBoot(model: Model, guest: Guest): { config: GuestConfig; obstacles: readonly Obstacle[] } | undefined {
-  const host = model.hosts.get(guest.node);
+  const bootedHost = derive(model, bootHosts).get(guest.node);
   // At boot, a node removes the locks that backups have left behind.
   const [current] = configuredGuests(model, [guest.lock === 'backup' ? { ...guest, lock: undefined } : guest]);
-  if (host === undefined || current === undefined) return undefined;
+  if (bootedHost === undefined || current === undefined) return undefined;
   const next = applyPending(current, model.facts.pending);
   const links = linksOf(model, guest.node, next.config.nics, appliesSdnAtBoot(model.facts.release) ? 'edited' : 'applied');
   const parsed = { ...parseGuest(model, next.guest, next.config), links };
-  return { config: next.config, obstacles: judgeColdStart({ parsed, host: asBooted(host, model) }) };
+  return { config: next.config, obstacles: judgeColdStart({ parsed, host: bootedHost }) };
 }
 
-/** Returns a node with its pending network changes applied. */
+function bootHosts(model: Model): ReadonlyMap<string, Host> {
+  return new Map([...model.hosts].map(([node, host]) => [node, asBooted(host, model)]));
+}
+
+/** Returns a node with its pending network changes applied. A bridge whose ports would all lead nowhere has none. */
 function asBooted(host: Host, { facts }: Model): Host {
-  const interfaces = facts.interfacesAtBoot?.get(host.node);
-  return interfaces === undefined ? host : { ...host, interfaces: new Map(interfaces.map((iface) => [iface.name, iface])) };
+  const edited = facts.interfacesAtBoot?.get(host.node);
+  if (edited === undefined) return host;
+  const edit = { running: facts.interfaces?.get(host.node) ?? [], edited };
+  const interfaces = edited.map((iface) => (findLostUplink(iface.name, edit) === undefined ? iface : { ...iface, ports: [] }));
+  return { ...host, interfaces: new Map(interfaces.map((iface) => [iface.name, iface])) };
 }
 
 /** Whether a guest's pending changes, bridges or images couldn't be seen, so that it may not start with its node. */
@@ -117,6 +126,7 @@ export function bootFindings(model: Model, node: string, starting: readonly Gues
       case 'endangers the node':
         return [{ ...checkFinding, isHarmful: isAlarm }];
       case 'may matter':
+        if (checkFinding.finding.cutsOffNode === true) return [{ ...checkFinding, isHarmful: true }];
         return vmids.length === 0 || affectedAmong(starting).length > 0 ? [{ ...checkFinding, isHarmful: false }] : [];
       default:
         return [];

@@ -11,6 +11,7 @@ export const dataNames: readonly (readonly [RegExp, string])[] = [
   [/\/tasks/, 'tasks'],
   [/\/journal$/, 'the journal'],
   [/\/ha\//, "HA's state"],
+  [/\/bridges$/, "the bridges' ports"],
   [/\/sdn\//, 'SDN'],
   [/\/backup/, 'backup jobs'],
   [/\/vzdump\//, 'backup defaults'],

@@ -20,6 +20,10 @@ export interface NodeNetwork {
   readonly pending: PendingNetwork | undefined;
   /** Set if the token can't see every bridge, so one that isn't listed may exist. */
   readonly hidesBridges?: boolean;
+  /** The node's own ports that the kernel has in each Linux bridge, if they were read: see read-live-ports.ts. */
+  readonly livePorts?: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The bridges whose live ports another attempt may show, but this one didn't. */
+  readonly unconfirmedBridges?: readonly string[];
 }
 
 /**
@@ -34,7 +38,7 @@ export async function readNodeNetwork(call: Call, node: string): Promise<Reading
   return { data: { ...network, hidesBridges: coverage.hidden.length > 0 }, ...coverage };
 }
 
-const LOCAL_ZONE = '/sdn/zones/localnetwork';
+export const LOCAL_ZONE = '/sdn/zones/localnetwork';
 
 async function bridgeCoverage(call: Call): Promise<Gaps> {
   // Before 8.0, bridges are visible to all users.

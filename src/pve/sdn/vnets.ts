@@ -69,11 +69,6 @@ export function isInZone({ nodes }: Zone, node: string): boolean {
   return nodes.length === 0 || nodes.includes(node);
 }
 
-/** The MTU of a zone that sets none. A tunnel leaves 50 bytes for its own headers. */
-export function defaultMtuOf({ type }: Zone): number {
-  return type === 'vxlan' || type === 'evpn' ? 1_450 : 1_500;
-}
-
 /** Whether a node that boots applies the waiting SDN changes of the whole cluster, as its service pve-sdn-commit does. */
 export function appliesSdnAtBoot(release: Release): boolean {
   return atLeast(release, '8.4.7');

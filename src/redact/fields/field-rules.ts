@@ -293,4 +293,17 @@ function hideAfterPercent(login: string): Scrubbed {
   return hideMatches(login, /^([^%]*%).+/s);
 }
 
+/** A guest's card or a link of its firewall, such as `tap100i0` or `fwpr100p0`. */
+const GUEST_PORT = /^(?:tap|veth|fw[a-z]+)\d+[a-z]\d/;
+
+/** Keeps only the names of the node's own ports on a bridge. The API also lists those of guests that the token can't see. */
+export const nodePorts: FieldRule = (value) => {
+  const ports: readonly unknown[] = Array.isArray(value) ? value : [];
+  return ports.flatMap((port) => {
+    if (typeof port !== 'object' || port === null || !('name' in port)) return [];
+    const isOfGuest = 'vmid' in port || GUEST_PORT.test(String(port.name));
+    return isOfGuest ? [] : [{ name: port.name }];
+  });
+};
+
 export const dropped: FieldRule = () => DROPPED;

@@ -59,6 +59,8 @@ export const LIMIT_MS = {
   slowNode: 1_500,
   /** Reading a task's status, which only confirms what the list of tasks says. */
   taskStatus: 1_500,
+  /** Reading the kernel's bridge ports, which only confirm the list of interfaces. It takes under 100 ms unless pvedaemon is busy. */
+  livePorts: 2_500,
   /** Reading the cluster's name. The browser shows nothing meanwhile. */
   clusterName: 1_000,
   /** Waiting for a datastore's disks, which may be asleep. */

@@ -155,7 +155,7 @@ describe.each(NETWORK_CALLS)('%s', (tool, args) => {
 
   test("reads no VNets for a fault of a running guest's ordinary bridge", async () => {
     const { sent } = await ask((lab) => useBridge(lab, LOST_PORT));
-    expect(sent.filter(({ path }) => path.includes('/sdn/'))).toEqual([]);
+    expect(sent.filter(({ path }) => path.startsWith('/cluster/sdn/'))).toEqual([]);
   });
 
   test("grades a stopped guest's lost port by the guests that reach it through a VNet", async () => {
@@ -222,20 +222,21 @@ test.each([
   ['a VNet with waiting changes', (lab) => useVnet(lab, { vnet: { state: 'changed', pending: { tag: 30 } } })],
   ['a zone that is not loaded', (lab) => useVnet(lab, { zone: { status: 'pending' } })],
   ['a bond that has lost a member', (lab) => useBond(lab, 'eno2 eno8')],
-])('with %s, the checks add at most five cheap requests to an address', async (_, plant) => {
+])('with %s, the checks add at most six cheap requests to an address', async (_, plant) => {
   const lab = labWith(plant);
   lab.privileges.push('Sys.Syslog');
   lab.guests[0].config.agent = '0';
   const { sent } = await lab.ask('get_guest_network', { vmid: 100 });
   const added = sent.map(({ path }) => path).filter((path) => !/\/resources$|\/100\/config$/.test(path));
-  expect(added.filter((path) => !/\/(?:version|permissions|network|zones|vnets)$/.test(path))).toEqual([]);
-  expect(added.length).toBeLessThanOrEqual(5);
+  expect(added.filter((path) => !/\/(?:version|permissions|network|bridges|zones|vnets)$/.test(path))).toEqual([]);
+  expect(added.length).toBeLessThanOrEqual(6);
 });
 
 describe.each([...NETWORK_CALLS, ['get_guest', { vmid: 100 }]])('the row of a VNet in %s %j', (tool, args) => {
   test.each([
     [{}, /available.*vlan zone lan.*1500.*20 on vmbr1/],
     [{ zone: { type: 'vxlan', bridge: undefined } }, /vxlan.*1450/],
+    [{ zone: { type: 'evpn', bridge: undefined } }, /evpn.*MTU 50 less/],
     [{ zone: { type: 'evpn', bridge: undefined, mtu: 8950 } }, /evpn.*8950/],
     [{ zone: { type: 'qinq', tag: 400 } }, /400 on vmbr1/],
     [{ zone: { status: 'pending' } }, /^pending/],
@@ -247,6 +248,16 @@ describe.each([...NETWORK_CALLS, ['get_guest', { vmid: 100 }]])('the row of a VN
     const { text } = await labWith((lab) => useVnet(lab, sdn)).ask(tool, args);
     expect(tableOf(text, 'depends_on')).toEqual([{ what: 'VNet office', current_state: expect.stringMatching(state) }]);
   });
+});
+
+test.each([
+  [9000, 8950],
+  [undefined, 1450],
+])('a VXLAN over an interface with the MTU %s has %s', async (mtu, expected) => {
+  const bridge = { cidr: '10.20.0.11/24', mtu };
+  const zone = { type: 'vxlan', bridge: undefined, peers: '10.20.0.11,10.20.0.12' };
+  const { text } = await labWith((lab) => useVnet(lab, { bridge, zone })).ask('get_guest_network', { vmid: 100 });
+  expect(tableOf(text, 'depends_on')[0].current_state).toContain(`MTU ${expected}`);
 });
 
 test.each([

@@ -242,7 +242,9 @@ function nodeHandlers(world: DemoWorld): HandlerTable {
       }));
     },
     '/nodes/{node}/sdn/zones/{zone}/bridges': (request) =>
-      runningVnets(zoneOnNode(request).id).map((vnet) => ({ name: vnet.id, ports: [], vlan_filtering: null })),
+      parameter(request, 'zone') === 'localnetwork'
+        ? localBridges(world, request)
+        : runningVnets(zoneOnNode(request).id).map((vnet) => ({ name: vnet.id, ports: [], vlan_filtering: null })),
     '/nodes/{node}/sdn/zones/{zone}/ip-vrf': evpnOnly,
     '/nodes/{node}/sdn/vnets/{vnet}': directory('subdir', ['mac-vrf']),
     '/nodes/{node}/sdn/vnets/{vnet}/mac-vrf': (request) => {
@@ -268,6 +270,33 @@ function nodeHandlers(world: DemoWorld): HandlerTable {
       ];
     },
   };
+}
+
+/**
+ * A node's Linux bridges with the ports that its kernel has. Like the real API, it names the running guests whether or not the
+ * caller can see them. Each has one card, on vmbr0.
+ */
+function localBridges(world: DemoWorld, request: HandlerRequest): Row[] {
+  const { node } = nodeOf(world, request);
+  const { network } = world.areas.maintenance.node(node);
+  const exists = (port: string): boolean => {
+    const device = network.find(({ iface }) => iface === port.replace(/\.\d+$/, ''));
+    return device !== undefined && (device.type !== 'eth' || device.exists === 1);
+  };
+  const guestPorts = world
+    .guestsOn(node)
+    .filter((guest) => guest.startedAt !== undefined)
+    .map(({ vmid, type }) => ({ name: `${type === 'lxc' ? 'veth' : 'tap'}${vmid}i0`, vmid: String(vmid), index: 'net0' }));
+  return network
+    .filter(({ type, iface }) => type === 'bridge' && request.may(`/sdn/zones/localnetwork/${String(iface)}`, 'SDN.Audit'))
+    .map(({ iface, active, bridge_ports: ports, bridge_vlan_aware: isVlanAware }) => {
+      if (active !== 1) return { name: iface, ports: [], vlan_filtering: null };
+      const ownPorts = String(ports)
+        .split(' ')
+        .filter(exists)
+        .map((name) => ({ name }));
+      return { name: iface, ports: [...ownPorts, ...(iface === 'vmbr0' ? guestPorts : [])], vlan_filtering: isVlanAware ?? 0 };
+    });
 }
 
 /** The other members of a fabric, as the requested node sees them. */

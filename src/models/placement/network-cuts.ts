@@ -1,0 +1,212 @@
+/**
+ * Decides what a node's pending network changes would cut off, by comparing the network that runs with the edited one. The
+ * advice to apply them and the reboot plan both ask here.
+ */
+
+import { isWithin } from '../../pve/inventory/ip-ranges.ts';
+import type { Member } from '../../pve/inventory/read-cluster-status.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { derive } from '../../util/collections/derive.ts';
+import {
+  findInterface,
+  hasAddresses,
+  hasDefaultRoute,
+  isBond,
+  isBridge,
+  uplinksOf,
+  withoutVlan,
+} from '../nodes/network-faults.ts';
+import { findRemovedSettings, runningInterfaces } from '../nodes/running-network.ts';
+import { carriesVlan } from './obstacles/network.ts';
+
+/**
+ * What the changes do that ends a connection:
+ * - `no port`, `no member`: they empty this bridge or bond. It has no name if the diff doesn't show it
+ * - `removed`, `not started`: they remove this interface, or its autostart
+ * - `absent`: they use this device, which the node doesn't have
+ * - `VLAN`: this bridge doesn't carry the VLAN
+ * - `address`, `gateway`: they remove this address
+ */
+export interface Cut {
+  readonly kind: 'no port' | 'no member' | 'removed' | 'not started' | 'absent' | 'VLAN' | 'address' | 'gateway';
+  readonly name: string | undefined;
+  readonly vlan?: number;
+}
+
+/** A node's interfaces before and after its pending changes. */
+export interface NetworkEdit {
+  readonly running: readonly NodeInterface[];
+  readonly edited: readonly NodeInterface[];
+}
+
+/** More than any real stack of devices has, so that a loop in the file ends. */
+const MAX_DEPTH = 8;
+/** The names of bonds and NICs, without `nic0` and the like: a pinned name appears only at the next boot. */
+const DEVICE_NAME = /^(?:bond\d+|eth\d+|en[a-z]\w+)$/;
+const VLAN_IDS = Array.from({ length: 4094 }, (_, index) => index + 1);
+
+export function describeCut({ kind, name = 'a bridge or bond', vlan }: Cut): string {
+  const texts: Readonly<Record<Cut['kind'], string>> = {
+    'no port': `leave ${name} without a port`,
+    'no member': `leave ${name} without a member`,
+    removed: `remove ${name}`,
+    'not started': `switch off the autostart of ${name}`,
+    absent: `use ${name}, which doesn't exist now`,
+    VLAN: `leave ${name} without VLAN ${vlan}`,
+    address: name === 'dhcp' ? 'switch off DHCP' : `remove the address ${name}`,
+    gateway: `remove the gateway ${name}`,
+  };
+  return texts[kind];
+}
+
+function editOf(network: NodeNetwork): NetworkEdit {
+  return { running: runningInterfaces(network), edited: network.interfaces };
+}
+
+/** Finds why an interface that leads out of its node now no longer would. */
+export function findLostUplink(name: string, edit: NetworkEdit): Cut | undefined {
+  const leadsOutNow = findDeadEnd(name, { running: edit.running, edited: edit.running }) === undefined;
+  return leadsOutNow ? findDeadEnd(name, edit) : undefined;
+}
+
+/** Follows an edited interface down to its NICs. Returns undefined if it reaches one, or a device of another file. */
+function findDeadEnd(name: string, edit: NetworkEdit, depth = 0): Cut | undefined {
+  if (depth > MAX_DEPTH) return undefined;
+  const descend = (lower: string): Cut | undefined => findDeadEnd(lower, edit, depth + 1);
+  const iface = findInterface(name, edit.edited);
+  if (iface !== undefined && (isBridge(iface) || isBond(iface))) {
+    const deadEnds = uplinksOf(iface, edit.edited).map(descend);
+    if (deadEnds.includes(undefined)) return undefined;
+    return deadEnds[0] ?? { kind: isBond(iface) ? 'no member' : 'no port', name };
+  }
+  const device = findDeviceBelow(name, iface);
+  if (device !== undefined) return descend(device) ?? findFilteredVlan(findInterface(device, edit.edited), iface?.vlanId);
+  return judgeDevice(name, edit);
+}
+
+/** Returns the device of a VLAN interface, or the bridge of the node's own port on Open vSwitch. */
+function findDeviceBelow(name: string, iface: NodeInterface | undefined): string | undefined {
+  if (iface?.type === 'OVSIntPort') return iface.bridge;
+  if (iface?.vlanDevice !== undefined) return iface.vlanDevice;
+  return withoutVlan(name) === name ? undefined : withoutVlan(name);
+}
+
+function findFilteredVlan(bridge: NodeInterface | undefined, vlan: number | undefined): Cut | undefined {
+  if (bridge === undefined || vlan === undefined || carriesVlan(bridge, vlan)) return undefined;
+  return { kind: 'VLAN', name: bridge.name, vlan };
+}
+
+/** A device that is in use already may come from another file, or has an alarm of its own, so only a new one counts as absent. */
+function judgeDevice(name: string, { running, edited }: NetworkEdit): Cut | undefined {
+  const device = findInterface(name, edited);
+  if (device?.exists === true || device?.active === true) return undefined;
+  if (device === undefined && findInterface(name, running) !== undefined) return { kind: 'removed', name };
+  const isNewlyUsed = !derive(running, listUsedDevices).has(name);
+  return isNewlyUsed && DEVICE_NAME.test(name) ? { kind: 'absent', name } : undefined;
+}
+
+/** Leaves out the VLAN interfaces that aren't up, because the running list also has those that the changes create. */
+function listUsedDevices(running: readonly NodeInterface[]): ReadonlySet<string> {
+  const ports = running.flatMap((iface) => iface.ports);
+  const vlans = running.filter(({ name, active }) => active || ports.includes(name));
+  return new Set([...ports, ...vlans.map(({ name, vlanDevice }) => vlanDevice ?? name)].map(withoutVlan));
+}
+
+function findStop({ name, autostart }: NodeInterface, network: NodeNetwork): Cut | undefined {
+  return !autostart && findRemovedSettings(network).autostarts.includes(name) ? { kind: 'not started', name } : undefined;
+}
+
+/** Finds what would cut off a guest's card on this bridge. */
+export function findBridgeCut(name: string, usesVlan: (vlan: number) => boolean, network: NodeNetwork): Cut | undefined {
+  const edit = editOf(network);
+  const before = findInterface(name, edit.running);
+  const after = findInterface(name, edit.edited);
+  if (before === undefined) return undefined;
+  if (after === undefined) return { kind: 'removed', name };
+  return (
+    findStop(after, network) ?? findLostUplink(name, edit) ?? findFilteredVlan(after, listLostVlans(before, after).find(usesVlan))
+  );
+}
+
+/** A bridge without ports filters no VLAN, because its VLAN IDs apply only to its ports. */
+function listLostVlans(before: NodeInterface, after: NodeInterface): readonly number[] {
+  if (before.ports.length === 0 || before.vids === after.vids) return [];
+  return VLAN_IDS.filter((vlan) => carriesVlan(before, vlan) && !carriesVlan(after, vlan));
+}
+
+/** Lists what would cut off a guest, on any bridge and VLAN. */
+export function listBridgeCuts(network: NodeNetwork): readonly Cut[] {
+  const bridges = runningInterfaces(network).filter(isBridge);
+  return bridges.flatMap(({ name }) => findBridgeCut(name, () => true, network) ?? []);
+}
+
+/** Returns the bridges and bonds that the diff empties, but that it doesn't name or the token can't see. */
+export function listUntracedCuts(network: NodeNetwork): readonly Cut[] {
+  const isUntraced = (name: string | undefined): boolean => findInterface(name ?? '', network.interfaces) === undefined;
+  return findRemovedSettings(network)
+    .emptied.filter(isUntraced)
+    .map((name) => ({ kind: 'no port', name }));
+}
+
+/**
+ * Finds what would make the node unreachable.
+ *
+ * @param members the cluster's nodes with their addresses; without them, the node's own is taken to be at its gateway
+ */
+export function findNodeCut(node: string, network: NodeNetwork, members: readonly Member[] = []): Cut | undefined {
+  const ownAddress = members.find((member) => member.node === node)?.ip;
+  const entrances = findEntrances(network, ownAddress);
+  const { addresses, emptied } = findRemovedSettings(network);
+  const removedOwn = addresses.find(({ address }) => address === ownAddress);
+  // A single node still answers at a new address, but the other nodes of a cluster know only the old one.
+  const needsOwnAddress = members.length > 1 || !network.interfaces.some(isGatewayInterface);
+  if (removedOwn !== undefined && needsOwnAddress) return { kind: 'address', name: ownAddress };
+  if (entrances.length === 0) {
+    const [removed] = network.hidesBridges === true ? [] : addresses;
+    return removed && { kind: 'address', name: removed.address };
+  }
+
+  const edit = editOf(network);
+  // If an address has moved, or the diff hides which bridge it empties, the running list doesn't show the node's way out.
+  const isWayOutUnknown = findRemovedSettings(network).movesAddress || emptied.includes(undefined);
+  const findCut = isWayOutUnknown ? findDeadEnd : findLostUplink;
+  const cuts = entrances.map((iface) => findStop(iface, network) ?? findCut(iface.name, edit));
+  const remainsReachable = entrances.some(
+    ({ name }, index) => cuts[index] === undefined && findDeadEnd(name, edit) === undefined,
+  );
+  return remainsReachable ? undefined : cuts.find((cut) => cut !== undefined);
+}
+
+function isGatewayInterface(iface: NodeInterface): boolean {
+  return hasAddresses(iface) && hasDefaultRoute(iface);
+}
+
+/** Returns the edited interfaces at which the node is reached: those with its own address, or else the likeliest. */
+function findEntrances({ interfaces, hidesBridges }: NodeNetwork, ownAddress: string | undefined): readonly NodeInterface[] {
+  const holders = interfaces.filter(({ addresses }) => addresses.some((cidr) => cidr.startsWith(`${ownAddress}/`)));
+  if (holders.length > 0) return holders;
+  const gatewayInterfaces = interfaces.filter(isGatewayInterface);
+  if (gatewayInterfaces.length > 0 || hidesBridges === true) return gatewayInterfaces;
+  return interfaces.filter(hasAddresses);
+}
+
+/** Lists what would take the node out of any one of its networks, such as that of its storage. */
+export function listAddressCuts(network: NodeNetwork): readonly Cut[] {
+  const edit = editOf(network);
+  const { addresses, gateways, editedAddresses } = findRemovedSettings(network);
+  const stranded = network.interfaces
+    .filter((iface) => hasAddresses(iface) && iface.active)
+    .flatMap((iface) => findStop(iface, network) ?? findLostUplink(iface.name, edit) ?? []);
+
+  const remainingSubnets = [...editedAddresses, ...network.interfaces.flatMap((iface) => iface.addresses)];
+  const runningOnly = { running: edit.running, edited: edit.running };
+  const lostAddresses = addresses
+    .filter(({ address }) => !isWithin(address, remainingSubnets))
+    .filter(({ iface }) => iface === undefined || findDeadEnd(iface, runningOnly) === undefined);
+  const lostGateways = network.interfaces.some(hasDefaultRoute) ? [] : gateways;
+  return [
+    ...stranded,
+    ...lostAddresses.map(({ address }): Cut => ({ kind: 'address', name: address })),
+    ...lostGateways.map((name): Cut => ({ kind: 'gateway', name })),
+  ];
+}
