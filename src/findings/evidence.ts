@@ -15,11 +15,11 @@ export interface ObjectEvidence {
   readonly unnamed: number;
 }
 
-/** One entry for each object that these findings of one check are on, in their order. The evidence ends with its doubts. */
+/** One entry for each object that these findings of one check are on, in their order. The evidence ends with its caveats and doubts. */
 export function evidenceByObject(findings: readonly Finding[]): readonly ObjectEvidence[] {
   return [...groupBy(findings, ({ on }) => on.name).values()].map((objectFindings) => {
     const merged = mergeEvidence(unique(objectFindings.map(({ evidence }) => evidence)));
-    const doubts = unique(objectFindings.flatMap(({ doubt }) => doubt ?? []));
+    const doubts = unique(objectFindings.flatMap(({ caveat, doubt }) => [caveat, doubt].filter((text) => text !== undefined)));
     return { on: objectFindings[0].on, evidence: [merged.evidence, ...doubts].join('; '), unnamed: merged.unnamed };
   });
 }

@@ -23,8 +23,6 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** The API's list of interfaces is renewed only when the file changes, or a worker of pveproxy ends. */
 const MAY_BE_STALE = 'the API can still show this after a repair';
-const CHECK_MEMBER = 'check the cable and switch port of that member, and that its NIC still has the configured name';
-const CHECK_PORT = 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge';
 
 /** Checks of a node's interfaces. */
 export const networkChecks: readonly Check[] = [
@@ -36,14 +34,19 @@ export const networkChecks: readonly Check[] = [
     what: 'Network interface down',
     headline: 'A network interface of <label> is down',
     why: 'it should have come up at boot; anything that uses it has no connectivity',
-    remark: `check the interface's cable and switch port, and that its NIC still has the configured name; ${MAY_BE_STALE}`,
+    remark: "check the interface's cable and switch port, and that its NIC still has the configured name",
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     judge: ({ networks }) =>
       [...networks].flatMap(([node, network]) =>
         networkFaults(network)
           .filter(({ kind }) => kind === 'down' || kind === 'missing')
-          .map((fault) => ({ on: onNode(node), fault: fault.iface.name, evidence: `${fault.iface.name} ${faultText(fault)}` })),
+          .map((fault) => ({
+            on: onNode(node),
+            fault: fault.iface.name,
+            evidence: `${fault.iface.name} ${faultText(fault)}`,
+            caveat: MAY_BE_STALE,
+          })),
       ),
   }),
   defineCheck({
@@ -54,7 +57,7 @@ export const networkChecks: readonly Check[] = [
     recheckBeforeAlert: true,
     what: 'Bond with a member down or missing',
     why: 'the bond has lost redundancy; without any member, all that uses it is cut off',
-    remark: CHECK_MEMBER,
+    remark: 'check the cable and switch port of that member, and that its NIC still has the configured name',
     command: 'ssh <node> cat /proc/net/bonding/<name>',
     needs: ['networks'],
     uses: ['details', 'allGuests', 'sdn'],
@@ -69,7 +72,7 @@ export const networkChecks: readonly Check[] = [
     recheckBeforeAlert: true,
     what: 'Bridge with a port down or missing',
     why: "its guests can't reach the network behind that port; new hardware or a new kernel can rename a NIC",
-    remark: CHECK_PORT,
+    remark: 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge',
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     uses: ['details', 'allGuests', 'sdn'],
@@ -166,6 +169,7 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, use.vmids),
+          caveat: nic.isConfirmed === true ? undefined : MAY_BE_STALE,
           remark: remarkOnLoss(fault, nic, network),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
@@ -189,16 +193,12 @@ const RUNS_ON_OTHER_PORT: StateAdvice = {
 const REMOVAL_IS_PENDING =
   "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
 
-function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string {
+/** Returns undefined if the check's own remark fits. */
+function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string | undefined {
   if (isRemovalPending(fault, nic, network)) return REMOVAL_IS_PENDING;
-  const repair = describeRepair(fault, nic);
-  return nic.isConfirmed === true ? repair : `${repair}; ${MAY_BE_STALE}`;
-}
-
-function describeRepair({ kind }: NetworkFault, nic: LostNic): string {
   if (nic.problem === 'detached')
     return 'check that the NIC is still there; one that was plugged in again or newly entered joins its bridge only when the network is reloaded';
-  if (nic.device === undefined) return kind === 'members' ? CHECK_MEMBER : CHECK_PORT;
+  if (nic.device === undefined) return undefined;
   return `check the cable and switch port and, if the NIC was renamed, make its new name the raw device of ${nic.name}`;
 }
 

@@ -27,6 +27,7 @@ export const segments: SegmentRules = {
   group: { pattern: /^[A-Za-z][A-Za-z0-9_-]{0,63}$/, means: 'a security group name' },
   name: { pattern: SAFE_ID, means: 'a plain name: letters, digits, dots, dashes, underscores' },
   vnet: { pattern: /^[A-Za-z][A-Za-z0-9_-]{0,63}$/, means: 'a VNet name' },
+  zone: { pattern: /^localnetwork$/, means: "the zone of a node's own bridges" },
   ipam: { pattern: SAFE_ID, means: 'an IPAM name' },
   // Backup jobs created before 7.1 have IDs that end in a colon and a number: `6c2f...:1`.
   id: {

@@ -35,7 +35,7 @@ type PortsByBridge = ReadonlyMap<string, readonly string[] | undefined>;
 
 async function readLivePorts(call: Call, node: string): Promise<PortsByBridge> {
   const shortCall = withTimeoutUnlessReport(call, LIMIT_MS.livePorts);
-  const { data } = await shortCall.get('/nodes/{node}/sdn/zones/localnetwork/bridges', { node });
+  const { data } = await shortCall.get('/nodes/{node}/sdn/zones/{zone}/bridges', { node, zone: 'localnetwork' });
   const entries = namedRows(listOf(data, 'bridges'), 'name', (name, row) => {
     // `vlan_filtering` is null for a bridge that is only in the file.
     const exists = boolOf(row['vlan_filtering']) !== undefined;

@@ -32,8 +32,8 @@ describe('list_node_network', () => {
     expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('changes=true'), expect.stringMatching(/^get_sdn /)]);
     const withJournal = await h.as('logs').call('list_node_network', { node: 'pve1' });
     expect(linesOf(withJournal.text, 'Next')[0]).toMatch(/^get_incident_timeline node=pve1 since=7d /);
-    // The tool needs the inventory, the interfaces and the token's privileges.
-    expect(stats.requests).toBeLessThanOrEqual(7);
+    // The tool needs the inventory, the interfaces, the kernel's ports and the token's privileges.
+    expect(stats.requests).toBeLessThanOrEqual(8);
   });
 
   test('without node=, lists all nodes, and reports the one that is offline', async () => {
@@ -55,6 +55,7 @@ describe('list_node_network', () => {
       [
         "No changes are pending on pve2. 1 interface has a fault: ovsmgmt on pve2 (is down).",
         "No interface sets its mtu; the default is 1500.",
+        "A NIC without a cable stays active here; \`ip -br link\` on the node shows it as NO-CARRIER.",
       ]
     `);
   });

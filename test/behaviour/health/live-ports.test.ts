@@ -9,7 +9,7 @@ import { changesAfter } from '../../support/changes-after.ts';
 import { LOST_PORT, useBridge } from '../../support/lab-networks.ts';
 import { linesOf } from '../../support/read-answer.ts';
 
-const LIVE_PORTS = '/nodes/{node}/sdn/zones/localnetwork/bridges';
+const LIVE_PORTS = '/nodes/{node}/sdn/zones/{zone}/bridges';
 const UP = { active: 1, autostart: 1 };
 const STALE = 'after a repair';
 
