@@ -127,6 +127,10 @@ test("a token that is limited to a pool learns no other guest from the kernel's 
   // The inventory lists only the pool's guests, but the kernel's ports are those of all.
   const lab = labWith(['tap777i0', 'veth777i1', 'fwpr777p2', 'fwln777o3']);
   lab.responses[LIVE_PORTS][0].ports.push({ name: 'renamed777', vmid: '777', index: 'net4' });
+  const granted = { '/pool/team': { 'VM.Audit': 1 }, '/vms/100': { 'VM.Audit': 1 } };
+  const grantedAt = (path) => (path.startsWith('/sdn') ? { 'SDN.Audit': 1 } : (granted[path] ?? {}));
+  lab.responses['/access/permissions'] = ({ query: { path } }) =>
+    path === undefined ? { ...granted, '/sdn': grantedAt('/sdn') } : { [path]: grantedAt(path) };
   const { networks } = await networkOf(lab);
   expect(networks.get('pve1').livePorts).toEqual(new Map([['vmbr1', []]]));
   for (const [tool, args] of [
