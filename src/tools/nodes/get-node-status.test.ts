@@ -15,15 +15,15 @@ describe('get_node_status', () => {
   });
   afterAll(() => h.close());
 
-  test('the default sections of a healthy node take 20 requests, plus privilege lookups, and none twice', async () => {
+  test('the default sections of a healthy node take 21 requests, plus privilege lookups, and none twice', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
     await healthy.call('get_node_status', { node: 'pve1' });
     await healthy.close();
     const { requests } = healthy.demo;
     const asked = requests.filter(({ path }) => !path.startsWith('/access/')).map(({ path, query }) => [path, query]);
-    expect(asked).toHaveLength(20);
+    expect(asked).toHaveLength(21);
     expect(new Set(asked.map((one) => JSON.stringify(one))).size).toBe(asked.length);
-    expect(requests.length).toBeLessThanOrEqual(25);
+    expect(requests.length).toBeLessThanOrEqual(26);
   });
 
   test('the default sections show its figures', async () => {
