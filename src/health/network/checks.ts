@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { type Finding, onNode, onPart } from '../../findings/finding.ts';
+import { type Finding, onNode, onPart, type StateAdvice } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import {
   competingGateways,
@@ -21,6 +21,9 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
+/** The API's list of interfaces is renewed only when the file changes, or a worker of pveproxy ends. */
+const MAY_BE_STALE = 'the API can still show this after a repair';
+
 /** Checks of a node's interfaces. */
 export const networkChecks: readonly Check[] = [
   defineCheck({
@@ -38,7 +41,12 @@ export const networkChecks: readonly Check[] = [
       [...networks].flatMap(([node, network]) =>
         networkFaults(network)
           .filter(({ kind }) => kind === 'down' || kind === 'missing')
-          .map((fault) => ({ on: onNode(node), fault: fault.iface.name, evidence: `${fault.iface.name} ${faultText(fault)}` })),
+          .map((fault) => ({
+            on: onNode(node),
+            fault: fault.iface.name,
+            evidence: `${fault.iface.name} ${faultText(fault)}`,
+            caveat: MAY_BE_STALE,
+          })),
       ),
   }),
   defineCheck({
@@ -69,6 +77,9 @@ export const networkChecks: readonly Check[] = [
     needs: ['networks'],
     uses: ['details', 'allGuests', 'sdn'],
     uncertainWithout: ['details', 'allGuests'],
+    // A loss that only the kernel shows also disappears if its ports can't be read.
+    cannotProveFixOf: ({ networks }) =>
+      [...networks].flatMap(([node, { unconfirmedBridges = [] }]) => unconfirmedBridges.map((name) => onPart(node, name))),
     judge: (facts) => lostNicFindings(facts, 'ports'),
   }),
   defineCheck({
@@ -158,13 +169,26 @@ function lostNicFindings(facts: NicFacts, kind: NetworkFault['kind']): readonly 
           severity: lossSeverity(fault, use),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, use.vmids),
+          caveat: nic.isConfirmed === true ? undefined : MAY_BE_STALE,
           remark: remarkOnLoss(fault, nic, network),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
+          ...(runsOnOtherPort(fault) ? RUNS_ON_OTHER_PORT : {}),
         }));
       }),
   );
 }
+
+function runsOnOtherPort({ unnamedPorts = [] }: NetworkFault): boolean {
+  return unnamedPorts.length > 0;
+}
+
+const RUNS_ON_OTHER_PORT: StateAdvice = {
+  happened: 'Bridge runs on another port than its file names',
+  headline: 'Bridge <name> on <node> runs on another port than its file names',
+  why: 'the next reload or reboot takes the ports from /etc/network/interfaces',
+  remark: 'before the next reload or reboot, make sure that the file names the right port',
+};
 
 const REMOVAL_IS_PENDING =
   "the node's pending network changes replace or remove that NIC, but aren't in effect yet; read them first";
@@ -172,6 +196,8 @@ const REMOVAL_IS_PENDING =
 /** Returns undefined if the check's own remark fits. */
 function remarkOnLoss(fault: NetworkFault, nic: LostNic, network: NodeNetwork): string | undefined {
   if (isRemovalPending(fault, nic, network)) return REMOVAL_IS_PENDING;
+  if (nic.problem === 'detached')
+    return 'check that the NIC is still there; one that was plugged in again or newly entered joins its bridge only when the network is reloaded';
   if (nic.device === undefined) return undefined;
   return `check the cable and switch port and, if the NIC was renamed, make its new name the raw device of ${nic.name}`;
 }
