@@ -56,6 +56,8 @@ const ENDS_CONNECTION: StateAdvice = {
   remark: `apply them only if no guest, storage or cluster link needs it; otherwise ${FINISH_OR_REVERT}`,
 };
 
+const MAY_CUT_OFF_GUESTS: StateAdvice = { ...ENDS_CONNECTION, happened: 'Pending network changes may cut off guests' };
+
 /** Returns the worst harm that can be seen, if any. */
 export function findPendingHarm(node: string, network: NodeNetwork, facts: HarmFacts): Harm | undefined {
   if (network.pending === undefined) return undefined;
@@ -76,7 +78,7 @@ export function findPendingHarm(node: string, network: NodeNetwork, facts: HarmF
 
   const bridgeCuts = areUsersKnown(node, facts) ? [] : listBridgeCuts(network);
   if (bridgeCuts.length === 0) return undefined;
-  return { effect: `${describeCuts(bridgeCuts)}, and not every guest's network was read`, advice: ENDS_CONNECTION };
+  return { effect: `${describeCuts(bridgeCuts)}, and not every guest's network was read`, advice: MAY_CUT_OFF_GUESTS };
 }
 
 function describeCuts(cuts: readonly Cut[]): string {

@@ -13,6 +13,7 @@ import {
   hasDefaultRoute,
   isBond,
   isBridge,
+  networkFaults,
   uplinksOf,
   withoutVlan,
 } from '../nodes/network-faults.ts';
@@ -60,7 +61,14 @@ export function describeCut({ kind, name = 'a bridge or bond', vlan }: Cut): str
 }
 
 function editOf(network: NodeNetwork): NetworkEdit {
-  return { running: runningInterfaces(network), edited: network.interfaces };
+  return { running: derive(network, listWithKernelPorts), edited: network.interfaces };
+}
+
+/** After an edit by hand, a bridge can run on other ports than its file names. Any reload then applies that edit too. */
+function listWithKernelPorts(network: NodeNetwork): readonly NodeInterface[] {
+  const misnamed = networkFaults(network).filter(({ unnamedPorts = [] }) => unnamedPorts.length > 0);
+  const kernelPorts = new Map(misnamed.map(({ iface: { name } }) => [name, network.livePorts?.get(name)]));
+  return runningInterfaces(network).map((iface) => ({ ...iface, ports: kernelPorts.get(iface.name) ?? iface.ports }));
 }
 
 /** Finds why an interface that leads out of its node now no longer would. */

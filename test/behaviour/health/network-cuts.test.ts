@@ -146,6 +146,25 @@ test.each([
   expect(await rebootOf(lab)).toEqual({ isUnreachable: false, stayingOff: [] });
 });
 
+/** The file was edited by hand, without a reload: vmbr0 still runs on eno1. */
+function runningOnEno1(lab) {
+  lab.responses['/nodes/{node}/sdn/zones/{zone}/bridges'] = [{ name: 'vmbr0', vlan_filtering: 0, ports: [{ name: 'eno1' }] }];
+  return lab;
+}
+
+test.each([
+  ['leave it', edited([vmbr0('eno9')], stanza('vmbr0', '+#a comment')), true],
+  ['correct it', edited([vmbr0()], stanza('vmbr0', ...ports('eno9', 'eno1'))), false],
+])("changes that find a wrong port in the file and %s are judged by the kernel's ports", async (_, lab, isCutOff) => {
+  expect(await adviceOn(runningOnEno1(lab))).toMatchObject({ hasStep: !isCutOff });
+  expect(await rebootOf(lab)).toMatchObject({ isUnreachable: isCutOff });
+});
+
+test("doesn't claim a harm that depends on guests that weren't read", async () => {
+  const { viewData } = await edited([vmbr0()], DROP_VMBR1, { fails: failConfigs }).ask('check_health', { check: ['W01'] });
+  expect(viewData.summary).toContain('may cut off');
+});
+
 test('pinned names exist after the reboot', async () => {
   const lines = ['-iface eno1 inet manual', '+iface nic0 inet manual', ...stanza('vmbr0', ...ports('eno1', 'nic0'))];
   const lab = edited([vmbr0('nic0'), { iface: 'nic0', type: 'eth' }], lines);
