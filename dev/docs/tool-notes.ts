@@ -24,7 +24,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     "- `node_address` is the node's own address on the card's bridge or VLAN. If the guest has no address, is in another subnet or is routed by the node, a `Next:` line leads to the node's network.",
     '- Another `Next:` line searches for other users of its first address. A call for several guests runs no checks.',
     '- Only the [journal](../journal.md) shows a NIC that hangs. `get_guest_network` reads it only if the guest reports no address.',
-    "- The API doesn't show a pulled cable or a wrong switch port.",
+    "- The API doesn't show a pulled cable or a wrong switch port. `list_node_network` says where to look.",
     '',
     'While a node has network changes pending, the checks judge the ports and VLANs that are still in effect, [as far as the API shows them](../../dev/rare-limits.md#health-checks).',
   ],

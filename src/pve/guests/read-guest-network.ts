@@ -278,17 +278,27 @@ export function noAddressNotes(network: GuestNetwork): readonly string[] {
  * Names a container's cards that have no address and no setting that would give them one. A VM's cards are left out, because
  * most are set up inside it.
  */
-export function unsetAddressNotes({ nics, addresses }: GuestNetwork, guest: Guest): readonly string[] {
+export function unsetAddressNotes(network: GuestNetwork, guest: Guest): readonly string[] {
   if (guest.type !== 'lxc') return [];
-  const hasAddress = (key: string): boolean => addresses.some(({ nic }) => nic === key);
-  const unsetNics = nics.filter(({ key, ip, ip6 }) => ip === undefined && ip6 === undefined && !hasAddress(key));
-  return unsetNics.map(({ key }) => `${key} has neither an address nor DHCP configured.`);
+  return network.nics.flatMap(({ key, ip, ip6 }) => {
+    if (hasAddressOn(key, network)) return [];
+    if (ip === undefined && ip6 === undefined) return [`${key} has neither an address nor DHCP configured.`];
+    // `manual` and IPv6 alone can be deliberate, so they are named only if the container has ended up without any address.
+    const isIpv4Unset = ip === undefined || ip === 'manual';
+    return isIpv4Unset && lacksAddress(network) ? [`${key} has neither an address nor DHCP configured for IPv4.`] : [];
+  });
 }
 
-/** Says so if a guest's IPv4 addresses are static, and none comes with a gateway. DHCP on any card can supply one. */
-function unsetGatewayNotes({ nics }: GuestNetwork): readonly string[] {
+function hasAddressOn(key: string, { addresses }: GuestNetwork): boolean {
+  return addresses.some(({ nic }) => nic === key);
+}
+
+/** Says so if a guest's IPv4 addresses are static, and none comes with a gateway. DHCP or the guest itself can supply one. */
+function unsetGatewayNotes(network: GuestNetwork): readonly string[] {
+  const { nics } = network;
   const hasStaticAddress = nics.some(({ ip = '' }) => isIP(ipOf(ip)) === 4);
-  const mayHaveGateway = nics.some(({ ip, gateway }) => gateway !== undefined || ip === 'dhcp' || ip === 'manual');
+  const isSetUpInside = ({ key, ip }: GuestNic): boolean => ip === 'manual' || (ip === undefined && hasAddressOn(key, network));
+  const mayHaveGateway = nics.some((nic) => nic.gateway !== undefined || nic.ip === 'dhcp' || isSetUpInside(nic));
   return hasStaticAddress && !mayHaveGateway ? ['No gateway is configured, so IPv4 may reach only its own subnet.'] : [];
 }
 

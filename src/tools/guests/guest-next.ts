@@ -16,7 +16,7 @@ import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
 import { worstFault } from './guest-headline.ts';
 import { showNetworkFindings } from './network-findings.ts';
-import { suggestNetworkSteps } from './network-leads.ts';
+import { addCableLead, suggestNetworkSteps } from './network-leads.ts';
 import { tasksOnCurrentNode } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { isSerious } from './read-logged-problems.ts';
@@ -38,7 +38,9 @@ export function guestNext(review: GuestReview): readonly Words[] {
 function networkSteps({ guest, details, networkExamination }: GuestReview): readonly Words[] {
   if (networkExamination === undefined) return [];
   const findings = showNetworkFindings(networkExamination);
-  return suggestNetworkSteps(guest.node, details.network, findings, networkExamination.nodeNetwork);
+  const steps = suggestNetworkSteps(guest.node, details.network, findings, networkExamination.nodeNetwork);
+  const isUnexplained = guest.status === 'running' && findings.outage.length === 0;
+  return isUnexplained ? addCableLead(steps, guest.node) : steps;
 }
 
 /** The result of the health checks. */

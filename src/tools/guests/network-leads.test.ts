@@ -18,7 +18,8 @@ const container = (settings: string, own = {}) => ({
   ...own,
 });
 const callsOf = ({ text }) => suggestedCalls(text).map(({ call }) => call);
-const toolsOf = (answer) => callsOf(answer).map(([tool]) => tool);
+/** The tool with which each `Next:` line begins. */
+const toolsOf = ({ text }) => linesOf(text, 'Next').map((line) => line.split(' ')[0]);
 const nodeAddressOf = ({ viewData }) => rows(viewData, 'nics')[0]?.node_address;
 
 describe.each([
@@ -76,6 +77,37 @@ describe.each([
     expect(toolsOf(await ask((lab) => useBridge(lab, LOST_PORT)))).not.toContain('search_inventory');
   });
 
+  test('keeps its leads beside a warning that explains no outage, and repeats none', async () => {
+    const tools = toolsOf(await ask((lab) => useBridge(lab, { cidr: '10.11.0.2/24', bridge_ports: 'eno2 eno9' })));
+    const firewallLead = tool === 'get_guest' ? [] : ['get_guest'];
+    expect(tools).toEqual(['list_node_network', 'check_health', 'search_inventory', ...firewallLead]);
+  });
+
+  test.each([
+    ['an address', {}],
+    ['no agent', { config: { agent: '0' } }],
+  ])('for a guest with %s, a pulled cable is at most one call away, and costs no line of its own', async (_, guest) => {
+    const lab = labWith(undefined, guest);
+    const first = await lab.ask(tool, args);
+    const [name, { vmid, sections }] = callsOf(first)[0];
+    const answer = tool === 'get_guest' ? first : await lab.ask(name, { vmid: Number(vmid), sections: sections.split(',') });
+    expect(linesOf(answer.text, 'Next')).toEqual([expect.stringMatching(/list_node_network node=pve1 .*pulled cable/)]);
+  });
+
+  test('mentions no cable for a guest that is off', async () => {
+    expect((await ask(undefined, { status: 'stopped' })).text).not.toContain('cable');
+  });
+
+  test.each([',ip=manual', ',ip6=auto', ',ip6=dhcp'])('says that a container with%s has no IPv4 setting', async (settings) => {
+    const { text } = await ask(undefined, container(settings, { address: '169.254.0.9' }));
+    expect(linesOf(text, 'Note').join()).toContain('net0 has neither an address nor DHCP configured for IPv4');
+  });
+
+  test('misses no gateway if another card is set up inside the guest', async () => {
+    const net1 = 'name=eth1,bridge=vmbr0,ip=10.9.0.100/24';
+    expect((await ask((lab) => Object.assign(lab.guests[0].config, { net1 }), container(''))).text).not.toContain('No gateway');
+  });
+
   test("says that a container's card has no address setting", async () => {
     const answer = await ask(undefined, container('', { address: '169.254.0.9' }));
     expect(linesOf(answer.text, 'Note').join()).toContain('net0 has neither');
@@ -86,7 +118,8 @@ describe.each([
   test.each([
     ['a container that has set its own address', container('')],
     ['a container without a lease', container(',ip=dhcp', { address: '169.254.0.9' })],
-    ['a container with only IPv6', container(',ip6=auto', { address: '169.254.0.9' })],
+    ['a container with only IPv6', container(',ip6=2001:db8::7/64', { status: 'stopped' })],
+    ['a stopped container that sets its own address', container(',ip=manual', { status: 'stopped' })],
     ['a VM without cloud-init', { address: '169.254.0.9' }],
   ])('misses no address setting in %s', async (_, guest) => {
     expect((await ask(undefined, guest)).text).not.toContain('has neither');

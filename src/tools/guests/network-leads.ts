@@ -11,7 +11,7 @@ import { type GuestNetwork, ipOf, lacksAddress } from '../../pve/guests/read-gue
 import { isWithin } from '../../pve/inventory/ip-ranges.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
+import { asClause, joinWords, onlyWith, suggestCall, toolOf, type Words } from '../../util/words/phrase.ts';
 import type { NetworkFindings } from './network-findings.ts';
 
 /** Returns the node's own addresses on a card's bridge. For a tagged card, they are those in its VLAN, as on `vmbr0.30`. */
@@ -34,6 +34,16 @@ export function suggestNetworkSteps(
   const leads = [...nodeNetworkStep(node, network, nodeNetwork), ...sameAddressStep(network)];
   const isNew = (lead: Words): boolean => !findings.next.some((step) => toolOf(step) === toolOf(lead));
   return [...findings.next, ...leads.filter(isNew)];
+}
+
+/** Leads to the node's network, whose answer says where a pulled cable shows. The lead shares the last line, to keep answers short. */
+export function addCableLead(steps: readonly Words[], node: string): readonly Words[] {
+  if (steps.some((step) => toolOf(step) === 'list_node_network')) return steps;
+  const lead = suggestCall('list_node_network', { node }, "says how to find a pulled cable, which the API doesn't show");
+  const last = steps.at(-1);
+  if (last === undefined) return [lead];
+  const separator = onlyWith(['list_node_network', toolOf(last) ?? []].flat(), '; ');
+  return [...steps.slice(0, -1), joinWords([asClause(last), separator, lead], '')];
 }
 
 /** Suggests the node's network, if it could explain a problem: its `post-up` lines show NAT, and its other bridges their subnets. */
