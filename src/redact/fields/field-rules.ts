@@ -298,7 +298,9 @@ const GUEST_PORT = /^(?:tap|veth|fw[a-z]+)\d+[a-z]\d/;
 
 /** Keeps only the names of the node's own ports on a bridge. The API also lists those of guests that the token can't see. */
 export const nodePorts: FieldRule = (value) => {
-  const ports: readonly unknown[] = Array.isArray(value) ? value : [];
+  // An empty list would say that the bridge has lost its ports.
+  if (!Array.isArray(value)) return DROPPED;
+  const ports: readonly unknown[] = value;
   return ports.flatMap((port) => {
     if (typeof port !== 'object' || port === null || !('name' in port)) return [];
     const isOfGuest = 'vmid' in port || GUEST_PORT.test(String(port.name));
