@@ -137,6 +137,25 @@ describe.each([
   });
 });
 
+test("plain get_guest names an absent address setting, but not the node's address", async () => {
+  const { text } = await labWith(undefined, container('', { address: '169.254.0.9' })).ask('get_guest', { vmid: 100 });
+  expect(linesOf(text, 'Note').join()).toContain('net0 has neither');
+  expect(text).not.toContain('node_address');
+});
+
+test("a card's subnet is compared with its own bridge only", async () => {
+  const lab = labWith((lab) => {
+    lab.interfaces.push({ iface: 'vmbr1', type: 'bridge', bridge_ports: 'eno1.5', active: 1, autostart: 1, cidr: '10.9.0.2/24' });
+    lab.guests[0].config.net1 = 'virtio=BC:24:11:00:01:64,bridge=vmbr1';
+  });
+  expect(toolsOf(await lab.ask('get_guest_network', { vmid: 100 }))).not.toContain('list_node_network');
+});
+
+test('a guest that reports no address keeps its configured one', async () => {
+  const lab = labWith(undefined, container(',ip=10.0.0.100/24,gw=10.0.0.1', { address: '169.254.0.9' }));
+  expect(headlineOf((await lab.ask('get_guest_network', { vmid: 100 })).text)).toContain('10.0.0.100');
+});
+
 describe("a VM with only Docker's addresses", () => {
   const withOnly = (name: string, mac = '02:42:00:00:00:01') =>
     labWith((lab) => {
@@ -153,6 +172,10 @@ describe("a VM with only Docker's addresses", () => {
     expect(headlineOf((await lab.ask('get_guest_network', { vmid: 100 })).text)).toContain('no IP address');
     const several = await lab.ask('get_guest_network', { vmid: [100, 102] });
     expect(headlineOf(several.text)).toMatch(/1 without .*\(100\)/);
+  });
+
+  test('leads to no search for them, because every Docker host has the same', async () => {
+    expect(toolsOf(await withOnly('docker0').ask('get_guest_network', { vmid: 100 }))).not.toContain('search_inventory');
   });
 
   test('is found by ip=none, and its cell says so', async () => {

@@ -85,6 +85,18 @@ test.each([403, 500, 501])('status %s is no news', async (status) => {
   expect(await ask(failing(labWith([]), status))).toBe(await ask(labWith(['eno2'])));
 });
 
+test("ports that aren't a list are no loss", async () => {
+  const lab = labWith([]);
+  lab.responses[LIVE_PORTS][0].ports = 'eno2';
+  expect(await alarmsOf(lab)).toEqual([]);
+});
+
+test("the mail says that the list's alarm can outlast a repair", async () => {
+  const checks = healthChecks.filter(({ id }) => id === 'PVE-W06');
+  const changes = changesAfter(checks, await networkOf(labWith(['eno2'])))(await networkOf(failing(labWith([], LOST_PORT), 501)));
+  expect(JSON.stringify(changes)).toContain(STALE);
+});
+
 test("a busy pvedaemon doesn't hold up the answer", async () => {
   const lab = labWith(['eno2']);
   lab.takes = ({ path }) => (path.endsWith('/bridges') ? 60_000 : 0);

@@ -146,6 +146,35 @@ test.each([
   expect(await rebootOf(lab)).toEqual({ isUnreachable: false, stayingOff: [] });
 });
 
+const emptied = (card) => edited([vmbr0(), bridge('vmbr1', '')], stanza('vmbr1', ...ports('eno2', 'none')), { card });
+const failVnets = ({ path }) => (path.startsWith('/cluster/sdn/') ? { status: 500, reason: 'no' } : undefined);
+
+function withGuest(lab, own, config = {}) {
+  Object.assign(lab.guests[0], own);
+  Object.assign(lab.guests[0].config, config);
+  return lab;
+}
+
+test.each([
+  ['a disconnected card on an emptied bridge', emptied('vmbr1,link_down=1'), true],
+  ['a disconnected card on a removed bridge', edited([vmbr0()], DROP_VMBR1, { card: 'vmbr1,link_down=1' }), false],
+  ['a guest that is off for good', withGuest(emptied('vmbr1'), { status: 'stopped', uptime: 0 }, { onboot: 0 }), true],
+  ["unread VNets, which may be on the node's emptied bridge", Object.assign(emptied('office'), { fails: failVnets }), false],
+  [
+    'a VLAN dropped from a bridge without ports',
+    edited([vmbr0(), bridge('vmbr1', '', aware('30'))], stanza('vmbr1', ...vids('20 30', '30')), { card: 'vmbr1,tag=20' }),
+    true,
+  ],
+])('the step weighs %s', async (_, lab, hasStep) => {
+  expect(await adviceOn(lab)).toMatchObject({ hasStep });
+});
+
+test("a guest is cut off only by its own node's changes", async () => {
+  const lab = Object.assign(emptied('vmbr1'), { nodes: ['pve1', 'pve2', 'pve3'] });
+  const { text } = await lab.ask('check_health', { check: ['W01'] });
+  expect(text.match(/(?<=pvesh set \/nodes\/)\w+/g)).toEqual(['pve2', 'pve3']);
+});
+
 /** The file was edited by hand, without a reload: vmbr0 still runs on eno1. */
 function runningOnEno1(lab) {
   lab.responses['/nodes/{node}/sdn/zones/{zone}/bridges'] = [{ name: 'vmbr0', vlan_filtering: 0, ports: [{ name: 'eno1' }] }];
