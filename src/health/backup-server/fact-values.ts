@@ -6,6 +6,7 @@
 import { shareOf } from '../../answer/units.ts';
 import type { ObjectValues } from '../../findings/fact-values.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import { usableSizeOf } from '../../pbs/host/read-host.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isCopy } from './backups.ts';
 import { findingName } from './check.ts';
@@ -14,7 +15,7 @@ import { allJobs, jobName, listUnreadCollections } from './jobs.ts';
 export function hostValues({ survey: { server }, host }: ServerReport): readonly ObjectValues[] {
   const { status, certificateExpires, zfsPools, services } = host ?? {};
   return [
-    { name: server, space: shareOf(status?.root.used, status?.root.total), age: certificateExpires },
+    { name: server, space: status && shareOf(status.root.used, usableSizeOf(status.root)), age: certificateExpires },
     ...(zfsPools ?? []).map(({ name, health }) => ({ name: findingName(server, `pool ${name}`), state: health })),
     ...(services ?? []).map(({ name, state }) => ({ name: findingName(server, `service ${name}`), state })),
   ];

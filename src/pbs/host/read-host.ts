@@ -73,6 +73,14 @@ async function readStatus(call: ServerCall): Promise<Host['status']> {
   };
 }
 
+/**
+ * Returns the size of the root file system without its reserve, which the server's tasks can't use: they don't run as root. In
+ * bytes.
+ */
+export function usableSizeOf({ used, free, total }: Usage): number | undefined {
+  return used === undefined || free === undefined ? total : used + free;
+}
+
 /** Without systemd, as in a container image, the list is empty. */
 async function readServices(call: ServerCall): Promise<Host['services']> {
   return listOf((await call.get('/nodes/localhost/services', {})).data, 'the services').map((row) => {
