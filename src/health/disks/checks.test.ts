@@ -1,5 +1,5 @@
 /** Troubles of disks and pools, as check_health and list_node_disks see them. The two must agree. */
-import { nvmeDisk, sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
+import { hardDisk, nvmeDisk, sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import type { NodeDisks } from 'fake-proxmox/world/types.ts';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
@@ -56,6 +56,13 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     '/dev/sda on pve1 has SMART errors',
   ],
   ['a disk that was hot once', { disks: [sataDisk([[190, 'Airflow_Temperature_Cel', '36', 64, 'Past']])] }, []],
+  ['a hard disk at 60 degrees', { disks: [hardDisk(60)] }, ['D07 warning'], '/dev/sda on pve1 is too hot'],
+  ['a hot hard disk in a USB case', { disks: [hardDisk(68, { type: 'usb' })] }, ['D07 warning'], '/dev/sda on pve1 is too hot'],
+  ['a hard disk at 59 degrees', { disks: [hardDisk(59)] }, []],
+  ['a hard disk whose raw temperature is packed', { disks: [hardDisk(214_749_216_823)] }, []],
+  ['an SSD at 64 degrees', { disks: [hardDisk(64, { type: 'ssd' })] }, []],
+  ['a disk in a USB case that reports wear', { disks: [hardDisk(64, { type: 'usb', wearout: 97 })] }, []],
+  ['a disk in a USB case without moving parts', { disks: [sataDisk([[194, 'Temperature_Celsius', '64']], { type: 'usb' })] }, []],
   ['a hot NVMe disk', { disks: [nvmeDisk({ warning: 2, celsius: 84 })] }, ['D07 warning'], '/dev/nvme0n1 on pve1 is too hot'],
   ['a read-only NVMe disk', { disks: [nvmeDisk({ warning: 8 })] }, ['D01 critical'], '/dev/nvme0n1 on pve1 is failing'],
   [

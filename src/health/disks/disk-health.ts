@@ -19,7 +19,7 @@ interface DiskSign {
 export interface DiskVerdict {
   /** Whether the disk itself reports that it is failing. */
   readonly failing: boolean;
-  /** Set if the disk reports a temperature outside its limits, e.g. `84 Celsius`. */
+  /** Set if the disk is too hot, e.g. `84 Celsius`. */
   readonly heat: string | undefined;
   /** Remaining lifetime, 0..1; undefined if unknown. */
   readonly lifeLeft: number | undefined;
@@ -65,6 +65,14 @@ const NVME_WARNINGS: ReadonlyMap<number, string> = new Map([
   [0x10, 'power-loss protection failed'],
 ]);
 
+/**
+ * The temperatures at which a hard disk is too hot, in degrees Celsius. They are rated for 55 to 65, but most have no threshold,
+ * and so never flag it. A raw value beyond this range packs several figures, or is a filler.
+ */
+const HARD_DISK_HEAT = { from: 60, below: 100 };
+/** The SMART values that show a hard disk: those of a SATA disk's moving parts, and a SAS disk's temperature. */
+const HARD_DISK_VALUES = ['Spin_Retry_Count', 'Seek_Error_Rate', 'Current Drive Temperature'];
+
 export function judgeDisk(disk: Disk): DiskVerdict {
   const { health, smart } = disk;
   const values = rawValuesOf(smart);
@@ -77,7 +85,7 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   const isHot = heatAttribute !== undefined || (nvmeWarningBits & NVME_HEAT) !== 0;
   return {
     failing: health !== undefined && !/^(?:passed|ok)$/i.test(health) && !isOnlyHot,
-    heat: isHot ? (temperature ?? 'unknown') : undefined,
+    heat: isHot ? (temperature ?? 'unknown') : hardDiskHeat(disk),
     lifeLeft: weighWear(disk).lifeLeft,
     signs: [
       ...counterSigns(disk),
@@ -90,6 +98,19 @@ export function judgeDisk(disk: Disk): DiskVerdict {
         .map(({ name }): DiskSign => ({ what: name, text: `${name} failed`, severity: 'warning' })),
     ],
   };
+}
+
+function hardDiskHeat(disk: Disk): string | undefined {
+  const degrees = temperatureOf(disk) ?? 0;
+  const isHot = degrees >= HARD_DISK_HEAT.from && degrees < HARD_DISK_HEAT.below;
+  return isHot && isHardDisk(disk) ? `${degrees} Celsius` : undefined;
+}
+
+/** Proxmox VE calls a disk `hdd` only if it knows its speed. Behind SAS or USB, hard disks and some SSDs are `unknown` or `usb`. */
+function isHardDisk(disk: Disk): boolean {
+  if (disk.type !== 'unknown' && disk.type !== 'usb') return disk.type === 'hdd';
+  const values = rawValuesOf(disk.smart);
+  return weighWear(disk).lifeLeft === undefined && HARD_DISK_VALUES.some((name) => values.has(name));
 }
 
 /**

@@ -17,6 +17,12 @@ export function sataDisk(
   return disk({ ...usual, smart: { type: 'ata', attributes: rows }, ...fields }, 'sata');
 }
 
+/** A hard disk at /dev/sda. Like most real ones, it has no threshold for its temperature, and so never flags it. */
+export function hardDisk(celsius: number, fields: Partial<DemoDisk> = {}): DemoDisk {
+  const temperature = [194, 'Temperature_Celsius', `${celsius} (Min/Max 15/70)`] as const;
+  return sataDisk([[5, 'Reallocated_Sector_Ct', '0'], [10, 'Spin_Retry_Count', '0'], temperature], fields);
+}
+
 /** An NVMe disk at /dev/nvme0n1. As in life, any critical warning fails its health check, and wearout can be negative. */
 export function nvmeDisk({ warning = 0, celsius = 41, percentUsed = 9, mediaErrors = 0 } = {}): DemoDisk {
   const text = [
