@@ -1,12 +1,14 @@
 /** Whether the file systems inside guests have room. */
 
-import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
+import { formatBytes, wholePercent } from '../../answer/units.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import type { Outlook } from '../../models/metrics/forecast.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
+import { mayReachPercent, measureRootDisk, type RootDisk } from '../../pve/guests/root-disk.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
@@ -21,6 +23,8 @@ const AMPLE_FREE_BYTES = 100 * 2 ** 30;
  * moments.
  */
 const FREE_BYTES_TOLERANCE = 64 * 2 ** 20;
+/** With less room than both of these, a root disk is full: the last blocks are too few for a write, or are counted differently. */
+const NO_ROOM = { bytes: 4 * 2 ** 20, share: 0.001 };
 
 const MAKE_ROOM = "delete what isn't needed inside the container, or enlarge its root disk";
 const GROW_ROOT: Change = {
@@ -40,19 +44,25 @@ export const guestFileSystemChecks: readonly Check[] = [
     remark: MAKE_ROOM,
     command: 'ssh <node> pct status <vmid> --verbose',
     needs: ['guestStates'],
-    uses: ['storages', 'containerOutlooks'],
+    uses: ['storages', 'rootDiskConfigs', 'containerOutlooks'],
     thresholds: ['guest-disk-warning', 'guest-disk-critical'],
-    judge: ({ guestStates, storages = [], containerOutlooks }, context) =>
+    // Without its configuration, a container may only seem to have room.
+    cannotProveFixOf: ({ guestStates, rootDiskConfigs }, { threshold }) =>
+      guestStates
+        .filter((guest) => mayReachPercent(guest, threshold('guest-disk-warning')) && !rootDiskConfigs?.has(guest.vmid))
+        .map(onGuest),
+    judge: ({ guestStates, storages = [], rootDiskConfigs, containerOutlooks }, context) =>
       guestStates.flatMap((guest): Finding[] => {
-        const { type, disk, maxDisk = 0 } = guest;
-        const verdict = type === 'lxc' ? judgeFullness(shareOf(disk, maxDisk), maxDisk, context) : undefined;
-        if (verdict === undefined) return [];
+        const rootDisk = guest.type === 'lxc' ? measureRootDisk(guest, rootDiskConfigs?.get(guest.vmid)) : undefined;
+        const verdict = rootDisk && judgeFullness(rootDisk.share, rootDisk.usable, context);
+        if (rootDisk === undefined || verdict === undefined) return [];
         const on = onGuest(guest);
-        const limitingStorage = storages.find((storage) => isLimitedBy(guest, storage));
-        const evidence = [verdict.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), context)].join(', ');
+        const hasReserve = rootDisk.shareInProxmox !== undefined;
+        const limitingStorage = hasReserve ? undefined : storages.find((storage) => isLimitedBy(guest, storage));
         if (limitingStorage === undefined) {
           const advice = adviseChange({ guest }, { action: 'resize' }, { change: GROW_ROOT, remark: MAKE_ROOM });
-          return [{ on, ...verdict, evidence, ...advice }];
+          const wording = describeRootDisk(verdict.evidence, rootDisk, containerOutlooks?.get(guest.vmid), context);
+          return [{ on, ...verdict, ...wording, ...advice }];
         }
         const causedBy = [{ check: CHECK.storageFull, storage: limitingStorage.storage, node: guest.node }];
         return [
@@ -100,6 +110,19 @@ function judgeFullness(
   const severity =
     (1 - share) * total >= AMPLE_FREE_BYTES ? withAmpleRoom(severityByShare, 'guest-disk', context) : severityByShare;
   return { severity, evidence: `${wholePercent(share)} of ${formatBytes(total)}` };
+}
+
+/** Adds Proxmox VE's figure to the usage if it differs, and says that the disk is full or when it will be. */
+function describeRootDisk(
+  usage: string,
+  { usable, free, shareInProxmox }: RootDisk,
+  outlook: Outlook | undefined,
+  context: CheckContext,
+): Pick<Finding, 'evidence' | 'headline'> {
+  const figures = shareInProxmox === undefined ? usage : `${usage} usable (Proxmox VE shows ${wholePercent(shareInProxmox)})`;
+  const isFull = free < Math.min(NO_ROOM.bytes, usable * NO_ROOM.share);
+  if (isFull) return { evidence: `${figures}, no room left`, headline: 'The root disk of container <label> is full' };
+  return { evidence: [figures, ...whenFull(outlook, context)].join(', ') };
 }
 
 /**

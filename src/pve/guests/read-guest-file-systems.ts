@@ -7,6 +7,9 @@ import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/inventory.ts';
 import type { FileSystem } from './read-agent.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
+import { readFullestConfigs } from './read-container-configs.ts';
+import type { GuestConfig } from './read-guest-config.ts';
+import { measureRootDisk } from './root-disk.ts';
 import { AGENT_SPARED } from './spare-agent.ts';
 
 interface GuestFileSystem {
@@ -16,6 +19,8 @@ interface GuestFileSystem {
   readonly used: number;
   /** In bytes. */
   readonly free: number;
+  /** See `RootDisk`. */
+  readonly shareInProxmox?: number | undefined;
 }
 
 export interface GuestFileSystems {
@@ -24,12 +29,15 @@ export interface GuestFileSystems {
   readonly lateCount: number;
 }
 
+/** For how many containers the configuration is read, which says whether a part of the free space is a reserve. */
+const MAX_CONFIGS = 50;
+
 /** File systems at least this full are listed even if the same guest has a fuller one. */
 const NOTEWORTHY_USAGE = 0.8;
 
 /**
- * Reads file system usage inside guests. A container's root file system comes from the inventory; each VM takes one request to its
- * guest agent. The result lists any guests that could not be read.
+ * Reads file system usage inside guests. A container's root file system comes from the inventory and its configuration; each VM
+ * takes one request to its guest agent. The result lists any guests that could not be read.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo (VM.GuestAgent.Audit, or VM.Monitor up to 8.4).
  */
@@ -44,12 +52,14 @@ export async function readGuestFileSystems(
   const agentAccess = runningVms.length === 0 ? undefined : await agentPrivilege(call);
   const isDenied = agentAccess?.held === false;
   const queriedVms = isDenied ? [] : runningVms;
-  const { data: fromAgents, ...agentGaps } = await readFromAgents(call, queriedVms);
+  const [configs, { data: fromAgents, ...agentGaps }] = await Promise.all([
+    readFullestConfigs(call, containers, MAX_CONFIGS),
+    readFromAgents(call, queriedVms),
+  ]);
+  const withoutConfigCount = containers.length - configs.size;
   const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
   const fileSystems = [
-    ...containers.flatMap((guest): GuestFileSystem[] =>
-      toGuestFileSystem(guest, { mount: '/', used: guest.disk, total: guest.maxDisk }),
-    ),
+    ...containers.flatMap((guest) => toRootFileSystem(guest, configs.get(guest.vmid))),
     ...fromAgents.fileSystems,
   ];
   return {
@@ -58,6 +68,11 @@ export async function readGuestFileSystems(
       agentGaps,
       isDenied ? agentPrivilegeGaps(agentAccess.privilege, runningVms.length) : NO_GAPS,
       unmeasuredGaps('paused or suspended', haltedVms),
+      truncationGaps(
+        withoutConfigCount > 0,
+        "containers' reserves",
+        `for ${counted(withoutConfigCount, 'container')} whose configuration wasn't read, the free space may include a reserve of 5%`,
+      ),
       truncationGaps(
         containers.length > 0,
         "containers' mount points",
@@ -104,6 +119,13 @@ async function tryReadFileSystems(call: Call, guest: Guest): Promise<AgentReply>
   } catch (thrown) {
     return { fileSystems: [], whyEmpty: whyNoAnswer(thrown) };
   }
+}
+
+function toRootFileSystem(guest: Guest, config: GuestConfig | undefined): GuestFileSystem[] {
+  const rootDisk = measureRootDisk(guest, config);
+  if (rootDisk === undefined) return [];
+  const { share, free, shareInProxmox } = rootDisk;
+  return [{ guest, mount: '/', used: share, free, shareInProxmox }];
 }
 
 function toGuestFileSystem(

@@ -15,16 +15,25 @@ import { firstLines } from '../common/first-lines.ts';
 
 const MAX_NAMED = 3;
 
-export const fileSystemColumns = { vmid: int(), name: text(), node: text(), mount: text(), used: percent(), free: bytes() };
+export const fileSystemColumns = {
+  vmid: int(),
+  name: text(),
+  node: text(),
+  mount: text(),
+  used: percent(),
+  free: bytes(),
+  used_in_proxmox: percent('if it differs: Proxmox VE counts the reserve as free'),
+};
 
 /** Answers `sort=disk` with the file systems inside the guests, fullest first. */
 export async function listFileSystems(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
   const fileSystems = await readGuestFileSystems(call, guests, inventory);
-  const rows = fileSystems.data.fileSystems.map(({ guest: { vmid, name, node }, ...system }) => ({
+  const rows = fileSystems.data.fileSystems.map(({ guest: { vmid, name, node }, shareInProxmox, ...system }) => ({
     vmid,
     name,
     node,
     ...system,
+    used_in_proxmox: shareInProxmox,
   }));
   const measuredGuestCount = new Set(rows.map(({ vmid }) => vmid)).size;
   const running = counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`);

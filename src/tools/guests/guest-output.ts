@@ -93,6 +93,7 @@ export const guestOutput = {
     addresses: list('only with several guests'),
     swapped_in: bytes('by a VM, since it booted'),
     swapped_out: bytes(),
+    root_disk_in_proxmox: percent('if it differs: Proxmox VE counts the reserve as free'),
   }),
   options: entries('other settings, as in its configuration'),
   disks: table({

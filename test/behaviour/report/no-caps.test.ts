@@ -28,7 +28,7 @@ const storages = ids.map((id) => ({
 
 test.each([
   ['ZFS pools', (call) => readZfsPools(call, 'pve1', () => pools)],
-  ['histories of containers', (call) => readContainerOutlooks(call, containers, async () => complete(new Map()))],
+  ['histories of containers', (call) => readContainerOutlooks(call, containers, new Map(), async () => complete(new Map()))],
   ['histories of storages', (call, inventory) => readStorageHistories(call, storages, inventory)],
   ['excluded file systems', (call) => readExcludedFileSystems(call, excluding)],
   ['replication logs', (call) => readReplicationLogs(call, jobs)],

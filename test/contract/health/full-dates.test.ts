@@ -46,8 +46,8 @@ function container(vmid: number, used: number): Guest {
 
 async function readOutlooks(guests: readonly Guest[], history: unknown) {
   const asked: unknown[] = [];
-  const call = stubCall((_, { vmid }) => {
-    asked.push(vmid);
+  const call = stubCall((path, { vmid }) => {
+    if (path.endsWith('/rrddata')) asked.push(vmid);
     return history;
   });
   const { base, ...scope } = scopeOf(['n1']);

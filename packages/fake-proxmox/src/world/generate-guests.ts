@@ -1,5 +1,5 @@
 import { agentAnswers } from './agent-data.ts';
-import { assembleGuest, type GuestCapacity, type GuestIdentity } from './guest-builder.ts';
+import { assembleGuest, ext4Reserve, type GuestCapacity, type GuestIdentity } from './guest-builder.ts';
 import { createRandom, hex, uuidOf } from './random.ts';
 import type { AgentState, DemoGuest, DemoSnapshot, GuestConfig, GuestDetail, LxcInterface } from './types.ts';
 import { DAY, GIB, HOUR, MIB } from './units.ts';
@@ -47,6 +47,7 @@ export function generatedGuest(vmid: number, node: string, seed: string, now: nu
     cpus,
     maxmem: memory * MIB,
     maxdisk: disk * GIB,
+    diskReserve: ext4Reserve(disk * GIB),
     maxswap: type === 'lxc' ? 512 * MIB : 0,
   };
   const load = {

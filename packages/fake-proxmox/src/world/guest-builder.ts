@@ -42,6 +42,8 @@ export interface GuestCapacity {
   readonly cpus: number;
   readonly maxmem: number;
   readonly maxdisk: number;
+  /** The part of `maxdisk` that a container can't write to. */
+  readonly diskReserve?: number;
   readonly maxswap: number;
   readonly balloonMin?: number;
 }
@@ -93,12 +95,19 @@ function qemuFigures(config: GuestConfig, hostCpus: number): GuestCapacity {
   };
 }
 
+/** The bytes that ext4 keeps of a volume, for root and for the kernel. The API counts them as free. */
+export function ext4Reserve(volumeBytes: number): number {
+  return Math.round(volumeBytes * 0.05 + Math.min(volumeBytes * 0.02, 16 * MIB));
+}
+
 function lxcFigures(config: GuestConfig, hostCpus: number): GuestCapacity {
+  const rootfs = textOf(config, 'rootfs') ?? '';
   const configured = Number(textOf(config, 'cores') ?? textOf(config, 'cpulimit') ?? 0);
   return {
     cpus: Math.min(configured > 0 ? configured : hostCpus, hostCpus),
     maxmem: memoryMiB(textOf(config, 'memory'), 512) * MIB,
-    maxdisk: sizeOf(textOf(config, 'rootfs') ?? ''),
+    maxdisk: sizeOf(rootfs),
+    diskReserve: rootfs.includes('subvol-') ? 0 : ext4Reserve(sizeOf(rootfs)),
     maxswap: Number(textOf(config, 'swap') ?? 512) * MIB,
   };
 }
@@ -152,6 +161,7 @@ export interface GuestLoad {
   readonly uptime: number;
   readonly cpu: number;
   readonly memUse: number;
+  /** A share of what a container can write, so that a full one stops at the reserve. */
   readonly diskUse: number;
 }
 
@@ -180,7 +190,7 @@ export function assembleGuest(
     maxswap: figures.maxswap,
     swap: container && alive ? Math.floor(figures.maxswap * 0.02) : 0,
     maxdisk: figures.maxdisk,
-    disk: container && alive ? Math.floor(figures.maxdisk * load.diskUse) : 0,
+    disk: container && alive ? Math.floor((figures.maxdisk - (figures.diskReserve ?? 0)) * load.diskUse) : 0,
     netin: count(90_000),
     netout: count(70_000),
     diskread: count(40_000),

@@ -1,0 +1,189 @@
+/** A container runs out of disk space or memory, and a disk overheats, before any figure or flag of Proxmox VE says so. */
+
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
+import { hardDisk } from 'fake-proxmox/world/disk-shapes.ts';
+import { ext4Reserve } from 'fake-proxmox/world/guest-builder.ts';
+import { expect, test } from 'vitest';
+import { readForReport } from '../../../src/report/read-for-report.ts';
+import type { SavedRun } from '../../../src/report/runs.ts';
+import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
+import { reportOf } from '../../support/reports.ts';
+
+const GIB = 2 ** 30;
+const HISTORY = '/nodes/{node}/lxc/{vmid}/rrddata';
+
+/** Adds a container on ext4. `share` is of its usable size. */
+function addContainer(lab: HomeLab, vmid: number, { share = 0.3, gib = 8, memory = 0.5 } = {}) {
+  const row = { maxdisk: gib * GIB, disk: share * (gib * GIB - ext4Reserve(gib * GIB)), mem: memory * 2 * GIB };
+  lab.addGuest(vmid, { type: 'lxc', config: { rootfs: `tank:vm-${vmid}-disk-0,size=${gib}G` }, row });
+  return row;
+}
+
+function labWith(...containers: readonly object[]): HomeLab {
+  const lab = new HomeLab();
+  for (const [index, container] of containers.entries()) addContainer(lab, 100 + index, container);
+  return lab;
+}
+
+const dataOf = async (lab: HomeLab, tool: string, args = {}) => JSON.parse((await lab.ask(tool, args, { form: 'json' })).text);
+
+async function gradesOf(lab: HomeLab, id: string, args = {}, tool = 'check_health') {
+  const { text } = await lab.ask(tool, args);
+  return [...text.matchAll(new RegExp(`^(\\w+)\\t(?:PVE-)?${id}\\t`, 'gm'))].map(([, severity]) => severity);
+}
+
+/** Makes a report on each day, after that day's change, and returns what each says about the check. */
+async function reportDaily(lab: HomeLab, id: string, days: readonly ((now: number) => unknown)[]) {
+  const changesByDay = [];
+  let saved: SavedRun | undefined;
+  for (const [day, change] of [() => undefined, ...days].entries()) {
+    change(NOW + day * DAY);
+    const { runtime, clock } = lab.start(createSimulatedClock(1000 * (NOW + day * DAY)));
+    const session = { ...runtime.session(), isForReport: true };
+    const report = reportOf(
+      await clock.run(readForReport({ ...runtime, session: () => session }, false, { budgetMs: 300_000 })),
+      saved,
+    );
+    await clock.run(runtime.close());
+    saved = report.saved;
+    const changes = report.comparison?.changes.filter(({ finding }) => finding.check === id && finding.severity !== 'info');
+    changesByDay.push(changes?.map(({ kind }) => kind).join());
+  }
+  return changesByDay.slice(1);
+}
+
+/** Gives each container an hour's history, with the percentage of each minute that it waited for memory. */
+function recordWaits(lab: HomeLab, percents: readonly (number | undefined)[]): void {
+  lab.responses[HISTORY] = percents.map((percent, index) => ({
+    time: NOW - 60 * (percents.length - 1 - index),
+    cpu: 0.03,
+    mem: GIB,
+    pressurememorysome: percent,
+  }));
+}
+
+const minutes = (count: number, percent: number | undefined) => Array.from({ length: count }, () => percent);
+
+test.each([
+  ['that is full', { share: 1 }, ['critical']],
+  ['of 4 TiB that is full, whose reserve is no ample room', { share: 1, gib: 4096 }, ['critical']],
+  ['that Proxmox VE shows below the limit', { share: 0.91 }, ['warning']],
+  ['with room', { share: 0.89 }, []],
+])('a container %s is judged alike by the health check and get_guest', async (_, container, grades) => {
+  const lab = labWith(container);
+  expect(await gradesOf(lab, 'G03')).toEqual(grades);
+  expect(await gradesOf(lab, 'G03', { vmid: 100 }, 'get_guest')).toEqual(grades);
+});
+
+test("the tools show the usable share, and Proxmox VE's beside it", async () => {
+  const lab = labWith({ share: 1 });
+  lab.responses[HISTORY] = [{ time: NOW, cpu: 0.03, maxdisk: 8 * GIB, disk: lab.guests[0].row.disk }];
+  const shown = expect.closeTo(94.8, 0);
+  expect((await dataOf(lab, 'get_guest', { vmid: 100 })).guest).toMatchObject({
+    root_disk_pct: 100,
+    root_disk_in_proxmox_pct: shown,
+  });
+  expect((await dataOf(lab, 'get_guest_status', { vmid: 100 })).status).toMatchObject({
+    disk_pct: 100,
+    disk_in_proxmox_pct: shown,
+  });
+  expect((await dataOf(lab, 'list_guests', { sort: 'disk' })).filesystems).toMatchObject([
+    { used_pct: 100, free_bytes: 0, used_in_proxmox_pct: shown },
+  ]);
+  expect((await lab.ask('get_metrics', { vmid: 100 })).text).toMatch(/100%.*95%/);
+});
+
+test('the forecast ends at the reserve', async () => {
+  const lab = labWith({ share: 0.95 });
+  const { disk } = lab.guests[0].row;
+  const growthPerDay = disk / 95;
+  lab.responses[HISTORY] = Array.from({ length: 121 }, (_, age) => ({
+    time: NOW - age * 6 * HOUR,
+    disk: disk - (age / 4) * growthPerDay,
+  }));
+  expect((await lab.ask('check_health')).text).toMatch(/G03.*full in 5(?:\.0)? d/);
+});
+
+test.each([0.91, 1])(
+  "a report calls a container at %d neither resolved nor better while its configuration can't be read",
+  async (share) => {
+    const lab = labWith({}, {});
+    const { row } = lab.guests[0];
+    const usable = row.disk / 0.3;
+    const changes = await reportDaily(lab, 'PVE-G03', [
+      () => (row.disk = share * usable),
+      () => (lab.fails = ({ path }) => (path.endsWith('/100/pending') ? { status: 500, reason: 'broken' } : undefined)),
+      () => (lab.fails = () => undefined),
+      () => (row.disk = 0.89 * usable),
+    ]);
+    expect(changes).toEqual(['new', share === 1 ? '' : 'unchecked', '', 'resolved']);
+  },
+);
+
+test.each([
+  ['for an hour', minutes(60, 13), ['warning']],
+  ['for the last minutes', [...minutes(57, 0), ...minutes(3, 90)], []],
+  ['since it started three minutes ago', minutes(3, 90), []],
+  ['on a node that records no pressure', minutes(60, undefined), []],
+])('a nearly full container that has waited for memory %s', async (_, percents, grades) => {
+  const lab = labWith({ memory: 0.86 });
+  recordWaits(lab, percents);
+  expect(await gradesOf(lab, 'G04')).toEqual(grades);
+  expect(await gradesOf(lab, 'G04', { vmid: 100 }, 'get_guest')).toEqual(grades);
+});
+
+test('pressure that comes and goes is held open, and a missing history ends nothing', async () => {
+  const lab = labWith({ memory: 0.86 });
+  recordWaits(lab, minutes(60, 0));
+  const days = [13, 'missing', 0, 13, 0, 13].map(
+    (percent) => () => recordWaits(lab, percent === 'missing' ? [] : minutes(60, percent)),
+  );
+  expect(await reportDaily(lab, 'PVE-G04', days)).toEqual(['new', 'unchecked', 'resolved', 'new', '', '']);
+});
+
+/** Lets the kernel log a kill in container 100 at each of these times. */
+function logKills(lab: HomeLab, times: readonly number[]): void {
+  lab.privileges = [...new Set([...lab.privileges, 'Sys.Syslog'])];
+  const lines = times.flatMap((time) => [
+    [time, 'oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=/lxc/100,task_memcg=/lxc/100/ns,task=db,pid=41'],
+    [time, 'Memory cgroup out of memory: Killed process 41 (db) total-vm:2137640kB'],
+  ]);
+  const since = NOW - 9 * DAY;
+  const entries = [[since, 'eno1: link is up'], ...lines].map(([time, msg]) => ({ t: 1e6 * time, id: 'kernel', p: 3, msg }));
+  const cursor = ({ t }, index: number) => ({ ty: 'cursor', c: `s=1;i=${index};b=1;t=${t.toString(16)}` });
+  lab.responses['/nodes/{node}/journal'] = [cursor(entries[0], 1), ...entries, cursor(entries.at(-1), entries.length)];
+}
+
+test.each([
+  ['once', [5 * HOUR], 'info'],
+  ['twice within a minute', [5 * HOUR + 30, 5 * HOUR], 'info'],
+  ['again and again', [9 * HOUR, 5 * HOUR], 'warning'],
+])('a container whose processes were killed %s', async (_, ages, grade) => {
+  const lab = labWith({});
+  logKills(
+    lab,
+    ages.map((age) => NOW - age),
+  );
+  expect(await gradesOf(lab, 'N18', { check: ['N18'] })).toEqual([grade]);
+});
+
+test('kills that come and go are announced twice, and then held open', async () => {
+  const lab = labWith({});
+  logKills(lab, []);
+  const days = [2, 0, 2, 1, 2, 0, 2].map(
+    (count) => (now: number) => logKills(lab, [now - 9 * HOUR, now - 5 * HOUR].slice(0, count)),
+  );
+  expect(await reportDaily(lab, 'PVE-N18', days)).toEqual(['new', '', 'new', '', '', '', '']);
+});
+
+test('heat that comes and goes is held open', async () => {
+  const lab = new HomeLab();
+  function heatTo(celsius: number): void {
+    const { smart, ...disk } = hardDisk(celsius);
+    lab.disks = [disk];
+    lab.responses['/nodes/{node}/disks/smart'] = { health: 'PASSED', ...smart };
+  }
+  heatTo(40);
+  const days = [61, 58, 60, 58, 61].map((celsius) => () => heatTo(celsius));
+  expect(await reportDaily(lab, 'PVE-D07', days)).toEqual(['new', 'resolved', 'new', '', '']);
+});
