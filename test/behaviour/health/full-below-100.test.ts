@@ -25,7 +25,7 @@ function labWith(...containers: readonly object[]): HomeLab {
   return lab;
 }
 
-const dataOf = async (lab: HomeLab, tool: string, args = {}) => JSON.parse((await lab.ask(tool, args, { form: 'json' })).text);
+const dataOf = async (lab: HomeLab, tool: string, args = {}) => (await lab.ask(tool, args, { form: 'structured' })).structured;
 
 async function gradesOf(lab: HomeLab, id: string, args = {}, tool = 'check_health') {
   const { text } = await lab.ask(tool, args);
