@@ -27,6 +27,8 @@ export interface SmallNode {
   offline?: boolean;
   /** Of pve-manager. */
   version?: string;
+  /** The machine versions of its QEMU, such as `9.2+pve1`: 5.0 and 11.0 unless given. */
+  machines?: string[];
   /** The LRM's status: `active` if the node has HA guests, otherwise `idle`. */
   lrm?: string;
   /** Settings of vmbr0, which is VLAN-aware and carries every VLAN unless they say otherwise. */
@@ -168,7 +170,7 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
     '/storage': storages,
   };
   for (const kind of ['pci', 'usb', 'dir'] as const) responses[`/cluster/mapping/${kind}`] = cluster.mappings?.[kind] ?? [];
-  for (const [node, { vmbr0, cpu = 'AMD EPYC 7302P', flags, version }] of nodes) {
+  for (const [node, { vmbr0, cpu = 'AMD EPYC 7302P', flags, version = '9.3.1', machines = ['5.0', '11.0'] }] of nodes) {
     const bridge = {
       iface: 'vmbr0',
       type: 'bridge',
@@ -180,7 +182,8 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
     };
     responses[`/nodes/${node}/network`] = [{ ...bridge, ...vmbr0 }];
     responses[`/nodes/${node}/version`] = { version };
-    responses[`/nodes/${node}/status`] = { cpuinfo: { model: cpu, flags } };
+    responses[`/nodes/${node}/status`] = { cpuinfo: { model: cpu, flags }, pveversion: `pve-manager/${version}/0` };
+    responses[`/nodes/${node}/capabilities/qemu/machines`] = machines.map((machine) => ({ id: `pc-q35-${machine}` }));
     responses[`/nodes/${node}/replication`] = jobs.filter(({ source }) => source === node);
     responses[`/nodes/${node}/storage`] = storages.filter((s) => on(s, node)).map((s) => ({ ...s, active: 1, avail: 500 * GIB }));
   }

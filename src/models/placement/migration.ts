@@ -106,7 +106,7 @@ export function judgeMigration(model: Model, guest: Guest): Migration {
 }
 
 /** The topics that matter only once a guest starts. The migration itself checks its storages and mapped devices. */
-const START_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'VLAN', 'CPUs', 'CPU type', 'memory', 'ISO']);
+const START_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'VLAN', 'CPUs', 'CPU type', 'machine version', 'memory', 'ISO']);
 
 /** A stopped guest can move without being able to start. */
 function waiveStartIfStopped(guest: Guest, obstacles: readonly Obstacle[]): readonly Obstacle[] {

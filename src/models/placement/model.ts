@@ -12,6 +12,7 @@ import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import type { HaOverview } from '../../pve/ha/read-ha.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { ReplicationStatus } from '../../pve/ha/replication-status.ts';
+import type { MachineVersion } from '../../pve/hardware/machine-versions.ts';
 import type { Guest, Inventory, Node, StorageRow } from '../../pve/inventory/inventory.ts';
 import type { Membership } from '../../pve/inventory/read-cluster-status.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
@@ -40,6 +41,13 @@ export interface SnapshotVolumes {
   readonly name: string;
   /** Undefined if the snapshot's configuration wasn't read. */
   readonly disks: readonly GuestDisk[] | undefined;
+}
+
+export interface MachineFacts {
+  /** The machine versions of each node that may lack one. A node is also absent if its list couldn't be read. */
+  readonly offered: ReadonlyMap<string, readonly MachineVersion[]>;
+  /** By vmid, what an unpinned VM runs with, if its node offers more than another. Undefined if it couldn't be read. */
+  readonly running: ReadonlyMap<number, MachineVersion | undefined>;
 }
 
 /** Whatever is absent wasn't read. The model then answers `unknown` wherever it would matter. */
@@ -74,8 +82,11 @@ export interface PlacementFacts {
   readonly allBridges?: boolean | undefined;
   readonly mappings?: readonly MappingEntry[] | undefined;
   readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
-  /** By node. Only read if a guest that is to migrate has a uid, or would get one: see `obstacles/versions.ts`. */
+  /** By node. Only read if a guest's uid or machine version needs them: see `obstacles/versions.ts` and `machines.ts`. */
   readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
+  readonly machines?: MachineFacts | undefined;
+  /** The network that the datacenter migrates over. Absent if none is set, or if no guest is to migrate. */
+  readonly migrationNetwork?: { readonly cidr: string } | 'unread' | undefined;
   readonly pending?: ReadonlyMap<number, readonly PendingChange[] | undefined> | undefined;
   /** Inserted ISO images that are no longer on their storage, by vmid. */
   readonly lostImages?: ReadonlyMap<number, readonly GuestDisk[]> | undefined;

@@ -8,6 +8,8 @@ import { type QuorumOutcome, quorumWithout } from './fencing.ts';
 import { storagesServedFrom } from './lost-storages.ts';
 import type { Host, Model } from './model.ts';
 import { CPU_RULES } from './obstacles/cpu.ts';
+import { RUNNING_MACHINE_RULES } from './obstacles/machines.ts';
+import { MIGRATION_NETWORK_RULES } from './obstacles/migration-network.ts';
 import { type GuestOnTarget, type ParsedGuest, parseGuest, recoveryCacheKey } from './obstacles/parsed-guest.ts';
 import { SETTING_RULES } from './obstacles/settings.ts';
 import { NODE_START_TABLES, START_TABLE, type TargetTables } from './obstacles/start.ts';
@@ -84,6 +86,8 @@ const TARGET_TABLES: TargetTables = [
   [tableOf(REPLICA_RULES), ({ replicas }) => replicas.length > 0],
   [tableOf(CPU_RULES), ({ config }) => config.type === 'qemu'],
   [tableOf(VERSION_RULES), needsUidSupport],
+  [tableOf(RUNNING_MACHINE_RULES), ({ config }) => config.type === 'qemu'],
+  [tableOf(MIGRATION_NETWORK_RULES), ({ model }) => model.facts.migrationNetwork !== undefined],
 ];
 
 const UNREAD_CONFIG: Obstacle = {
@@ -243,7 +247,14 @@ export function bestDestination(assessment: MoveOptions, hosts: readonly Host[],
 }
 
 /** If a start fails for one of these, HA can still move the guest on to the next node. */
-const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CPUs', 'CPU type', 'memory']);
+const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set([
+  'bridge',
+  'mapped devices',
+  'CPUs',
+  'CPU type',
+  'machine version',
+  'memory',
+]);
 
 /**
  * What HA's choice leads to. HA doesn't look at disks, devices or networks, and the load decides among the nodes that its rules

@@ -50,12 +50,14 @@ function asBooted(host: Host, { facts }: Model): Host {
   return interfaces === undefined ? host : { ...host, interfaces: new Map(interfaces.map((iface) => [iface.name, iface])) };
 }
 
-/** Whether a guest's pending changes, bridges or images couldn't be seen, so that it may not start with its node. */
+/** Whether a guest's pending changes, bridges, images or machine version couldn't be seen, so that it may not start with its node. */
 export function isBootUnchecked(model: Model, guest: Guest): boolean {
   const boot = judgeBoot(model, guest);
   if (boot === undefined) return false;
   if (model.facts.pending?.get(guest.vmid) === undefined) return true;
-  return boot.obstacles.some(({ what, recovery }) => recovery === 'unknown' && (what === 'bridge' || what === 'ISO'));
+  return boot.obstacles.some(
+    ({ what, recovery }) => recovery === 'unknown' && ['bridge', 'ISO', 'machine version'].includes(what),
+  );
 }
 
 /** Why a guest wouldn't start with its node; undefined if it would, or if its configuration wasn't read. */

@@ -3,7 +3,8 @@
 import { attempt, attemptReading } from '../../api/attempt.ts';
 import { capFor, withTimeout } from '../../api/call.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import { capGaps, hiddenAs, unreadGaps } from '../../api/make-gaps.ts';
+import { propertiesOf } from '../../api/lenient.ts';
+import { capGaps, hiddenAs, hiddenGaps, unreadGaps } from '../../api/make-gaps.ts';
 import { type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -20,6 +21,7 @@ import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inv
 import { guestCoverage } from '../../pve/inventory/inventory-gaps.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
+import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';
 import { type NodeInterface, type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -27,6 +29,7 @@ import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { awaitAll } from '../../util/await-all.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { hasZfs } from '../nodes/node-memory.ts';
 import { isUnapplied, runningInterfaces } from '../nodes/running-network.ts';
@@ -44,6 +47,7 @@ import {
 import { dependsOnCpu } from './obstacles/cpu.ts';
 import { arrivesWithUid } from './obstacles/versions.ts';
 import { applyPending } from './pending-changes.ts';
+import { machinesNeedReleases, readMachines } from './read-machines.ts';
 import { listInsertedImages, readMissingImages } from './read-start-facts.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
@@ -61,7 +65,7 @@ export interface PlacementQuery {
 type PartialFacts = Reading<Partial<PlacementFacts>>;
 
 /**
- * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and two per guest. A read
+ * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to eight per node and three per guest. A read
  * that fails leaves its fact out.
  */
 export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
@@ -79,11 +83,12 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
           readReplicas(call, inventory, guests),
           readConfigs(call, inventory, readable(guests), moving.length > 0),
           readSnapshotVolumes(call, readable(moving)),
+          readMigrationNetwork(call, inventory, readable(moving)),
         ]),
   ]);
   const base: PlacementFacts = { inventory, release, allGuests: guestGaps.coverage === 'complete' };
   const facts = parts.reduce((merged, { data }) => Object.assign(merged, data), base);
-  const [versions, images] = await Promise.all([readVersions(call, facts, moving), readImages(call, facts, query)]);
+  const [versions, images] = await Promise.all([readVersions(call, facts, query), readImages(call, facts, query)]);
   return withGaps(buildPlacementModel({ ...facts, ...versions.data, ...images.data }), ...parts, versions, images);
 }
 
@@ -213,11 +218,47 @@ async function readConfigAndChanges(
   return { config, changes: pending?.changes, gaps };
 }
 
-/** Reads the nodes' releases if a guest would arrive with a `uid`, because it then can't migrate to an older node. */
-async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<PartialFacts> {
-  const needsReleases = configuredGuests({ facts }, moving).some((configured) => arrivesWithUid(configured, facts));
-  const { byItem: releases, gaps } = await eachNode(call, needsReleases ? onlineNodes(facts.inventory) : [], readNodeRelease);
-  return withGaps({ releases }, gaps);
+/** Reads the nodes' releases, and then the machine versions of those that may lack one. */
+async function readVersions(
+  call: Call,
+  facts: PlacementFacts,
+  { guests = [], moving = [] }: PlacementQuery,
+): Promise<PartialFacts> {
+  const releases = await readReleases(call, facts, guests, moving);
+  const machines = await readMachines(call, { ...facts, releases: releases.data }, guests, moving);
+  return withGaps({ releases: releases.data, machines: machines.data }, releases, machines);
+}
+
+/**
+ * Asks every node for its release if a guest would arrive with a `uid`, because it then can't migrate to an older node. For
+ * machine versions, the releases that came with the processors will do.
+ */
+async function readReleases(
+  call: Call,
+  facts: PlacementFacts,
+  guests: readonly Guest[],
+  moving: readonly Guest[],
+): Promise<Reading<PlacementFacts['releases']>> {
+  const online = onlineNodes(facts.inventory);
+  const known = new Map(online.map((node) => [node, facts.cpus?.get(node)?.release]));
+  const hasUids = configuredGuests({ facts }, moving).some((configured) => arrivesWithUid(configured, facts));
+  const missing = machinesNeedReleases(facts, guests, moving) ? online.filter((node) => known.get(node) === undefined) : [];
+  const asked = await readByNode(call, hasUids ? online : missing, readNodeRelease);
+  return withGaps(new Map([...known, ...asked.data]), asked);
+}
+
+async function readMigrationNetwork(call: Call, inventory: Inventory, moving: readonly Guest[]): Promise<PartialFacts> {
+  if (moving.length === 0 || onlineNodes(inventory).length < 2) return withGaps({});
+  const { data, ...gaps } = await attempt({}, () => awaitAll([readDatacenterOptions(call), call.rights.has('Sys.Audit', '/')]));
+  if (data === undefined) return withGaps({ migrationNetwork: 'unread' }, gaps);
+  const [options, seesAllOptions] = data;
+  const cidr = propertiesOf(options.values.get('migration'), 'type').get('network');
+  if (cidr !== undefined) return withGaps({ migrationNetwork: { cidr } });
+  if (seesAllOptions) return withGaps({});
+  return withGaps(
+    { migrationNetwork: 'unread' },
+    hiddenGaps([{ what: 'the migration network', privilege: 'Sys.Audit', path: '/' }]),
+  );
 }
 
 async function readImages(call: Call, facts: PlacementFacts, query: PlacementQuery): Promise<PartialFacts> {

@@ -65,7 +65,7 @@ describe('mappings', () => {
     );
     expect(entries).toEqual([
       { kind: 'pci', id: 'gpu', node: 'a', path: undefined, ids: undefined, comment: 'RTX – A' },
-      { kind: 'pci', id: 'gpu', node: 'b', path: '0000:01:00.0', ids: '10de:2204', comment: 'RTX – A' },
+      { kind: 'pci', id: 'gpu', node: 'b', iommuGroup: 12, path: '0000:01:00.0', ids: '10de:2204', comment: 'RTX – A' },
     ]);
     expect(parseMappings([{ id: 'x', map: 'junk' }], 'dir')).toEqual([]);
   });
@@ -90,6 +90,8 @@ describe('mappings', () => {
     [{ path: '0000:02:00.0' }, 'no'],
     [{ ids: '8086:1592' }, 'differs'],
     [{ ids: undefined }, 'yes'],
+    [{ iommuGroup: 99 }, 'differs'],
+    [{ iommuGroup: -1 }, 'yes'],
     [{ path: '0000:01:00.0;0000:09:00.0' }, 'no'],
     [{ path: undefined }, undefined],
     [{ kind: 'usb' as const }, undefined],

@@ -49,6 +49,7 @@ export function parsePciDevices(data: unknown) {
       device: cleaned(row['device_name']) ?? cleaned(row['device']),
       /** Vendor and device ID in the format used by resource mappings, e.g. `10de:2684`. */
       ids: idsOf(row['vendor'], row['device']),
+      subsystemIds: idsOf(row['subsystem_vendor'], row['subsystem_device']),
       /** All devices in an IOMMU group must be passed through to the same guest. Undefined if the IOMMU is off. */
       iommuGroup: group === undefined || group < 0 ? undefined : group,
       /** Whether the device supports mediated devices (mdev), such as vGPUs. */
@@ -113,12 +114,34 @@ export function parseUsbDevices(data: unknown) {
     .sort((a, b) => byText(a.port, b.port) || byText(a.ids, b.ids));
 }
 
-/** Whether a mapped device is present; `differs` if another device has its address. Undefined if this can't be checked. */
+/**
+ * Whether a mapped device is present; `differs` if the device at its address isn't as the mapping recorded it, so that Proxmox
+ * VE refuses to start a VM with it. Undefined if this can't be checked.
+ */
 export function checkPciMapping(
   entry: MappingEntry,
   devices: readonly PciDevice[] | undefined,
 ): 'yes' | 'no' | 'differs' | undefined {
-  if (devices === undefined || entry.kind !== 'pci' || entry.path === undefined) return undefined;
+  if (devices === undefined) return undefined;
+  const presence = findMappedDevice(entry, devices);
+  return presence === 'yes' && describeChange(entry, devices) !== undefined ? 'differs' : presence;
+}
+
+/** Says what has changed about a mapped device that is still at its address. Proxmox VE compares only the first one's group. */
+export function describeChange(entry: MappingEntry, devices: readonly PciDevice[]): string | undefined {
+  if (findMappedDevice(entry, devices) !== 'yes') return undefined;
+  const device = pciDevicesAt(entry.path ?? '', devices)[0]?.[0];
+  // A mapping that was saved without an IOMMU has the group -1.
+  const { iommuGroup: savedGroup = -1, subsystemIds: savedIds } = entry;
+  if (savedGroup >= 0 && device?.iommuGroup !== savedGroup)
+    return `its IOMMU group was ${savedGroup}, and is now ${device?.iommuGroup ?? 'none'}`;
+  if (savedIds === undefined || device?.subsystemIds === undefined || device.subsystemIds === savedIds) return undefined;
+  return `its subsystem ID was ${savedIds}, and is now ${device.subsystemIds}`;
+}
+
+/** Whether a device of the mapped model is at the mapping's address; `differs` if another one is. */
+export function findMappedDevice(entry: MappingEntry, devices: readonly PciDevice[]): 'yes' | 'no' | 'differs' | undefined {
+  if (entry.kind !== 'pci' || entry.path === undefined) return undefined;
   const devicesPerAddress = pciDevicesAt(entry.path, devices);
   if (devicesPerAddress.some((list) => list.length === 0)) return 'no';
   const { ids } = entry;

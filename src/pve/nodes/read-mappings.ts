@@ -1,6 +1,6 @@
 import { cleaned, oneLineOf } from '../../answer/shown-text.ts';
 import { toApiError } from '../../api/errors.ts';
-import { boolOf, byText, listOf, propertiesOf } from '../../api/lenient.ts';
+import { boolOf, byText, intOf, listOf, propertiesOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 
@@ -13,6 +13,9 @@ export interface MappingEntry {
   readonly path: string | undefined;
   /** Vendor and device ID, such as `10de:2684`. */
   readonly ids: string | undefined;
+  /** The IOMMU group and the subsystem IDs that a PCI device had when the mapping was saved. */
+  readonly iommuGroup?: number | undefined;
+  readonly subsystemIds?: string | undefined;
   readonly comment: string | undefined;
   /** Whether a VM can be live-migrated with this PCI device. */
   readonly liveMigration?: boolean | undefined;
@@ -61,7 +64,13 @@ export function parseMappings(data: unknown, kind: MappingEntry['kind']): readon
       return entries.map((entry) => {
         const values = propertiesOf(entry);
         const get = (key: string): string | undefined => cleaned(values.get(key));
-        return { kind, id, node: get('node') ?? '?', path: get('path'), ids: get('id')?.toLowerCase(), comment, liveMigration };
+        const device = {
+          path: get('path'),
+          ids: get('id')?.toLowerCase(),
+          iommuGroup: intOf(get('iommugroup')),
+          subsystemIds: get('subsystem-id')?.toLowerCase(),
+        };
+        return { kind, id, node: get('node') ?? '?', ...device, comment, liveMigration };
       });
     })
     .sort((a, b) => byText(a.id, b.id) || byText(a.node, b.node) || byText(a.path, b.path));

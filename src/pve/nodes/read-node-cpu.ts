@@ -1,16 +1,21 @@
 import { cleaned } from '../../answer/shown-text.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
+import { parseRelease, type Release } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
 
 export interface NodeCpu {
   readonly model: string | undefined;
   /** The feature flags, as Linux names them; empty if the node doesn't report them. */
   readonly flags: ReadonlySet<string>;
+  /** The node's version of pve-manager, which comes in the same response. */
+  readonly release?: Release | undefined;
 }
 
 /** Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}). */
 export async function readNodeCpu(call: Call, node: string): Promise<NodeCpu> {
-  return parseNodeCpu(rawOf((await call.get('/nodes/{node}/status', { node })).data)['cpuinfo']);
+  const status = rawOf((await call.get('/nodes/{node}/status', { node })).data);
+  const [, version = ''] = textOf(status['pveversion'])?.split('/') ?? [];
+  return { ...parseNodeCpu(status['cpuinfo']), release: parseRelease(version) };
 }
 
 export function parseNodeCpu(cpuInfo: unknown): NodeCpu {

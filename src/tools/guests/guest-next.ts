@@ -31,7 +31,14 @@ export function guestNext(review: GuestReview): readonly Words[] {
   // True if there is no symptom at all, or only a clock that is slightly off.
   const seemsHealthy = examination.symptoms.every((symptom) => symptom === 'clock');
   const steps = seemsHealthy ? stepsForHealthyGuest(review, examination) : stepsForSymptoms(review, examination);
-  return steps.map(asClause);
+  return [...steps, ...devicesStep(review)].map(asClause);
+}
+
+/** Suggests the node's devices for a stopped VM that has one, because new hardware changes their addresses and IOMMU groups. */
+function devicesStep({ guest, details }: GuestReview): readonly Words[] {
+  const hasPciDevice = [...(details.config?.values.keys() ?? [])].some((key) => key.startsWith('hostpci'));
+  if (guest.status !== 'stopped' || guest.template || !hasPciDevice) return [];
+  return [suggestCall('list_hardware', { node: guest.node }, 'shows whether its PCI devices are still as configured.')];
 }
 
 /** The result of the health checks. */

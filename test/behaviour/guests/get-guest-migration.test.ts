@@ -110,7 +110,8 @@ describe('get_guest, section migration', () => {
     const looked = new Set(requests.flatMap((r) => /^\/nodes\/([^/]+)\/network$/.exec(r.path)?.[1] ?? []));
     expect(looked.size).toBe(19);
     const data = requests.filter((r) => !r.path.startsWith('/access/') && r.path !== '/version');
-    expect(data.length).toBeLessThanOrEqual(28 + 3 * looked.size);
+    // Of these, one is for the migration network, and two for machine versions, because pve2 has an older patch level.
+    expect(data.length).toBeLessThanOrEqual(31 + 3 * looked.size);
     await large.close();
   });
 

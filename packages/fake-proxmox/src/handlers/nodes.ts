@@ -112,7 +112,7 @@ function nodeStatus(world: DemoWorld, request: HandlerRequest): Row {
       hvm: node.hvm === false ? '' : '1',
       user_hz: 100,
       flags:
-        'fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov pat clflush mmx fxsr sse sse2 ht syscall nx lm aes avx avx2',
+        'fpu vme de pse tsc msr pae mce cx8 apic sep mtrr pge mca cmov pat clflush mmx fxsr sse sse2 ht syscall nx lm pdpe1gb sse4_2 aes avx avx2',
       ...(modern ? { family: '25', vendor: node.cpuModel.startsWith('AMD') ? 'AuthenticAMD' : 'GenuineIntel' } : {}),
     },
     memory: {

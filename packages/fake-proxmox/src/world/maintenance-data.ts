@@ -162,6 +162,7 @@ function createPci(node: DemoNode): Row[] {
   return [
     device(`${gpu}.0`, isFirst ? 12 : 3, '0x030000', ['0x10de', 'NVIDIA Corporation'], ['0x2684', 'AD102 [GeForce RTX 4090]'], {
       mdev: 1,
+      subsystem_device: '0x40e5',
     }),
     device(
       `${gpu}.1`,

@@ -2,10 +2,11 @@
 
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import { LEVEL_FLAGS, type NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
-import type { Rule } from '../verdict.ts';
+import { describeIfAny, type Rule } from '../verdict.ts';
+import { lacksFlag, requiredFlags } from './cpu-flags.ts';
 import { cpuTypeOf, type GuestOnTarget, type ParsedGuest } from './parsed-guest.ts';
 
-/** Types that every processor of the last fifteen years runs. */
+/** Types that need no more than their `requiredFlags`. */
 const BASELINE_TYPE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
 const AMD_TYPE = /^(?:EPYC|Opteron|athlon|phenom)/;
 
@@ -15,14 +16,13 @@ export function passesHostCpu(type: string): boolean {
 
 /** Whether the nodes' processors must be read to judge this guest. Most VMs start on any, but can't move live between all. */
 export function dependsOnCpu(config: GuestConfig, isMoving: boolean): boolean {
-  const type = cpuTypeOf(config);
-  return config.type === 'qemu' && (isMoving || !(passesHostCpu(type) || BASELINE_TYPE.test(type)));
+  return config.type === 'qemu' && (isMoving || needsSpecificCpu({ config }) || requiredFlags(config).length > 0);
 }
 
-/** Whether a VM's CPU type can keep it from even starting on some nodes. */
-export function needsSpecificCpu({ config }: ParsedGuest): boolean {
-  const isMoving = false;
-  return dependsOnCpu(config, isMoving);
+/** Whether a VM's CPU type names a model or a level that only some processors run. */
+export function needsSpecificCpu({ config }: Pick<ParsedGuest, 'config'>): boolean {
+  const type = cpuTypeOf(config);
+  return config.type === 'qemu' && !passesHostCpu(type) && !BASELINE_TYPE.test(type);
 }
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
@@ -55,6 +55,25 @@ export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
     (onTarget) => (fitsNamedType(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
   ],
 ];
+
+/** For VMs that need certain flags, such as `aes` for `x86-64-v2-AES`. Firmware can switch one off in any model. */
+export const CPU_FLAG_RULES: readonly Rule<GuestOnTarget>[] = [
+  ['CPU type', 'no', 'no', 'no', missingFlags],
+  ['CPU type', 'unknown', 'unknown', 'unknown', unreadFlags],
+];
+
+function missingFlags(onTarget: GuestOnTarget): string | undefined {
+  const { target } = cpusOf(onTarget);
+  const missing = onTarget.parsed.cpuFlags.filter((flag) => lacksFlag(target, flag));
+  return describeIfAny(
+    missing,
+    () => `the processor of ${onTarget.host.node} lacks ${missing.join(' and ')}, which the VM's CPU needs`,
+  );
+}
+
+function unreadFlags(onTarget: GuestOnTarget): string | undefined {
+  return cpusOf(onTarget).target === undefined ? unknownFitText(onTarget) : undefined;
+}
 
 /** The processors of the guest's node and of the target; undefined if they weren't read. */
 interface CpuPair {

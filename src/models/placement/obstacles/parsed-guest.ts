@@ -9,7 +9,9 @@ import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { oneLine } from '../../../redact/plain-text.ts';
 import { snippetsOf } from '../../storage-map/storage-map.ts';
 import { cpusToStart, isEssentialDisk } from '../guest-dependencies.ts';
+import { machinePinOf } from '../machine-needs.ts';
 import type { Host, Model, StorageFacts } from '../model.ts';
+import { flagsToFind } from './cpu-flags.ts';
 import { linksOf } from './links.ts';
 
 export interface Volume extends GuestDisk {
@@ -75,6 +77,9 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
     cpuType: cpuTypeOf(config),
     /** Whether a pending change sets that type, so that the VM has never run with it. */
     isNewCpuType: cpuTypeOf(config) !== cpuTypeOf(model.facts.configs?.get(guest.vmid) ?? config),
+    /** The flags that a node's processor must have. */
+    cpuFlags: flagsToFind(model, guest, config),
+    machinePin: machinePinOf(config),
     /** The CPUs that a node must have. */
     cpus: cpusToStart(config),
     /** Undefined if they weren't read. */
@@ -94,13 +99,16 @@ export function recoveryCacheKey({
   guest,
   cpuType,
   isNewCpuType,
+  cpuFlags,
+  machinePin,
   cpus,
   replicas,
   devices,
 }: ParsedGuest): string | undefined {
   if (replicas.length > 0 || devices.length > 0) return undefined;
   const networks = links.map(({ name, vlans, isUp }) => `${name} ${vlans} ${isUp}`);
-  return `${sharedStorages}\n${localStorages}\n${networks}\n${cpuType} ${isNewCpuType}\n${cpus} ${guest.maxMem}`;
+  const emulation = `${cpuType} ${isNewCpuType} ${cpuFlags} ${JSON.stringify(machinePin)}`;
+  return `${sharedStorages}\n${localStorages}\n${networks}\n${emulation}\n${cpus} ${guest.maxMem}`;
 }
 
 export function isInUse({ isCurrent, kind }: Volume): boolean {

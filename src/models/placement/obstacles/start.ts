@@ -7,7 +7,8 @@ import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { Host } from '../model.ts';
 import { type StartObstacle, startObstacles } from '../start-obstacles.ts';
 import { applyRows, describeIfAny, type Obstacle, type Rule, type Table, tableOf } from '../verdict.ts';
-import { CPU_TYPE_RULES, needsSpecificCpu } from './cpu.ts';
+import { CPU_FLAG_RULES, CPU_TYPE_RULES, needsSpecificCpu } from './cpu.ts';
+import { PINNED_MACHINE_RULES } from './machines.ts';
 import { BRIDGE_RULES, ZONE_RULES } from './network.ts';
 import { type GuestOnTarget, keysOf, type ParsedGuest } from './parsed-guest.ts';
 import { MAPPING_RULES, NEEDED_STORAGE_RULES } from './target.ts';
@@ -40,6 +41,8 @@ export const NODE_START_TABLES: TargetTables = [
   [tableOf(ZONE_RULES), ({ links }) => links.some(({ zone }) => zone !== undefined)],
   [tableOf(SIZE_RULES), ({ config }) => config.type === 'qemu'],
   [tableOf(CPU_TYPE_RULES), needsSpecificCpu],
+  [tableOf(CPU_FLAG_RULES), ({ cpuFlags }) => cpuFlags.length > 0],
+  [tableOf(PINNED_MACHINE_RULES), ({ machinePin }) => machinePin !== undefined],
 ];
 
 export function judgeColdStart(onTarget: GuestOnTarget): readonly Obstacle[] {

@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import { askSmall } from '../../support/ask-small-cluster.ts';
+import type { SmallGuest } from '../../support/small-cluster.ts';
+
+const CARD = { vendor: '0x10de', device: '0x2504', subsystem_vendor: '0x1458', subsystem_device: '0x3863', iommugroup: 14 };
+const MAP = 'node=n1,path=0000:01:00.0;0000:02:00.0,id=10de:2504,iommugroup=14,subsystem-id=1458:3863';
+
+test.each([
+  [{}, 'yes'],
+  [{ iommugroup: 15 }, 'differs'],
+  [{ iommugroup: -1 }, 'differs'],
+  [{ subsystem_device: '0x0001' }, 'differs'],
+])('the first of two mapped cards with %j is present: %s', async (change, present) => {
+  const devices = [
+    { id: '0000:01:00.0', ...CARD, ...change },
+    { id: '0000:02:00.0', ...CARD, iommugroup: 20 },
+  ];
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP] }] } };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, { '/nodes/n1/hardware/pci': devices });
+  expect(structured?.['mappings']).toMatchObject([{ present }]);
+});
+
+test('a card in another IOMMU group is still listed with its mapping', async () => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP.replace(';0000:02:00.0', '')] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, iommugroup: 15 }] };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
+  expect(structured).toMatchObject({ pci: [{ mapping: ['gpu'] }], mappings: [{ present: 'differs' }] });
+});
+
+const WITH_CARD = { config: { hostpci0: '0000:01:00.0' } };
+
+test.each<[SmallGuest, boolean]>([
+  [{ ...WITH_CARD, status: 'stopped' }, true],
+  [WITH_CARD, false],
+  [{ ...WITH_CARD, status: 'stopped', template: true }, false],
+  [{ status: 'stopped' }, false],
+])("the answer about %j leads to the node's devices: %s", async (guest, leads) => {
+  const further = { '/nodes/n1/qemu/100/status/current': { status: guest.status ?? 'running' } };
+  const { structured } = await askSmall({ guests: { 100: guest } }, 'get_guest', { vmid: 100 }, further);
+  expect(JSON.stringify(structured).includes('list_hardware')).toBe(leads);
+});
