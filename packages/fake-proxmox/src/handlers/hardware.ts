@@ -97,7 +97,8 @@ function cpuModels(world: DemoWorld, request: HandlerRequest): Row[] {
 
 function machines(request: HandlerRequest): Row[] {
   const newest = { '7.4': '7.2', '8.4': '9.2+pve1', '9.0': '10.0+pve1', '9.2.11': '10.2', '9.3': '11.1' }[request.release];
-  const versions = [newest, '7.1', '6.2'];
+  // The demo's old Windows VM has no machine version, and so needs 5.1.
+  const versions = [newest, '7.1', '6.2', '5.1'];
   return [...versions.map((version) => machine('i440fx', version)), ...versions.map((version) => machine('q35', version))];
 }
 
