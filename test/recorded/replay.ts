@@ -124,7 +124,9 @@ const RULES: Readonly<Record<string, Rule>> = {
   '/nodes/{node}/tasks': nodeTasks,
   '/nodes/{node}/tasks/{upid}/log': logPage,
   '/nodes/{node}/tasks/{upid}/status': taskStatus,
-  '/nodes/{node}/version': nodeVersion,
+  // Any token can read a node's version, even if it can't read the status that names it.
+  '/nodes/{node}/version': (set, request) =>
+    nodeVersion(set, request) ?? nodeVersion(loadRecordings(clusterOf(set.role).admin), request),
   '/pools': poolMembers,
   '/storage': (set, { path, query }) =>
     only(query, ['type']) ? filtered(set.find(path), ({ type }) => type === query.type) : undefined,
