@@ -124,6 +124,8 @@ describe('a storage', () => {
     [{ path: '/mnt' }, NONE],
     [{ type: 'pbs', path: undefined }, NONE],
     [{ path: '/mnt', 'content-dirs': 'iso=x,backup=nas/dump' }, 'covered'],
+    [{ path: '/mnt', 'content-dirs': { iso: 'x', backup: 'nas/dump' } }, 'covered'],
+    [{ path: '/mnt', 'content-dirs': { iso: 'nas/dump' } }, NONE],
     [{ state: 'asleep' }, 'covered'],
     [{ state: 'disabled' }, 'covered'],
     [{ state: 'dead' }, 'unreachable'],
