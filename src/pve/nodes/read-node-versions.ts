@@ -50,15 +50,22 @@ function parsePackage(row: Raw): readonly Package[] {
 
 /**
  * Extracts `6.17.4-2-pve` from `proxmox-kernel-6.17.4-2-pve-signed`. Returns undefined for meta packages and non-kernel packages.
+ * A kernel that is backported to an older release, such as 8.4's opt-in one, is named like `6.14.8-2-bpo12-pve`.
  */
 function kernelOf(name: string): string | undefined {
-  return /^(?:pve|proxmox)-kernel-(\d+\.\d+\.\d+-\d+-pve)(?:-signed)?$/.exec(name)?.[1];
+  return /^(?:pve|proxmox)-kernel-(\d+\.\d+\.\d+-\d+(?:-bpo\d+)?-pve)(?:-signed)?$/.exec(name)?.[1];
 }
 
-/** Compares versions numerically, segment by segment: `6.17.4-2` is newer than `6.8.12-15`. */
+/** Matches a version's numbers, except the Debian release of a backport, as in `bpo12`. */
+const VERSION_NUMBER = /(?<!bpo|\d)\d+/g;
+
+/**
+ * Compares versions numerically, segment by segment: `6.17.4-2` is newer than `6.8.12-15`. The text decides between equal
+ * numbers, which puts a backport before its original.
+ */
 export function compareVersions(a: string, b: string): number {
-  const left = a.match(/\d+/g) ?? [];
-  const right = b.match(/\d+/g) ?? [];
+  const left = a.match(VERSION_NUMBER) ?? [];
+  const right = b.match(VERSION_NUMBER) ?? [];
   for (let i = 0; i < Math.max(left.length, right.length); i += 1) {
     const difference = Number(left[i] ?? -1) - Number(right[i] ?? -1);
     if (difference !== 0) return difference;
