@@ -45,9 +45,15 @@ describe.each([
     expect(average(() => ({ ...BUSY, mem: undefined }))).toEqual({ cpus: 2, memory: undefined });
   });
 
-  test('a history without values is 0 for a stopped guest, and unknown for one that has run', () => {
-    expect(average(() => OFF, { guest: { uptime: 0 } })).toEqual({ cpus: 0, memory: 0 });
+  test('a history without values is 0 for a template, and unknown for a guest that has run', () => {
+    expect(average(() => OFF, { guest: { template: true } })).toEqual({ cpus: 0, memory: 0 });
     expect(average(() => OFF)).toBeUndefined();
+  });
+
+  test("30 days without values are 0 for a stopped guest only if a few hours' run would have left some", () => {
+    const unused = interval < HOUR ? { cpus: 0, memory: 0 } : undefined;
+    expect(average(() => OFF, { guest: { uptime: 0 } })).toEqual(unused);
+    expect(average((age) => (age > 31 ? BUSY : OFF), { guest: { uptime: 0 } })).toEqual(unused);
   });
 });
 

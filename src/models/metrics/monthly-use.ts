@@ -5,10 +5,13 @@
 
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
-import { DAY } from '../../util/time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 
 export const MONTH = 30 * DAY;
+
+/** The interval of a month's points before Proxmox VE 9. */
+const COARSE_INTERVAL = 12 * HOUR;
 
 export interface MonthlyUse {
   /** The number of busy CPUs. */
@@ -18,7 +21,8 @@ export interface MonthlyUse {
 }
 
 /**
- * Returns undefined if Proxmox VE has recorded no history of the guest. Times are in seconds since the epoch.
+ * Returns undefined if Proxmox VE has recorded no history of the guest, or one that can't show that it went unused. Times are
+ * in seconds since the epoch.
  *
  * @param createdAt earlier points belong to another guest that had the VMID; 0 if unknown
  */
@@ -31,6 +35,9 @@ export function averageMonthlyUse(
   if (!isRecorded(guest, points)) return undefined;
   const start = Math.max(createdAt, now - MONTH);
   const ownIntervals = intervalsOf(points).filter(({ to }) => to > start);
+  const wasSeenRunning = ownIntervals.some(({ point }) => point.values.has('cpu'));
+  const mayHaveRunUnseen = isCoarse(points) && !guest.template;
+  if (!wasSeenRunning && mayHaveRunUnseen) return undefined;
   let cpuSeconds = 0;
   let byteSeconds = 0;
   for (const interval of ownIntervals) {
@@ -42,6 +49,15 @@ export function averageMonthlyUse(
   }
   const lacksMemory = hasSeries(points, 'cpu') && !hasSeries(points, 'mem');
   return { cpus: cpuSeconds / MONTH, memory: lacksMemory ? undefined : Math.round(byteSeconds / MONTH) };
+}
+
+/**
+ * Whether a history's points span 12 hours or more. Such a point is empty if the guest was off for over half of it, and otherwise reads as
+ * if the guest had run throughout.
+ */
+export function isCoarse(points: readonly Point[]): boolean {
+  const [first] = intervalsOf(points.slice(0, 2));
+  return first !== undefined && first.to - first.from >= COARSE_INTERVAL;
 }
 
 /** A guest that was off has points without values. One that has run for a day must have left some. */

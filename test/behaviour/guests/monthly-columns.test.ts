@@ -57,3 +57,24 @@ test('a page reads at most 150 histories, and nothing else of guests that have r
     Array(150).fill('/nodes/{node}/qemu/{vmid}/rrddata'),
   );
 });
+
+test.each([
+  [DAY / 2, [undefined, undefined], 1],
+  [DAY / 48, [0, 0], 0],
+])('with points of %i s, a stopped guest without measurements used %j', async (interval, use, caveats) => {
+  const lab = labWithHistories(() => month.map((_, index) => ({ time: NOW - index * interval, maxcpu: 4 })));
+  lab.addGuest(100, { status: 'stopped', uptime: 0 });
+  const { rows, notes } = await list(lab);
+  expect(rows).toEqual([use]);
+  expect(notes.filter((note) => note.includes('12-hour'))).toHaveLength(caveats);
+});
+
+test.each([
+  [DAY / 2, 1],
+  [DAY / 48, 0],
+])("with points of %i s, get_metrics has %i notes that a stopped guest's gaps can hide runs", async (interval, caveats) => {
+  const lab = labWithHistories(() => month.map((_, index) => ({ time: NOW - index * interval, maxcpu: 4 })));
+  lab.addGuest(100, { status: 'stopped', uptime: 0 });
+  const { structured } = await lab.ask('get_metrics', { vmid: 100, timeframe: 'month' }, { form: 'structured' });
+  expect(structured.notes.filter((note) => note.includes('coarse'))).toHaveLength(caveats);
+});
