@@ -74,9 +74,9 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   ],
   ['a container takes memory as it needs it', { guest: { ...guest, type: 'lxc', maxMem: 64 * GIB } }, undefined],
   [
-    'only the last start attempt shows the reason',
+    'a file was missing at the last start, and nothing shows that it still is',
     { failure: { start: NOW - 7_200, why: 'Could not open: No such file' } },
-    "it can't start: Could not open: No such file (last attempt 2 h ago)",
+    'its last start failed 2 h ago: Could not open: No such file',
   ],
   [
     'the last start failed for a reason that may no longer apply',

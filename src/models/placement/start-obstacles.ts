@@ -57,11 +57,6 @@ export interface StartObstacle {
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 const MAX_REASON_CHARS = 160;
 
-/** Whether the reason of a failed start says that a file or volume is missing. */
-function reportsMissingFile(reason: string): boolean {
-  return /no such (?:file|logical volume)|does not exist|not found/i.test(reason);
-}
-
 /** Returns the disks and images that must exist for a guest to start. */
 function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
   return disks.filter((disk) => isEssentialDisk(disk) || (disk.kind === 'cdrom' && disk.storage !== undefined));
@@ -159,13 +154,8 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
     return mayBeFreed
       ? `it may not start: ${reasons}, but its hook script runs first and may free it`
       : `it can't start: ${reasons}`;
-  if (failure !== undefined) {
-    const why = reasonOf(failure);
-    // If the last start failed because a file or volume was missing, assume that the next one will fail too.
-    return reportsMissingFile(why)
-      ? `it can't start: ${why} (last attempt${agoText(failure, nowMs)})`
-      : failedStartText(failure, nowMs);
-  }
+  // The error of a failed start is only quoted, because its cause may have been fixed since.
+  if (failure !== undefined) return failedStartText(failure, nowMs);
   const free = freeMemoryIfShort(facts);
   return free === undefined
     ? undefined

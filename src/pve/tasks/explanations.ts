@@ -29,7 +29,7 @@ export const MISSING_DISK =
 const BY_NAME: readonly Explanation[] = [
   [/\bq(?:mp|ga) command 'guest-[\w-]+' failed - got timeout|\bunable to connect to .* qga socket/, NO_AGENT],
   [/enterprise\.proxmox\.com\S*\s+401\b/, 'The enterprise repository needs a valid subscription key'],
-  [LOCAL_IMAGE, "An ISO image from a local storage is in a CD drive: eject it, because with-local-disks doesn't move it"],
+  [LOCAL_IMAGE, "An ISO image from a local storage was in a CD drive: eject it, because with-local-disks doesn't move it"],
   [MISSING_DISK, VOLUME_NOT_ON_NODE],
 ];
 
@@ -70,15 +70,15 @@ const BY_WORDS: readonly Explanation[] = [
     withToolHint('list_storage', 'The storage was not reachable from the node', 'list_storage shows which storages are inactive'),
   ],
   [/cannot (?:open|create|mkdir|write).*permission denied/i, 'File permissions kept the task out of that path'],
-  [/(?:volume|dataset) … already exists/i, 'A volume of that name already exists on the target'],
-  [/no common base snapshot/i, "The replica shares no snapshot with its source, so it can't be updated"],
+  [/(?:volume|dataset) … already exists/i, 'A volume of that name already existed on the target'],
+  [/no common base snapshot/i, "The replica shared no snapshot with its source, so it couldn't be updated"],
   [
     /cannot allocate memory|out of memory|not enough memory/i,
     withToolHint('get_node_status', 'Memory, huge pages or a memory limit ran out at the time'),
   ],
   [
     /can't migrate local|local (?:cdrom|devices?|resources?)\b|non-migratable/i,
-    'A local disk, image or device ties the guest to its node',
+    'A local disk, image or device tied the guest to its node',
   ],
   [
     /input\/output error|medium error/i,

@@ -109,7 +109,7 @@ describe('an explanation', () => {
     ['ipcc_send_rec[1] failed: Connection refused', /service on this node/],
     ["qmp command 'backup' failed - got timeout", /^QEMU/],
     ["storage 'nas' is not online", /not reachable from the node/],
-    ["can't migrate local disk 'local-lvm:vm-100-disk-0'", /ties the guest to its node/],
+    ["can't migrate local disk 'local-lvm:vm-100-disk-0'", /tied the guest to its node/],
     ["can't connect to host 'pve2'", /remote host/],
     ['tar: ./dev/random: Cannot mknod: Operation not permitted', /unprivileged/],
     ['Failed to fetch https://enterprise.proxmox.com/debian/pve/InRelease  401  Unauthorized', /subscription/],

@@ -56,7 +56,7 @@ describe('get_guest', () => {
     expect(await first(h, 106)).toContain("stopped. It can't start: scsi0 is on nosuchstore, which is not defined");
     expect(await first(h, 110)).toContain("stopped. It can't start: locked (backup)");
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
-    expect(await first(h, 107)).toMatch(/It can't start: .*Could not open: No such file or directory \(last attempt 2 d ago\)\./);
+    expect(await first(h, 107)).toMatch(/Its last start failed 2 d ago: .*Could not open: No such file or directory\./);
     expect(await first(h, 108)).toMatchInlineSnapshot(
       `"büro-srv-ñ (VM 108) on pve1 is stopped. Its disk move failed 1.2 d ago: received interrupt."`,
     );

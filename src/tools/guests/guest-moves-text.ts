@@ -10,6 +10,7 @@ import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
+import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { MISSING_DISK } from '../../pve/tasks/explanations.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
@@ -48,29 +49,43 @@ function findFormerNode({ guest, haRecovery, details: { tasks = [] } }: GuestRev
   return node === guest.node ? undefined : node;
 }
 
-/** If the guest is stranded, returns the node that has its disks, and their names for use in a sentence. */
-function findStrandedDisks(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
-  const { guest, details, inventory, failedTasks, haRecovery } = review;
+interface StrandedDisks {
+  /** The node that has the disks. */
+  readonly node: string;
+  /** Their names, for use in a sentence. */
+  readonly volumes: string;
+  /** False if only a task's error says that they are missing here. Somebody may have copied them since. */
+  readonly areStillMissing: boolean;
+}
+
+/** Returns undefined unless the guest is stranded. */
+function findStrandedDisks(review: GuestReview): StrandedDisks | undefined {
+  const { guest, details, inventory, failedTasks, haRecovery, startFacts } = review;
   const node = findFormerNode(review);
   if (node === undefined) return undefined;
-  const failedOnMissingDisk = failedTasks.some(({ status = '' }) => MISSING_DISK.test(status));
+  const diskErrors = failedTasks.flatMap(({ status = '' }) => (MISSING_DISK.test(status) ? [status] : []));
   // Without the configuration, the disks have no names, so the sentence calls them "they".
-  if (details.config === undefined) return failedOnMissingDisk ? { node, volumes: 'they' } : undefined;
+  if (details.config === undefined) return diskErrors.length > 0 ? { node, volumes: 'they', areStillMissing: false } : undefined;
 
+  const volumes = localDisksOf(details.config, inventory).map(({ volume }) => volume);
+  if (volumes.length === 0) return undefined;
   // Replication puts a copy of the disks here, and so may somebody who moves a configuration by hand. HA alone doesn't.
   const seemsMovedByHa = haRecovery !== undefined || guest.haState === 'error';
   const hasNoCopyHere = seemsMovedByHa && details.replication?.length === 0;
-  if (!failedOnMissingDisk && !hasNoCopyHere) return undefined;
-  const volumes = localDisksOf(details.config, inventory).map(({ volume }) => volume);
-  return volumes.length === 0 ? undefined : { node, volumes: inSentence(volumes, 'and', MAX_NAMED_DISKS) };
+  const failedOnOwnDisk = volumes.some((volume) => diskErrors.some((error) => error.includes(volumeName(volume))));
+  if (!failedOnOwnDisk && !hasNoCopyHere) return undefined;
+  const isListedAsMissing = startFacts?.lost?.some(({ volume }) => volumes.includes(volume)) === true;
+  return { node, volumes: inSentence(volumes, 'and', MAX_NAMED_DISKS), areStillMissing: hasNoCopyHere || isListedAsMissing };
 }
 
 export function strandedClauses(review: GuestReview): Clauses {
   const stranded = findStrandedDisks(review);
   if (stranded === undefined) return [];
-  const { node, volumes } = stranded;
+  const { node, volumes, areStillMissing } = stranded;
   const howItMoved = review.haRecovery === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
-  return [`it can't start: ${howItMoved} without its local disks; ${volumes} should still be on ${node}`];
+  const cause = `${howItMoved} without its local disks; ${volumes} should still be on ${node}`;
+  if (areStillMissing) return [`it can't start: ${cause}`];
+  return [review.startFacts?.failure === undefined ? cause : `its last start failed: ${cause}`];
 }
 
 /** Returns the clauses about the guest's moves, with undefined for each that doesn't apply. */
