@@ -5,6 +5,7 @@ import type { OutputSpec } from '../../answer/spec.ts';
 import { attempt } from '../../api/attempt.ts';
 import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { outagesBehind } from '../../api/outage.ts';
+import { guestOfPath } from '../../pve/api/acl-paths.ts';
 import { type Call, clusterCallIn } from '../../pve/api/call.ts';
 import { allowsChanges } from '../../pve/api/privileges.ts';
 import { pve } from '../../pve/api/product.ts';
@@ -109,7 +110,7 @@ async function runReachingNode(call: Call, node: string | undefined, run: () => 
  */
 function markRiskyPrivileges(answer: Answer): Answer {
   const gaps = deniedAsHidden(answer.gaps);
-  const withVmids = gaps.hidden.map((requirement) => ({ ...requirement, vmid: /^\/vms\/(\d+)$/.exec(requirement.path)?.[1] }));
+  const withVmids = gaps.hidden.map((requirement) => ({ ...requirement, vmid: guestOfPath(requirement.path) }));
   const hidden = withVmids.map((requirement) =>
     [requirement.privilege, ...(requirement.and ?? [])].some(allowsChanges)
       ? { ...requirement, allowsChanges: true }

@@ -11,18 +11,21 @@ import {
   hiddenSentences,
   namesOrCount,
   placeName,
+  sortedNames,
   unreadSentence,
 } from '../../answer/unread-words.ts';
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
-import type { Gaps } from '../../api/reading.ts';
+import type { Gaps, Hidden } from '../../api/reading.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
 import { INVENTORY, missingDataNames } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
+import { guestOfPath, nodeOfPath } from '../../pve/api/acl-paths.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { pve } from '../../pve/api/product.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NAMED = 2;
@@ -53,7 +56,7 @@ export function summariseUnexpectedGaps({ verdict, outages, gaps }: Outcome, has
   const unexpectedGaps = withoutOutageGaps(verdict.checkGaps, outages).filter(
     (gap) => hidesProblem(gap) && isUnexpectedGap(gap, hasEssentialGaps),
   );
-  const hiddenData = [...gaps.hidden, ...unexpectedGaps.flatMap(toHiddenData)];
+  const hiddenData = [...gaps.hidden, ...listHiddenData(unexpectedGaps)];
   const unreadGaps = unexpectedGaps.filter((gap) => !lacksPrivilege(gap)).sort(byImportance);
   if (unreadGaps.length === 0) return { sentence: hiddenSentences(hiddenData, pve)[0] };
 
@@ -74,8 +77,34 @@ function lacksPrivilege({ missingPrivilege }: CheckGap): boolean {
   return missingPrivilege !== undefined;
 }
 
-function toHiddenData({ missingPrivilege, what }: CheckGap): Gaps['hidden'] {
-  return missingPrivilege && what ? [{ ...missingPrivilege, what }] : [];
+/** Lists what the token can't see, each under a name that claims no more than is hidden. */
+function listHiddenData(gaps: readonly CheckGap[]): Gaps['hidden'] {
+  const denied = gaps.flatMap(({ missingPrivilege, what, isUnread }) =>
+    missingPrivilege && what ? [{ ...missingPrivilege, what, isUnread }] : [],
+  );
+  return [...groupBy(denied, ({ what, privilege }) => `${what} ${privilege}`).values()].flatMap((sameData) => {
+    const paths = unique(sameData.map(({ path }) => path));
+    return sameData.map(({ isUnread, ...hidden }) => ({ ...hidden, what: nameHiddenData(hidden, paths, isUnread) }));
+  });
+}
+
+/** Adds the guests or nodes to the name of data that is hidden only for those: `disks on pve2`. */
+function nameHiddenData({ what, privilege }: Hidden, paths: readonly string[], isWhollyHidden: boolean): string {
+  const vmids = sortedNames(paths.flatMap((path) => guestOfPath(path) ?? []));
+  const nodes = sortedNames(paths.flatMap((path) => nodeOfPath(path) ?? []));
+  const isOfGuests = vmids.length === paths.length;
+  // Everything that is hidden for lack of VM.Config.Options follows from a container's configuration, so only that is named.
+  if (isOfGuests && privilege === 'VM.Config.Options')
+    return `the ${vmids.length === 1 ? 'configuration' : 'configurations'} of ${nameGuests(vmids)}`;
+  // The sentence for a privilege that filters lists says already that a part is visible.
+  if (isWhollyHidden || pve.filtersBy?.includes(privilege)) return what;
+  if (isOfGuests) return `${what} for ${nameGuests(vmids)}`;
+  return nodes.length === paths.length ? dataOn(what, namesOrCount(nodes, 'node')) : what;
+}
+
+function nameGuests(vmids: readonly string[]): string {
+  if (vmids.length > MAX_NAMED) return counted(vmids.length, 'guest');
+  return `${vmids.length === 1 ? 'guest' : 'guests'} ${inSentence(vmids)}`;
 }
 
 /** Puts wholly missing data before partly missing data, and then severe checks first, since only a few gaps are named. */
