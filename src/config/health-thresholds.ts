@@ -33,12 +33,12 @@ export const HEALTH_THRESHOLDS = {
   'clock-warning': {
     default: 5,
     unit: 'seconds',
-    about: "how far a node's clock differs from that of the node this server is connected to",
+    about: "how far a node's clock differs from the other nodes'",
   },
   'clock-critical': {
     default: 30,
     unit: 'seconds',
-    about: "how far a node's clock differs from that of the node this server is connected to",
+    about: "how far a node's clock differs from the other nodes'",
   },
   'certificate-warning': { default: 30, unit: 'days', about: 'time until a certificate expires' },
   'certificate-critical': { default: 7, unit: 'days', about: 'time until a certificate expires' },

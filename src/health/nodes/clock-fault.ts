@@ -10,15 +10,26 @@ export interface ClockFault {
   readonly of: 'entry node' | 'this machine';
 }
 
-type ThresholdLookup = (name: ThresholdName) => number;
+export type ThresholdLookup = (name: ThresholdName) => number;
+
+/** This machine's clock sides with a node only if it is this many times nearer to the node's than the entry node's is. */
+const MIN_TIMES_NEARER = 4;
 
 /**
  * Returns how far a node's clock is off, or undefined if it is within the thresholds. This machine's clock is trusted less
  * than the entry node's, so it takes the critical threshold.
  */
-export function clockFault({ ahead = 0, aheadOfEntry = 0 }: NodeClock, threshold: ThresholdLookup): ClockFault | undefined {
+export function clockFault(clock: NodeClock, threshold: ThresholdLookup): ClockFault | undefined {
+  const { ahead = 0, aheadOfEntry = 0 } = clock;
+  if (contradictsEntryNode(clock, threshold)) return undefined;
   if (Math.abs(aheadOfEntry) >= threshold('clock-warning')) return { ahead: aheadOfEntry, of: 'entry node' };
   return Math.abs(ahead) >= threshold('clock-critical') ? { ahead, of: 'this machine' } : undefined;
+}
+
+/** Whether a node's clock differs from the entry node's, and this machine's clock sides with it. */
+export function contradictsEntryNode({ ahead, aheadOfEntry = 0 }: NodeClock, threshold: ThresholdLookup): boolean {
+  if (ahead === undefined || Math.abs(aheadOfEntry) < threshold('clock-warning')) return false;
+  return Math.abs(ahead) < threshold('clock-critical') && Math.abs(ahead) * MIN_TIMES_NEARER <= Math.abs(aheadOfEntry);
 }
 
 /** Whether the clock was read and is right. */

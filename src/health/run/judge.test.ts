@@ -150,7 +150,7 @@ describe('evidence', () => {
     const member = { online: true, ip: undefined, nodeId: undefined };
     const members = ['n1', 'n2'].map((name) => ({ ...member, node: name, local: name === 'n1' }));
     const membership = { clustered: true, name: 'c', quorate: true, members };
-    const late = (name: string) => new Map([[name, { timezone: 'UTC', time: NOW, ahead: 0, aheadOfEntry: -DAY }]]);
+    const late = (name: string) => new Map([[name, { timezone: 'UTC', time: NOW, ahead: -DAY, aheadOfEntry: -DAY }]]);
     expect(evidence('PVE-N11', { clocks: late('n2'), membership })).toEqual(['1 d behind n1']);
     expect(evidence('PVE-N11', { clocks: late('n1'), membership })).toMatchInlineSnapshot(`
       [

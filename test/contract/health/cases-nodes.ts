@@ -37,7 +37,12 @@ const status = (part: Partial<NodeStatus>) => ({
     ],
   ]),
 });
-const clock = (aheadOfEntry: number | undefined, timezone = 'UTC') => ({ timezone, time: NOW, ahead: 0, aheadOfEntry });
+const clock = (aheadOfEntry: number | undefined, timezone = 'UTC') => ({
+  timezone,
+  time: NOW,
+  ahead: aheadOfEntry,
+  aheadOfEntry,
+});
 const pack = (name: string, installed: string, candidate = installed) => ({ name, installed, candidate });
 const versions = (manager: string, kernel: string, newest = kernel, packages = [pack('pve-manager', manager)]) => ({
   packages,
