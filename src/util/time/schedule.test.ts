@@ -108,6 +108,12 @@ test.each([
   ['08:00', '08:00-21:00', 'always'],
   ['20:59', '08:00-21:00', 'always'],
   ['21:00', '08:00-21:00', 'never'],
+  ['21:00', '8-21', 'never'],
+  ['sat 10:00', 'sat,sun 10-14:30', 'always'],
+  ['23:30', '00:00-23:59', 'always'],
+  // Proxmox VE refuses these windows.
+  ['21:00', '08:00-24:00', undefined],
+  ['21:00', '21:00', undefined],
   ['10:00 UTC', '06:00-20:00', undefined],
   ['whenever', '06:00-20:00', undefined],
   ['02:00', '22:00-06:00', undefined],
