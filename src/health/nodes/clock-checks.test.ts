@@ -2,17 +2,23 @@ import { expect, test } from 'vitest';
 import { factsOf, NOW } from '../../../test/support/health-facts.ts';
 import { checkContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { CLUSTER } from '../../findings/finding.ts';
+import { CLUSTER, onNode } from '../../findings/finding.ts';
 import { isInFocus } from '../run/judge.ts';
 import { clocksOutOfSyncCheck } from './clock-checks.ts';
 
 const context = checkContext(NOW * 1000, {});
 
-/** Takes how many seconds each node is ahead of this machine. The first, n1, is the entry node. */
-function factsWith(offsets: readonly number[]) {
-  const clockOf = (ahead: number) => ({ timezone: 'UTC', time: NOW + ahead, ahead, aheadOfEntry: ahead - offsets[0] });
-  return factsOf({ clocks: new Map(offsets.map((ahead, index) => [`n${index + 1}`, clockOf(ahead)])) });
+/** Takes how many seconds each node is ahead of this machine. The first, n1, is the entry node, and usually sets the Date header. */
+function factsWith(offsets: readonly number[], dateAhead = offsets[0]) {
+  return factsFor(offsets.map((ahead, index) => [`n${index + 1}`, ahead, ahead - dateAhead]));
 }
+
+function factsFor(rows: readonly [node: string, ahead: number, aheadOfEntry: number][]) {
+  const clocks = new Map(rows.map(([node, ahead, aheadOfEntry]) => [node, { timezone: 'UTC', time: NOW, ahead, aheadOfEntry }]));
+  return factsOf({ clocks, membership: { clustered: true, members: [{ node: 'n1', local: true }] } });
+}
+
+const blamedIn = (facts) => clocksOutOfSyncCheck.judge(facts, context).map(({ on }) => on.name);
 
 const judge = (offsets: readonly number[]) => clocksOutOfSyncCheck.judge(factsWith(offsets), context);
 
@@ -28,10 +34,40 @@ test.each([
   ['the entry node and another are wrong in different ways', [540, 0, -10], ['n1 critical', 'n3 warning']],
   ['two of three nodes are wrong alike', [540, 540, 0], ['n1 critical', 'n2 critical']],
   ['this machine shares the clock of one wrong node among four', [-540, -540, -540, 0], ['n4 critical']],
+  ['this machine shares the clock of the wrong entry node among four', [0, -540, -540, -540], ['n1 critical']],
+  ['the two other nodes are wrong alike', [0, 540, 540], ['n2 critical', 'n3 critical']],
+  ['the entry node is wrong, and this machine by most of a minute', [495, -45], ['n1 critical']],
+  ['the entry node is wrong, and this machine by an hour', [4140, 3600, 3600], ['n1 critical']],
   ['this machine is hardly nearer to either node', [-20, -14], ['n2 warning']],
   ['this machine is far from both nodes', [-3600, -400], ['n2 critical']],
 ])('%s', (_, offsets, expected) => {
   expect(judge(offsets).map(({ on, severity }) => `${on.name} ${severity}`)).toEqual(expected);
+});
+
+test.each([
+  ["a proxy that shares this machine's error", [-45, -45], 0, []],
+  ["a proxy that shares this machine's large error", [-600, -600], 0, [CLUSTER.name]],
+  ['a proxy whose clock alone is wrong', [0, 0, 0], -600, []],
+])('no node is blamed for the Date header of %s', (_, offsets, dateAhead, blamed) => {
+  expect(blamedIn(factsWith(offsets, dateAhead))).toEqual(blamed);
+});
+
+test("the entry node has a vote even if its clock wasn't read", () => {
+  expect(blamedIn(factsFor([['n2', 4140, 540]]))).toEqual(['n2']);
+});
+
+test("a slow response doesn't make a second node look wrong", () => {
+  const rows = [
+    ['n1', 540, 0],
+    ['n2', 0, -540],
+    ['n3', 0, -535],
+  ];
+  expect(blamedIn(factsFor(rows))).toEqual(['n1']);
+});
+
+test("a clock isn't fixed just because no other node could be read", () => {
+  const unproven = (offsets: readonly number[]) => clocksOutOfSyncCheck.cannotProveFixOf(factsWith(offsets), context);
+  expect([unproven([120]), unproven([0]), unproven([120, 120])]).toEqual([[onNode('n1')], [], []]);
 });
 
 test('the difference from this machine concerns each node', () => {

@@ -2,26 +2,24 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import { CHECK } from '../../findings/check-ids.ts';
-import { CLUSTER, type Finding, onNode } from '../../findings/finding.ts';
+import { CLUSTER, type Finding, type FindingTarget, onNode } from '../../findings/finding.ts';
 import type { NodeClock } from '../../pve/nodes/read-node-status.ts';
-import { MINUTE } from '../../util/time/durations.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { PerNode } from '../engine/define-fact.ts';
-import { contradictsEntryNode, type ThresholdLookup } from './clock-fault.ts';
+import { findSideOfThisMachine, THIS_MACHINE_TOLERANCE_S, type ThresholdLookup } from './clock-fault.ts';
 
-/** A smaller difference from this machine alone raises no alarm, because a laptop's clock can be a minute or two off. */
-const MIN_DIFFERENCE_FROM_THIS_MACHINE_S = 5 * MINUTE;
 const THIS_MACHINE = 'the machine this server runs on';
 
-/** The clock that counts as right. */
-interface Reference {
-  /** Names it in a finding's evidence. Undefined for the entry node's. */
-  readonly name?: string;
-  /** In seconds. */
-  readonly aheadOfEntry: number;
-}
+/** This machine's clock outweighs one node's, but not two: a container on the one wrong node has that node's clock. */
+const VOTES_OF_THIS_MACHINE = 1.5;
 
-const ENTRY_NODE: Reference = { aheadOfEntry: 0 };
+/** A node whose clock differs from the entry node's. */
+interface Dissenter {
+  readonly node: string;
+  /** How far it is ahead of this machine, in seconds. */
+  readonly ahead: number;
+  readonly sideOfThisMachine: ReturnType<typeof findSideOfThisMachine>;
+}
 
 export const clocksOutOfSyncCheck: Check = defineCheck({
   id: CHECK.clocksOutOfSync,
@@ -37,8 +35,7 @@ export const clocksOutOfSyncCheck: Check = defineCheck({
   uses: ['membership'],
   uncertainWithout: [],
   thresholds: ['clock-warning', 'clock-critical'],
-  // Findings on nodes replace the one on the cluster, which doesn't show that its difference is gone.
-  cannotProveFixOf: ({ clocks }) => (findDifferenceFromThisMachine(clocks) === undefined ? [] : [CLUSTER]),
+  cannotProveFixOf: ({ clocks }, { threshold }) => listUnproven(clocks, threshold),
   judge: ({ clocks, membership }, { threshold }) => {
     const entryNode = membership?.members.find(({ local }) => local)?.node;
     const onNodes = judgeNodes(clocks, entryNode, threshold);
@@ -48,36 +45,70 @@ export const clocksOutOfSyncCheck: Check = defineCheck({
 
 /** Finds the nodes whose clocks differ from the one that counts as right. */
 function judgeNodes(clocks: PerNode<NodeClock>, entryNode: string | undefined, threshold: ThresholdLookup): readonly Finding[] {
-  const reference = chooseReference(clocks, threshold);
-  return [...clocks].flatMap(([node, { aheadOfEntry }]): Finding[] => {
-    if (aheadOfEntry === undefined) return [];
-    const secondsAhead = aheadOfEntry - reference.aheadOfEntry;
-    if (Math.abs(secondsAhead) < threshold('clock-warning')) return [];
+  const winner = findWinningDissenter(clocks, entryNode, threshold);
+  return [...clocks].flatMap(([node, clock]): Finding[] => {
+    const secondsAhead = measureLead(clock, winner);
+    if (secondsAhead === undefined || Math.abs(secondsAhead) < threshold('clock-warning')) return [];
     const entryName = entryNode === undefined || entryNode === node ? 'the node this server is connected to' : entryNode;
     return [
       {
         on: onNode(node),
         severity: Math.abs(secondsAhead) >= threshold('clock-critical') ? 'critical' : 'warning',
-        evidence: differenceText(secondsAhead, reference.name ?? entryName),
+        evidence: differenceText(secondsAhead, winner === undefined ? entryName : describeWinner(winner)),
         causedBy: [{ check: CHECK.noTimeSync, node }],
       },
     ];
   });
 }
 
+/** Returns how many seconds a clock is ahead of a dissenter's, or of the entry node's if none is given. */
+function measureLead({ ahead, aheadOfEntry }: NodeClock, dissenter: Dissenter | undefined): number | undefined {
+  if (dissenter === undefined) return aheadOfEntry;
+  return ahead === undefined ? undefined : ahead - dissenter.ahead;
+}
+
 /**
- * Returns the entry node's clock, unless this machine's sides with other nodes. It counts as one vote and wins a tie, but not
- * against a majority: a container on the one wrong node has that node's clock.
+ * Returns the node whose clock outvotes the entry node's, if one does. The entry node's time is that of the Date header, so
+ * behind a proxy it may get no node's vote.
  */
-function chooseReference(clocks: PerNode<NodeClock>, threshold: ThresholdLookup): Reference {
-  const opponents = [...clocks].filter(([, clock]) => contradictsEntryNode(clock, threshold));
-  const supporters = [...clocks.values()].filter(
-    ({ aheadOfEntry }) => aheadOfEntry !== undefined && Math.abs(aheadOfEntry) < threshold('clock-warning'),
+function findWinningDissenter(
+  clocks: PerNode<NodeClock>,
+  entryNode: string | undefined,
+  threshold: ThresholdLookup,
+): Dissenter | undefined {
+  const isSmall = (seconds: number | undefined): boolean =>
+    seconds !== undefined && Math.abs(seconds) < threshold('clock-warning');
+  const countAgreeing = (dissenter?: Dissenter): number =>
+    [...clocks.values()].filter((clock) => isSmall(measureLead(clock, dissenter))).length;
+  const wasEntryRead = entryNode !== undefined && clocks.has(entryNode);
+  const entryVotes = wasEntryRead ? countAgreeing() : Math.max(1, countAgreeing());
+  const marginOf = (dissenter: Dissenter): number => {
+    const amongNodes = countAgreeing(dissenter) - entryVotes;
+    if (dissenter.sideOfThisMachine === undefined) return amongNodes;
+    return amongNodes + (dissenter.sideOfThisMachine === 'node' ? VOTES_OF_THIS_MACHINE : -VOTES_OF_THIS_MACHINE);
+  };
+  const dissenters = [...clocks].flatMap(([node, clock]): Dissenter[] => {
+    const { ahead, aheadOfEntry = 0 } = clock;
+    return ahead === undefined || isSmall(aheadOfEntry) ? [] : [{ node, ahead, sideOfThisMachine: findSideOfThisMachine(clock) }];
+  });
+  const winners = dissenters.filter((dissenter) => marginOf(dissenter) > 0);
+  return winners.toSorted((a, b) => marginOf(b) - marginOf(a) || Math.abs(a.ahead) - Math.abs(b.ahead))[0];
+}
+
+function describeWinner({ node, sideOfThisMachine }: Dissenter): string {
+  return sideOfThisMachine === 'node' ? `${node}, which is closer to ${THIS_MACHINE}` : node;
+}
+
+/**
+ * Lists what may still be wrong although it has no finding. Findings on nodes replace the one on the cluster, and the only clock
+ * that was read has no other node's to differ from.
+ */
+function listUnproven(clocks: PerNode<NodeClock>, threshold: ThresholdLookup): readonly FindingTarget[] {
+  const loneClocks = clocks.size === 1 ? [...clocks] : [];
+  const nodes = loneClocks.flatMap(([node, { ahead = 0 }]) =>
+    Math.abs(ahead) >= threshold('clock-warning') ? onNode(node) : [],
   );
-  const [nearest] = opponents.toSorted(([, a], [, b]) => Math.abs(a.ahead ?? 0) - Math.abs(b.ahead ?? 0));
-  if (nearest === undefined || supporters.length > opponents.length + 1) return ENTRY_NODE;
-  const [node, { aheadOfEntry = 0 }] = nearest;
-  return { name: `${node}, which agrees with ${THIS_MACHINE}`, aheadOfEntry };
+  return findDifferenceFromThisMachine(clocks) === undefined ? nodes : [CLUSTER, ...nodes];
 }
 
 /** Warns once if all nodes are far from this machine's clock. Nothing shows which side is wrong. */
@@ -104,7 +135,7 @@ function judgeAgainstThisMachine(clocks: PerNode<NodeClock>): readonly Finding[]
 /** Returns how many seconds the nearest node is ahead of this machine, or undefined unless even that one is far off. */
 function findDifferenceFromThisMachine(clocks: PerNode<NodeClock>): number | undefined {
   const [smallest] = [...clocks.values()].flatMap(({ ahead }) => ahead ?? []).sort((a, b) => Math.abs(a) - Math.abs(b));
-  return smallest !== undefined && Math.abs(smallest) >= MIN_DIFFERENCE_FROM_THIS_MACHINE_S ? smallest : undefined;
+  return smallest !== undefined && Math.abs(smallest) >= THIS_MACHINE_TOLERANCE_S ? smallest : undefined;
 }
 
 function differenceText(secondsAhead: number, otherClock: string): string {

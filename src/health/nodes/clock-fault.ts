@@ -2,6 +2,7 @@
 
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { NodeClock } from '../../pve/nodes/read-node-status.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 
 export interface ClockFault {
   /** In seconds; negative if the clock is behind. */
@@ -12,7 +13,10 @@ export interface ClockFault {
 
 export type ThresholdLookup = (name: ThresholdName) => number;
 
-/** This machine's clock sides with a node only if it is this many times nearer to the node's than the entry node's is. */
+/** A smaller difference from this machine alone raises no alarm, because a laptop's clock can be a minute or two off. */
+export const THIS_MACHINE_TOLERANCE_S = 5 * MINUTE;
+
+/** This machine's clock sides with one of two clocks only if it is this many times nearer to it than they are to each other. */
 const MIN_TIMES_NEARER = 4;
 
 /**
@@ -21,15 +25,18 @@ const MIN_TIMES_NEARER = 4;
  */
 export function clockFault(clock: NodeClock, threshold: ThresholdLookup): ClockFault | undefined {
   const { ahead = 0, aheadOfEntry = 0 } = clock;
-  if (contradictsEntryNode(clock, threshold)) return undefined;
-  if (Math.abs(aheadOfEntry) >= threshold('clock-warning')) return { ahead: aheadOfEntry, of: 'entry node' };
+  const differsFromEntry = Math.abs(aheadOfEntry) >= threshold('clock-warning');
+  if (differsFromEntry && findSideOfThisMachine(clock) !== 'node') return { ahead: aheadOfEntry, of: 'entry node' };
   return Math.abs(ahead) >= threshold('clock-critical') ? { ahead, of: 'this machine' } : undefined;
 }
 
-/** Whether a node's clock differs from the entry node's, and this machine's clock sides with it. */
-export function contradictsEntryNode({ ahead, aheadOfEntry = 0 }: NodeClock, threshold: ThresholdLookup): boolean {
-  if (ahead === undefined || Math.abs(aheadOfEntry) < threshold('clock-warning')) return false;
-  return Math.abs(ahead) < threshold('clock-critical') && Math.abs(ahead) * MIN_TIMES_NEARER <= Math.abs(aheadOfEntry);
+/** Takes a node's clock that differs from the entry node's, and returns which of the two this machine's is near, if either. */
+export function findSideOfThisMachine({ ahead, aheadOfEntry = 0 }: NodeClock): 'node' | 'entry node' | undefined {
+  if (ahead === undefined) return undefined;
+  const isNear = (seconds: number): boolean =>
+    Math.abs(seconds) < THIS_MACHINE_TOLERANCE_S && Math.abs(seconds) * MIN_TIMES_NEARER <= Math.abs(aheadOfEntry);
+  if (isNear(ahead)) return 'node';
+  return isNear(ahead - aheadOfEntry) ? 'entry node' : undefined;
 }
 
 /** Whether the clock was read and is right. */
