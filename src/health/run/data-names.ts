@@ -50,13 +50,25 @@ function withPlaces(what: string, gaps: readonly CheckGap[]): string {
 }
 
 /** Names where a gap's data is missing. Empty if that is unknown. */
-function placeNamesOf({ places, nodes = [], missingPrivilege }: CheckGap): readonly string[] {
+function placeNamesOf(gap: CheckGap): readonly string[] {
+  const { places, nodes = [] } = gap;
   const names = places?.flatMap(placeName) ?? [];
   if (names.length > 0) return names;
   // The path of a missing privilege can name the place, as in `/vms/100`.
-  const [, kind, id] = missingPrivilege?.path.split('/') ?? [];
-  if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return nodes;
-  return [kind === 'vms' ? `guest ${id}` : id];
+  const deniedPlaces = listDeniedPaths(gap).flatMap((path) => {
+    const [, kind, id] = path.split('/');
+    if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return [];
+    return kind === 'vms' ? `guest ${id}` : id;
+  });
+  return deniedPlaces.length > 0 ? deniedPlaces : nodes;
+}
+
+/** Lists the paths on which a gap's privilege is missing. A gap of several guests has the path of the first only. */
+export function listDeniedPaths({ missingPrivilege, vmids }: FactGap): readonly string[] {
+  if (missingPrivilege === undefined) return [];
+  const { path } = missingPrivilege;
+  const isOfFirstGuest = vmids !== undefined && path === `/vms/${vmids[0]}`;
+  return isOfFirstGuest ? vmids.map((vmid) => `/vms/${vmid}`) : [path];
 }
 
 function placeName({ vmid, storage, server, node }: Where): readonly string[] {

@@ -20,7 +20,7 @@ import { CHECK } from '../../findings/check-ids.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { type CheckGap, hasFailed, isUnexpectedGap } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
-import { INVENTORY, missingDataNames } from '../../health/run/data-names.ts';
+import { INVENTORY, listDeniedPaths, missingDataNames } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { guestOfPath, nodeOfPath } from '../../pve/api/acl-paths.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
@@ -79,12 +79,12 @@ function lacksPrivilege({ missingPrivilege }: CheckGap): boolean {
 
 /** Lists what the token can't see, each under a name that claims no more than is hidden. */
 function listHiddenData(gaps: readonly CheckGap[]): Gaps['hidden'] {
-  const denied = gaps.flatMap(({ missingPrivilege, what, isUnread }) =>
-    missingPrivilege && what ? [{ ...missingPrivilege, what, isUnread }] : [],
+  const denied = gaps.flatMap((gap) =>
+    gap.missingPrivilege && gap.what ? [{ gap, hidden: { ...gap.missingPrivilege, what: gap.what } }] : [],
   );
-  return [...groupBy(denied, ({ what, privilege }) => `${what} ${privilege}`).values()].flatMap((sameData) => {
-    const paths = unique(sameData.map(({ path }) => path));
-    return sameData.map(({ isUnread, ...hidden }) => ({ ...hidden, what: nameHiddenData(hidden, paths, isUnread) }));
+  return [...groupBy(denied, ({ hidden }) => `${hidden.what} ${hidden.privilege}`).values()].flatMap((sameData) => {
+    const paths = unique(sameData.flatMap(({ gap }) => listDeniedPaths(gap)));
+    return sameData.map(({ gap, hidden }) => ({ ...hidden, what: nameHiddenData(hidden, paths, gap.isUnread) }));
   });
 }
 
