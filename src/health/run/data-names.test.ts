@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finds } from '../../../test/support/findings.ts';
 import type { CheckGap } from '../engine/missing-data.ts';
-import { hiddenDataText, missingDataNames, namePartOf } from './data-names.ts';
+import { hiddenDataText, listDeniedPaths, missingDataNames, namePartOf } from './data-names.ts';
 
 const check = finds('D01', 'disks', 'warning');
 const gap = (part: Partial<CheckGap>): CheckGap => ({
@@ -43,4 +43,11 @@ test.each([
   ['the other guests', 'the other guests (in part)'],
 ])('a part of %s is called "%s"', (what, name) => {
   expect(namePartOf(what)).toBe(name);
+});
+
+test.each([
+  ['/vms/100', ['/vms/100', '/vms/101']],
+  ['/storage/nas', ['/storage/nas']],
+])('a gap of two guests that lacks a privilege on %s lacks it on %j', (path, paths) => {
+  expect(listDeniedPaths(gap({ missingPrivilege: { privilege: 'VM.Audit', path }, vmids: [100, 101] }))).toEqual(paths);
 });

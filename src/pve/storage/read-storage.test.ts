@@ -56,3 +56,11 @@ test("a shared storage is inactive for a node that can't reach it, even if other
   expect(storagesOf('pve2', all)).toEqual(all);
   expect(storagesOf('pve3', all)).toEqual([]);
 });
+
+test.each([
+  [{ iso: 'images', backup: 'archives' }, ['content-dirs=backup=archives,iso=images']],
+  [{}, []],
+])('content-dirs, which arrives as %j, gives the options %j', (folders, options) => {
+  const [definition] = parseStorageDefinitions([{ storage: 'usb', type: 'dir', 'content-dirs': folders }]);
+  expect(definition.options).toEqual(options);
+});
