@@ -60,6 +60,24 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
   ['a hot hard disk in a USB case', { disks: [hardDisk(68, { type: 'usb' })] }, ['D07 warning'], '/dev/sda on pve1 is too hot'],
   ['a hard disk at 59 degrees', { disks: [hardDisk(59)] }, []],
   ['a hard disk whose raw temperature is packed', { disks: [hardDisk(214_749_216_823)] }, []],
+  [
+    'a hot hard disk with one packed temperature and one plain',
+    {
+      disks: [
+        sataDisk([
+          [190, 'Airflow_Temperature_Cel', '66'],
+          [194, 'Temperature_Celsius', '214749216834'],
+        ]),
+      ],
+    },
+    ['D07 warning'],
+    '/dev/sda on pve1 is too hot',
+  ],
+  [
+    'an SSD that its USB case passes off as a hard disk',
+    { disks: [sataDisk([[194, 'Temperature_Celsius', '64']], { rpm: 0 })] },
+    [],
+  ],
   ['an SSD at 64 degrees', { disks: [hardDisk(64, { type: 'ssd' })] }, []],
   ['a disk in a USB case that reports wear', { disks: [hardDisk(64, { type: 'usb', wearout: 97 })] }, []],
   ['a disk in a USB case without moving parts', { disks: [sataDisk([[194, 'Temperature_Celsius', '64']], { type: 'usb' })] }, []],

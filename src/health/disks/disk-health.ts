@@ -67,9 +67,11 @@ const NVME_WARNINGS: ReadonlyMap<number, string> = new Map([
 
 /**
  * The temperatures at which a hard disk is too hot, in degrees Celsius. They are rated for 55 to 65, but most have no threshold,
- * and so never flag it. A raw value beyond this range packs several figures, or is a filler.
+ * and so never flag it. A reading beyond this range is a filler.
  */
 const HARD_DISK_HEAT = { from: 60, below: 100 };
+/** SMART holds a temperature in a signed byte. A larger raw value packs several figures, or is a filler. */
+const MAX_CELSIUS = 127;
 /** The SMART values that show a hard disk: those of a SATA disk's moving parts, and a SAS disk's temperature. */
 const HARD_DISK_VALUES = ['Spin_Retry_Count', 'Seek_Error_Rate', 'Current Drive Temperature'];
 
@@ -106,9 +108,13 @@ function hardDiskHeat(disk: Disk): string | undefined {
   return isHot && isHardDisk(disk) ? `${degrees} Celsius` : undefined;
 }
 
-/** Proxmox VE calls a disk `hdd` only if it knows its speed. Behind SAS or USB, hard disks and some SSDs are `unknown` or `usb`. */
+/**
+ * Behind SAS or USB, Proxmox VE calls hard disks and some SSDs alike `unknown` or `usb`, and an SSD even `hdd`, with a speed of 0.
+ * Their SMART values tell them apart.
+ */
 function isHardDisk(disk: Disk): boolean {
-  if (disk.type !== 'unknown' && disk.type !== 'usb') return disk.type === 'hdd';
+  if (disk.type === 'ssd' || disk.type === 'nvme') return false;
+  if (disk.type === 'hdd' && disk.rpm !== 0) return true;
   const values = rawValuesOf(disk.smart);
   return weighWear(disk).lifeLeft === undefined && HARD_DISK_VALUES.some((name) => values.has(name));
 }
@@ -158,7 +164,7 @@ export function temperatureOf({ smart }: Disk): number | undefined {
   const raw = ['Temperature_Celsius', 'Airflow_Temperature_Cel', 'Temperature', 'Current Drive Temperature'].flatMap(
     (name) => values.get(name) ?? [],
   );
-  return raw.map(parseCount).find((degrees) => degrees > 0);
+  return raw.map(parseCount).find((degrees) => degrees > 0 && degrees <= MAX_CELSIUS);
 }
 
 function parseCount(raw: string): number {

@@ -15,6 +15,8 @@ export interface Disk {
   readonly size: number | undefined;
   /** For example, `ssd`, `hdd`, `nvme`, `usb` or `unknown`. */
   readonly type: string | undefined;
+  /** Revolutions per minute: 0 for an SSD, and 0 or -1 if the speed is unknown. */
+  readonly rpm?: number | undefined;
   /** What the disk is used for: `LVM`, `ZFS`, `ext4`, `BIOS boot`, `Ceph OSD 3`, ...; undefined if unused. */
   readonly use: string | undefined;
   /** `PASSED`, `OK`, `FAILED!`, ...; undefined if not read or not reported. */
@@ -50,6 +52,7 @@ export function parseDisks(data: unknown, withHealth: boolean): readonly Disk[] 
           wwn: cleaned(row['wwn']),
           size: numberOf(row['size']),
           type: cleaned(row['type']),
+          rpm: numberOf(row['rpm']),
           use: useOf(row),
           health: withHealth ? healthOf(row['health']) : undefined,
           lifeLeft: withHealth ? lifeLeftOf(row['wearout']) : undefined,
