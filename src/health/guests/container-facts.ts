@@ -55,7 +55,7 @@ export const containerFacts = {
     'memory pressure of containers',
     { requestsPerCluster: MAX_MEMORY_HISTORIES },
     async (context) => complete(await readMemoryWaits(context.call, guestsInScope(context))),
-    { isSafeToMail: true, ...OPTIONAL_FACT_OPTIONS },
+    { cacheSeconds: RECENT_S, isSafeToMail: true, ...OPTIONAL_FACT_OPTIONS },
   ),
 } as const satisfies Facts;
 

@@ -8,13 +8,13 @@ import { eachGuest } from '../../api/fan-out.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { intervalsOf, type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
-import { HOUR } from '../../util/time/durations.ts';
+import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
 import { isMeasured } from './gaps.ts';
 
 export const MAX_MEMORY_HISTORIES = 5;
 /** A container whose figure is lower is taken to have enough memory. */
 const MAY_LACK_MEMORY_SHARE = 0.7;
+const POINTS_PER_HOUR = 60;
 
 /** A share of the last hour, from 0 to 1. */
 export type MemoryWait = number | 'unknown';
@@ -45,10 +45,6 @@ function readLastHour(call: Call, { node, vmid, type }: Guest): Promise<readonly
 /** Averages over the whole hour, even if the container ran for less. A few minutes say little: any scan of files waits. */
 function averageWait(points: readonly Point[]): MemoryWait {
   if (!points.some(isMeasured)) return 'unknown';
-  const intervals = intervalsOf(points).map(({ from, to, point }) => ({
-    seconds: to - from,
-    percent: point.values.get('pressurememorysome') ?? 0,
-  }));
-  const waitedSeconds = sum(intervals.map(({ seconds, percent }) => (seconds * percent) / 100));
-  return waitedSeconds / Math.max(HOUR, sum(intervals.map(({ seconds }) => seconds)));
+  const percents = points.map(({ values }) => values.get('pressurememorysome') ?? 0);
+  return sum(percents) / 100 / Math.max(POINTS_PER_HOUR, percents.length);
 }

@@ -1,6 +1,7 @@
 /** Words the warnings that come and go, for the mail and the page alike. */
 
 import { isoMinute, shortList } from '../../answer/units.ts';
+import type { CheckInfo } from '../../findings/check.ts';
 import type { SavedFinding } from '../../findings/health-run.ts';
 import { titleWithObjects } from '../../findings/titles.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -8,11 +9,15 @@ import type { News } from '../compare/news.ts';
 
 export const RECURRING_HEADING = 'Recurring';
 
-export const WHAT_FOLLOWS =
-  "This warning comes and goes, so it now stays open. You'll hear again if it gets worse or comes back to stay, " +
-  'and get the all-clear once it has been away for eight days.';
+const STAYS_OPEN = "This warning comes and goes, so it now stays open. You'll hear again if it gets worse or comes back to stay";
 
 const MAX_NAMED = 5;
+
+/** Says what to expect of a recurring warning. One that resolves silently gets no all-clear, so none is promised. */
+export function describeWhatFollows(check: CheckInfo | undefined): string {
+  if (check?.resolves === 'silently') return `${STAYS_OPEN}. It ends without a message once it has been away for eight days.`;
+  return `${STAYS_OPEN}, and get the all-clear once it has been away for eight days.`;
+}
 
 /** The time has no seconds, because that is the form which the mail and the page convert to local time. */
 export function lastSeenText(seenAt: number): string {

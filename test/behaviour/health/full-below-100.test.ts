@@ -32,9 +32,9 @@ async function gradesOf(lab: HomeLab, id: string, args = {}, tool = 'check_healt
   return [...text.matchAll(new RegExp(`^(\\w+)\\t(?:PVE-)?${id}\\t`, 'gm'))].map(([, severity]) => severity);
 }
 
-/** Makes a report on each day, after that day's change, and returns what each says about the check. */
-async function reportDaily(lab: HomeLab, id: string, days: readonly ((now: number) => unknown)[]) {
-  const changesByDay = [];
+/** Makes a report on each day, after that day's change, and returns the reports. */
+async function makeReports(lab: HomeLab, days: readonly ((now: number) => unknown)[]) {
+  const reports = [];
   let saved: SavedRun | undefined;
   for (const [day, change] of [() => undefined, ...days].entries()) {
     change(NOW + day * DAY);
@@ -46,10 +46,17 @@ async function reportDaily(lab: HomeLab, id: string, days: readonly ((now: numbe
     );
     await clock.run(runtime.close());
     saved = report.saved;
-    const changes = report.comparison?.changes.filter(({ finding }) => finding.check === id && finding.severity !== 'info');
-    changesByDay.push(changes?.map(({ kind }) => kind).join());
+    reports.push(report);
   }
-  return changesByDay.slice(1);
+  return reports.slice(1);
+}
+
+/** Returns what each day's report says about the check. */
+async function reportDaily(lab: HomeLab, id: string, days: readonly ((now: number) => unknown)[]) {
+  return (await makeReports(lab, days)).map(({ comparison }) => {
+    const changes = comparison?.changes.filter(({ finding }) => finding.check === id && finding.severity !== 'info');
+    return changes?.map(({ kind }) => kind).join();
+  });
 }
 
 /** Gives each container an hour's history, with the percentage of each minute that it waited for memory. */
@@ -93,6 +100,14 @@ test("the tools show the usable share, and Proxmox VE's beside it", async () => 
   expect((await lab.ask('get_metrics', { vmid: 100 })).text).toMatch(/100%.*95%/);
 });
 
+test.each([
+  ['get_guest', 'guest_details', 'root_disk_in_proxmox_pct'],
+  ['get_guest_status', 'status_by_guest', 'disk_in_proxmox_pct'],
+])("%s shows Proxmox VE's figure for several containers too", async (tool, section, key) => {
+  const data = await dataOf(labWith({ share: 1 }, {}), tool, { vmid: [100, 101] });
+  expect(data[section][0][key]).toBeCloseTo(94.8, 0);
+});
+
 test('the forecast ends at the reserve', async () => {
   const lab = labWith({ share: 0.95 });
   const { disk } = lab.guests[0].row;
@@ -130,6 +145,24 @@ test.each([
   recordWaits(lab, percents);
   expect(await gradesOf(lab, 'G04')).toEqual(grades);
   expect(await gradesOf(lab, 'G04', { vmid: 100 }, 'get_guest')).toEqual(grades);
+});
+
+test('a minute after a hole in the history counts as one minute', async () => {
+  const lab = labWith({ memory: 0.86 });
+  recordWaits(lab, [...minutes(59, 0), 90]);
+  lab.responses[HISTORY].splice(10, 49);
+  expect(await gradesOf(lab, 'G04')).toEqual([]);
+});
+
+test('a second check within a minute reads no pressure again', async () => {
+  const lab = labWith({ memory: 0.86 });
+  recordWaits(lab, minutes(60, 0));
+  const server = lab.serve();
+  const countReads = async () => (await server.ask('check_health')).sent.filter(({ template }) => template === HISTORY).length;
+  expect(await countReads()).toBe(1);
+  await server.pass(20);
+  expect(await countReads()).toBe(0);
+  await server.close();
 });
 
 test('pressure that comes and goes is held open, and a missing history ends nothing', async () => {
@@ -174,6 +207,19 @@ test('kills that come and go are announced twice, and then held open', async () 
     (count) => (now: number) => logKills(lab, [now - 9 * HOUR, now - 5 * HOUR].slice(0, count)),
   );
   expect(await reportDaily(lab, 'PVE-N18', days)).toEqual(['new', '', 'new', '', '', '', '']);
+});
+
+test('the mail promises an all-clear for recurring pressure, but not for kills, which get none', async () => {
+  const lab = labWith({ memory: 0.86 });
+  async function mailOnReturn(setFault: (isPresent: boolean, now: number) => void) {
+    setFault(false, NOW);
+    const days = [true, false, true].map((isPresent) => (now: number) => setFault(isPresent, now));
+    return (await makeReports(lab, days)).at(-1).text;
+  }
+  expect(await mailOnReturn((isPresent) => recordWaits(lab, minutes(60, isPresent ? 13 : 0)))).toMatch(/stays open.*all-clear/);
+  recordWaits(lab, minutes(60, 0));
+  const mail = await mailOnReturn((isPresent, now) => logKills(lab, isPresent ? [now - 9 * HOUR, now - 5 * HOUR] : []));
+  expect(mail).toMatch(/stays open(?!.*all-clear)/);
 });
 
 test('heat that comes and goes is held open', async () => {
