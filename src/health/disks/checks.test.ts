@@ -78,6 +78,7 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     { disks: [sataDisk([[194, 'Temperature_Celsius', '64']], { rpm: 0 })] },
     [],
   ],
+  ['a hard disk whose temperature is a filler', { disks: [hardDisk(100)] }, []],
   ['an SSD at 64 degrees', { disks: [hardDisk(64, { type: 'ssd' })] }, []],
   ['a disk in a USB case that reports wear', { disks: [hardDisk(64, { type: 'usb', wearout: 97 })] }, []],
   ['a disk in a USB case without moving parts', { disks: [sataDisk([[194, 'Temperature_Celsius', '64']], { type: 'usb' })] }, []],

@@ -63,3 +63,11 @@ test('a packed counter hides no other', () => {
   const disk = withAttributes(attribute('Reported_Uncorrect', '196608'), attribute('Offline_Uncorrectable', '8'));
   expect(judgeDisk(disk).signs.map(({ text }) => text)).toEqual(['8 uncorrectable errors']);
 });
+
+test.each([
+  ['hard disk', undefined, '66 Celsius'],
+  ['SSD', 0.97, undefined],
+])('the heat of a SAS %s at 66 degrees', (_, lifeLeft, heat) => {
+  const smart = { attributes: [], lifeLeft, text: 'Current Drive Temperature:     66 C\nDrive Trip Temperature:        85 C' };
+  expect(judgeDisk({ path: '/dev/sda', type: 'unknown', smart }).heat).toBe(heat);
+});

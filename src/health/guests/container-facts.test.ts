@@ -6,9 +6,13 @@ import { readHealthFacts } from '../engine/read-facts.ts';
 const FACTS = ['rootDiskConfigs', 'containerOutlooks', 'memoryWaits'];
 
 /** Reads the facts for containers that are ever fuller, and all just below the limits. */
-async function readFor(count: number, names = FACTS, { disk = 84, mem = 3.5 * GIB, release = '9.2.1' } = {}) {
+async function readFor(
+  count: number,
+  names = FACTS,
+  { disk = 84, mem = 3.5 * GIB, release = '9.2.1', type = 'lxc', readsAll = false } = {},
+) {
   const guests = Array.from({ length: count }, (_, index) =>
-    guest(100 + index, { type: 'lxc', node: 'n1', disk: disk * GIB + index, maxDisk: 100 * GIB, mem: mem + index }),
+    guest(100 + index, { type, node: 'n1', disk: disk * GIB + index, maxDisk: 100 * GIB, mem: mem + index }),
   );
   const asked = { pending: [], rrddata: [] };
   const call = stubCall((path, { vmid }) => {
@@ -16,7 +20,7 @@ async function readFor(count: number, names = FACTS, { disk = 84, mem = 3.5 * GI
     return [];
   }, release);
   const { base, ...scope } = scopeOf(['n1']);
-  const { facts } = await readHealthFacts(call, new Set(names), {
+  const { facts } = await readHealthFacts({ ...call, readsAll }, new Set(names), {
     ...scope,
     base: { ...base, inventory: { ...base.inventory, guests } },
   });
@@ -30,6 +34,15 @@ test('a large, healthy cluster pays ten requests, for its fullest containers', a
 
 test('containers that are far from their limits cost nothing', async () => {
   expect((await readFor(8, FACTS, { disk: 80, mem: 2 * GIB })).asked).toEqual({ pending: [], rrddata: [] });
+});
+
+test('VMs cost nothing', async () => {
+  expect((await readFor(8, FACTS, { type: 'qemu' })).asked).toEqual({ pending: [], rrddata: [] });
+});
+
+test('a report reads the configurations of all containers near the limit', async () => {
+  const { asked } = await readFor(61, ['rootDiskConfigs'], { readsAll: true });
+  expect(asked.pending).toHaveLength(61);
 });
 
 test('no pressure is read before Proxmox VE 9', async () => {

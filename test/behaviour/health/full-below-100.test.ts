@@ -4,8 +4,10 @@ import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { hardDisk } from 'fake-proxmox/world/disk-shapes.ts';
 import { ext4Reserve } from 'fake-proxmox/world/guest-builder.ts';
 import { expect, test } from 'vitest';
+import { observe } from '../../../src/models/metrics/observe.ts';
 import { readForReport } from '../../../src/report/read-for-report.ts';
 import type { SavedRun } from '../../../src/report/runs.ts';
+import { between, historyOf } from '../../support/histories.ts';
 import { DAY, HOUR, HomeLab, NOW } from '../../support/home-lab.ts';
 import { reportOf } from '../../support/reports.ts';
 
@@ -100,6 +102,34 @@ test("the tools show the usable share, and Proxmox VE's beside it", async () => 
   expect((await lab.ask('get_metrics', { vmid: 100 })).text).toMatch(/100%.*95%/);
 });
 
+test("a history that ends in the past doesn't give today's usage", async () => {
+  const lab = labWith({ share: 1 });
+  lab.responses[HISTORY] = [3, 2].map((hours) => ({ time: NOW - hours * HOUR, cpu: 0.03, maxdisk: 8 * GIB, disk: GIB }));
+  const { text } = await lab.ask('get_metrics', { vmid: 100, since: '4h', until: '1h' });
+  expect(text).toMatch(/^disk\t/m);
+  expect(text).not.toMatch(/reserve/);
+});
+
+test('a history that reaches the reserve is noticeable', () => {
+  const history = historyOf('oldDay', (ago) => ({ cpu: 0.1, maxdisk: 1, disk: between(ago, 5, 3) ? 0.94 : 0.5 }));
+  expect(observe(history, 'guest').map(({ isSevere }) => isSevere)).toEqual([true]);
+});
+
+test("a full container is called full, and isn't blamed on a ZFS pool that happens to have as much room", async () => {
+  const lab = labWith({ share: 1 });
+  const { maxdisk, disk } = lab.guests[0].row;
+  const tank = lab.storages.find(({ storage }) => storage === 'tank');
+  tank.used = tank.total - (maxdisk - disk);
+  expect((await lab.ask('check_health', { check: ['G03'] })).text).toMatch(/no room left/);
+});
+
+test("list_guests says for which containers it doesn't know the reserve", async () => {
+  const lab = labWith({}, {});
+  expect((await lab.ask('list_guests', { sort: 'disk' })).text).not.toMatch(/may include a reserve/);
+  lab.fails = ({ path }) => (path.endsWith('/100/pending') ? { status: 500, reason: 'broken' } : undefined);
+  expect((await lab.ask('list_guests', { sort: 'disk' })).text).toMatch(/1 container .*may include a reserve/);
+});
+
 test.each([
   ['get_guest', 'guest_details', 'root_disk_in_proxmox_pct'],
   ['get_guest_status', 'status_by_guest', 'disk_in_proxmox_pct'],
@@ -108,15 +138,15 @@ test.each([
   expect(data[section][0][key]).toBeCloseTo(94.8, 0);
 });
 
-test('the forecast ends at the reserve', async () => {
-  const lab = labWith({ share: 0.95 });
+test('the forecast ends at the reserve, even if Proxmox VE shows less than the limit', async () => {
+  const lab = labWith({ share: 0.94 });
   const { disk } = lab.guests[0].row;
-  const growthPerDay = disk / 95;
+  const growthPerDay = disk / 94;
   lab.responses[HISTORY] = Array.from({ length: 121 }, (_, age) => ({
     time: NOW - age * 6 * HOUR,
     disk: disk - (age / 4) * growthPerDay,
   }));
-  expect((await lab.ask('check_health')).text).toMatch(/G03.*full in 5(?:\.0)? d/);
+  expect((await lab.ask('check_health')).text).toMatch(/G03.*full in 6(?:\.0)? d/);
 });
 
 test.each([0.91, 1])(
@@ -174,13 +204,17 @@ test('pressure that comes and goes is held open, and a missing history ends noth
   expect(await reportDaily(lab, 'PVE-G04', days)).toEqual(['new', 'unchecked', 'resolved', 'new', '', '']);
 });
 
-/** Lets the kernel log a kill in container 100 at each of these times. */
-function logKills(lab: HomeLab, times: readonly number[]): void {
-  lab.privileges = [...new Set([...lab.privileges, 'Sys.Syslog'])];
+/** Lets the kernel log a kill at each of these times, by default in container 100. */
+function logKills(lab: HomeLab, times: readonly number[], cgroup = '/lxc/100'): void {
   const lines = times.flatMap((time) => [
-    [time, 'oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=/lxc/100,task_memcg=/lxc/100/ns,task=db,pid=41'],
+    [time, `oom-kill:constraint=CONSTRAINT_MEMCG,oom_memcg=${cgroup},task_memcg=${cgroup}/ns,task=db,pid=41`],
     [time, 'Memory cgroup out of memory: Killed process 41 (db) total-vm:2137640kB'],
   ]);
+  logLines(lab, lines);
+}
+
+function logLines(lab: HomeLab, lines: readonly (readonly [number, string])[]): void {
+  lab.privileges = [...new Set([...lab.privileges, 'Sys.Syslog'])];
   const since = NOW - 9 * DAY;
   const entries = [[since, 'eno1: link is up'], ...lines].map(([time, msg]) => ({ t: 1e6 * time, id: 'kernel', p: 3, msg }));
   const cursor = ({ t }, index: number) => ({ ty: 'cursor', c: `s=1;i=${index};b=1;t=${t.toString(16)}` });
@@ -198,6 +232,20 @@ test.each([
     ages.map((age) => NOW - age),
   );
   expect(await gradesOf(lab, 'N18', { check: ['N18'] })).toEqual([grade]);
+});
+
+test("kills in a node's own service stay an info", async () => {
+  const lab = labWith({});
+  logKills(lab, [NOW - 9 * HOUR, NOW - 5 * HOUR], '/system.slice/db.service');
+  expect(await gradesOf(lab, 'N18', { check: ['N18'] })).toEqual(['info']);
+});
+
+test('any other logged fault is news every time', async () => {
+  const lab = labWith({});
+  logLines(lab, []);
+  const poolFull = 'device-mapper: thin: 252:4: switching pool to out-of-data-space (queue IO) mode';
+  const days = [1, 0, 1, 0, 1].map((count) => (now: number) => logLines(lab, count === 0 ? [] : [[now - HOUR, poolFull]]));
+  expect(await reportDaily(lab, 'PVE-N18', days)).toEqual(['new', '', 'new', '', 'new']);
 });
 
 test('kills that come and go are announced twice, and then held open', async () => {
