@@ -37,6 +37,14 @@ export function mayBeDropped(pin: MachinePin, release: Release): boolean {
   return pin.major < oldestKept;
 }
 
+/** Whether a version may be newer than a node's QEMU. Proxmox VE 9 began with 10.0, and each major release is two years on. */
+export function mayBeTooNew({ major, minor, revision, isImplicit }: MachinePin, release: Release | undefined): boolean {
+  if (isImplicit) return false;
+  if (release === undefined) return true;
+  const firstMajor = 10 + 2 * (release.major - 9);
+  return major === firstMajor ? minor > 0 || revision > 0 : major > firstMajor;
+}
+
 /** Whether a node may have an older QEMU than another. Updates within a release bring new ones, so the patch level counts. */
 export function mayLagBehind(release: Release | undefined, other: Release | undefined): boolean {
   return release === undefined || other === undefined || !atLeast(release, other.text);

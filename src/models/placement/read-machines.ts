@@ -9,7 +9,7 @@ import { readEachGuest } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { type Guest, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { type MachinePin, machinePinOf, mayBeDropped, mayLagBehind, mayOfferMore } from './machine-needs.ts';
+import { type MachinePin, machinePinOf, mayBeDropped, mayBeTooNew, mayLagBehind, mayOfferMore } from './machine-needs.ts';
 import { configuredGuests, type MachineFacts, type PlacementFacts } from './model.ts';
 import { applyPending } from './pending-changes.ts';
 
@@ -34,7 +34,7 @@ export async function readMachines(
   const sourcesAhead = unique(running.map(({ node }) => node)).filter((node) => nodesBehind(node).length > 0);
   const nodesToAsk = unique([
     ...online.filter((node) => pins.some((pin) => mayBeDropped(pin, releaseOf(node) ?? facts.release))),
-    ...(pins.some(({ isImplicit }) => !isImplicit) ? online.flatMap(nodesBehind) : []),
+    ...unique(online.flatMap(nodesBehind)).filter((node) => pins.some((pin) => mayBeTooNew(pin, releaseOf(node)))),
     ...sourcesAhead.flatMap(nodesBehind),
   ]);
   // A source's own list only saves requests for its VMs, so it is no gap if that can't be read.

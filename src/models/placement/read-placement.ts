@@ -36,6 +36,7 @@ import { isUnapplied, runningInterfaces } from '../nodes/running-network.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
+import { machinePinOf } from './machine-needs.ts';
 import {
   buildPlacementModel,
   configuredGuests,
@@ -192,7 +193,8 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   const localStorages = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copiesDisks = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => localStorages.has(storage)));
   const usesMappings = configs.some((config) => claimedDevices(config).some(({ mapping }) => mapping !== undefined));
-  const needsCpus = configs.some((config) => dependsOnCpu(config, isMoving));
+  // A pinned machine version needs the nodes' releases. They come with the processors, in a response that the checks read anyway.
+  const needsCpus = configs.some((config) => dependsOnCpu(config, isMoving) || machinePinOf(config) !== undefined);
   const { data, ...gaps } = await gather({
     mappings: usesMappings ? attemptReading(() => readMappings(call)) : NOT_ASKED,
     cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),

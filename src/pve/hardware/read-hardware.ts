@@ -124,19 +124,24 @@ export function checkPciMapping(
 ): 'yes' | 'no' | 'differs' | undefined {
   if (devices === undefined) return undefined;
   const presence = findMappedDevice(entry, devices);
-  return presence === 'yes' && describeChange(entry, devices) !== undefined ? 'differs' : presence;
+  return presence === 'yes' && describeRemedy(entry, devices) !== undefined ? 'differs' : presence;
 }
 
-/** Says what has changed about a mapped device that is still at its address. Proxmox VE compares only the first one's group. */
-export function describeChange(entry: MappingEntry, devices: readonly PciDevice[]): string | undefined {
+/**
+ * Says what must be done about a mapped device that is still at its address, and why. Proxmox VE compares only the first one's
+ * group.
+ */
+export function describeRemedy(entry: MappingEntry, devices: readonly PciDevice[]): string | undefined {
   if (findMappedDevice(entry, devices) !== 'yes') return undefined;
   const device = pciDevicesAt(entry.path ?? '', devices)[0]?.[0];
   // A mapping that was saved without an IOMMU has the group -1.
   const { iommuGroup: savedGroup = -1, subsystemIds: savedIds } = entry;
-  if (savedGroup >= 0 && device?.iommuGroup !== savedGroup)
-    return `its IOMMU group was ${savedGroup}, and is now ${device?.iommuGroup ?? 'none'}`;
+  const group = device?.iommuGroup;
+  if (savedGroup >= 0 && group === undefined) return `the IOMMU is switched on: its group was ${savedGroup}, and it now has none`;
+  if (savedGroup >= 0 && group !== savedGroup)
+    return `the mapping is saved again: its IOMMU group was ${savedGroup}, and is now ${group}`;
   if (savedIds === undefined || device?.subsystemIds === undefined || device.subsystemIds === savedIds) return undefined;
-  return `its subsystem ID was ${savedIds}, and is now ${device.subsystemIds}`;
+  return `the mapping is saved again: its subsystem ID was ${savedIds}, and is now ${device.subsystemIds}`;
 }
 
 /** Whether a device of the mapped model is at the mapping's address; `differs` if another one is. */

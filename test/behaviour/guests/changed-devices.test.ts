@@ -27,6 +27,16 @@ test('a card in another IOMMU group is still listed with its mapping', async () 
   expect(structured).toMatchObject({ pci: [{ mapping: ['gpu'] }], mappings: [{ present: 'differs' }] });
 });
 
+test.each([
+  [15, 'until the mapping is saved again'],
+  [-1, 'until the IOMMU is switched on'],
+])('for a card that is now in IOMMU group %d, no VM starts %s', async (iommugroup, remedy) => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP.replace(';0000:02:00.0', '')] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, iommugroup }] };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
+  expect(JSON.stringify(structured)).toContain(remedy);
+});
+
 const WITH_CARD = { config: { hostpci0: '0000:01:00.0' } };
 
 test.each<[SmallGuest, boolean]>([

@@ -7,6 +7,7 @@ import { readPlacement } from '../read-placement.ts';
 import { planReboot } from '../reboot.ts';
 
 const OLD = { version: '9.1.9', machines: ['5.0', '10.0', '10.0+pve1', '10.1'] };
+const FIRST = { version: '9.0.3', machines: ['9.2', '9.2+pve1', '10.0'] };
 const NEW = { version: '9.2.11', machines: [...OLD.machines, '11.0', '11.0+pve1'] };
 const PATCHED = { version: '9.2.20', machines: [...NEW.machines, '11.0+pve2'] };
 const NEWEST = { version: '9.3.1', machines: ['6.0', '11.0', '11.1'] };
@@ -35,10 +36,10 @@ test.each<[string, Row, SmallNode, SmallNode, Row, string]>([
   ['to a node with its revision', {}, PATCHED, NEW, runsWith('11.0+pve1'), 'yes yes yes'],
   [
     'to a node that lists no revisions',
-    pinned('4.1+pve2'),
+    {},
     OLD,
     { version: '8.2.4', machines: ['4.1', '9.0'] },
-    {},
+    runsWith('4.1+pve2'),
     'yes yes yes',
   ],
   ['pinned to a newer version', pinned('11.0'), NEW, OLD, {}, 'no no no'],
@@ -51,6 +52,10 @@ test.each<[string, Row, SmallNode, SmallNode, Row, string]>([
   ['with an unread running version', {}, NEW, OLD, { [STATUS]: FAILED }, 'unknown yes yes'],
   ['with an unread list', {}, NEW, OLD, { [LIST]: FAILED, ...runsWith('11.0') }, 'unknown yes yes'],
   ['pinned, with an unread list', pinned('11.0'), NEW, OLD, { [LIST]: FAILED }, 'unknown unknown unknown'],
+  ['pinned to what all of 9 has, with an unread list', pinned('10.0'), NEW, OLD, { [LIST]: FAILED }, 'yes yes yes'],
+  ['pinned to a revision that 9.0 lacked', pinned('10.0+pve1'), NEW, FIRST, {}, 'no no no'],
+  ['pinned to a version that 9.0 lacked', pinned('10.1'), NEW, FIRST, {}, 'no no no'],
+  ['pinned, to a node of unknown release', pinned('10.0'), NEW, { version: '', machines: ['9.2'] }, {}, 'no no no'],
   ['pinned to an old version, with an unread list', pinned('5.1'), NEW, NEW, { [LIST]: FAILED }, 'unknown unknown unknown'],
   ['with the unread list of a lower patch level', {}, PATCHED, NEW, { [LIST]: FAILED, ...runsWith('11.0') }, 'yes yes yes'],
 ])('%s', async (_, config, from, to, further, verdicts) => {
@@ -115,6 +120,7 @@ test.each<[string, SmallGuest, SmallNode, SmallNode]>([
   ['a VM within one release', {}, NEW, NEW],
   ['a pinned VM within one release', { config: pinned('10.1') }, NEW, NEW],
   ['an old Windows VM within 9.2', { config: windows('8.1.2') }, NEW, NEW],
+  ['a VM that is pinned to what all of 9 has', { config: pinned('9.2+pve1') }, NEW, OLD],
   ['a VM to a newer release', {}, OLD, NEW],
   ['a container to an older release', { type: 'lxc' }, NEW, OLD],
 ])('moving %s takes only the request for the migration network', async (_, guest, from, to) => {
@@ -124,4 +130,12 @@ test.each<[string, SmallGuest, SmallNode, SmallNode]>([
 test("a VM isn't asked for its version if all nodes offer the same", async () => {
   const requests = await requestsFor(clusterOf({}, NEW, { ...NEW, version: '9.2.10' }));
   expect(requests).toEqual(['/cluster/options', ...['n1', 'n2', 'n3'].map((node) => LIST.replace('n2', node))]);
+});
+
+test("HA's review takes the releases from the nodes' status, which the checks read anyway", async () => {
+  const cluster = clusterOf({ ha: 'started', config: { cpu: 'host', ...pinned('11.0') } }, NEW, NEW);
+  const { session, paths } = openSmall(cluster);
+  const { inventory } = modelFrom(cluster).facts;
+  await readPlacement(createCall(session), inventory, { guests: inventory.guests });
+  expect(paths.filter((path) => /^\/nodes\/.*\/(?:machines|version)$/.test(path))).toEqual([]);
 });

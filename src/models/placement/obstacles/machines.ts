@@ -2,7 +2,7 @@
 
 import { type MachineVersion, machineText, whyUnsupported } from '../../../pve/hardware/machine-versions.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
-import { mayBeDropped, mayLagBehind, mayLagByRelease, mayOfferMore } from '../machine-needs.ts';
+import { mayBeDropped, mayBeTooNew, mayLagBehind, mayLagByRelease, mayOfferMore } from '../machine-needs.ts';
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
@@ -46,9 +46,9 @@ function uncheckedPin(onTarget: GuestOnTarget): string | undefined {
   const { parsed, host } = onTarget;
   const { machinePin: pin, model } = parsed;
   if (pin === undefined || !isListUnread(onTarget)) return undefined;
-  const mayBeTooOld = mayBeDropped(pin, model.facts.releases?.get(host.node) ?? model.facts.release);
-  const mayBeTooNew = !pin.isImplicit && lagsBehindSource(onTarget, mayLagByRelease);
-  return mayBeTooOld || mayBeTooNew
+  const release = model.facts.releases?.get(host.node);
+  const mayNeedUpdate = mayBeTooNew(pin, release) && lagsBehindSource(onTarget, mayLagByRelease);
+  return mayNeedUpdate || mayBeDropped(pin, release ?? model.facts.release)
     ? `can't see whether QEMU on ${host.node} has machine version ${machineText(pin)}`
     : undefined;
 }
