@@ -10,6 +10,7 @@ test.each([
   [{ iommugroup: 15 }, 'differs'],
   [{ iommugroup: -1 }, 'differs'],
   [{ subsystem_device: '0x0001' }, 'differs'],
+  [{ subsystem_vendor: undefined, subsystem_device: undefined }, 'yes'],
 ])('the first of two mapped cards with %j is present: %s', async (change, present) => {
   const devices = [
     { id: '0000:01:00.0', ...CARD, ...change },

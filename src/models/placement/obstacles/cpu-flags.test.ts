@@ -25,6 +25,7 @@ test.each<[SmallGuest, string, string]>([
   [vm('host,flags=+pdpe1gb'), 'pdpe1gb', 'yes'],
   [vm('kvm64,flags=+spec-ctrl;+hv-tlbflush'), 'aes', 'yes'],
   [vm('x86-64-v2-AES'), ALL, 'yes'],
+  [vm('x86-64-v2-AES'), 'sse2 sse4_2 aes', 'yes'],
 ])('%j on a processor without %s: %s', async (guest, flag, verdict) => {
   expect(await migrationOf(guest, { flags: ALL }, without(flag))).toMatchObject({
     offline_migration: verdict,

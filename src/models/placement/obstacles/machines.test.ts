@@ -50,6 +50,8 @@ test.each<[string, Row, SmallNode, SmallNode, Row, string]>([
   ['a new Windows VM, after 5.1 is dropped', windows('9.2.0'), NEW, NEWEST, {}, 'yes yes yes'],
   ['a new Windows VM, to an older QEMU', windows('11.0.0'), NEW, OLD, runsWith('11.0+pve0'), 'no yes yes'],
   ['with an unread running version', {}, NEW, OLD, { [STATUS]: FAILED }, 'unknown yes yes'],
+  ['to a node with an empty list', pinned('11.0'), NEW, { ...OLD, machines: [] }, {}, 'yes yes yes'],
+  ['to an older QEMU, without any status', {}, NEW, OLD, { '/nodes/n2/status': FAILED, ...runsWith('11.0') }, 'no yes yes'],
   ['with an unread list', {}, NEW, OLD, { [LIST]: FAILED, ...runsWith('11.0') }, 'unknown yes yes'],
   ['pinned, with an unread list', pinned('11.0'), NEW, OLD, { [LIST]: FAILED }, 'unknown unknown unknown'],
   ['pinned to what all of 9 has, with an unread list', pinned('10.0'), NEW, OLD, { [LIST]: FAILED }, 'yes yes yes'],
@@ -109,6 +111,42 @@ test.each<[string, Row]>([
   expect(blocked).toEqual([expect.stringContaining('101')]);
 });
 
+test.each<[string, SmallGuest, SmallNode, Row, string]>([
+  ['with a pending pin', { pending: pinned('11.0') }, OLD, runsWith('10.1'), 'yes no no'],
+  ['with an unread running version, to a node of its own release', {}, NEW, { [STATUS]: FAILED }, 'yes yes yes'],
+  [
+    'to a node of its own release, whose status is unread',
+    {},
+    NEW,
+    { '/nodes/n2/status': FAILED, [LIST]: FAILED },
+    'yes yes yes',
+  ],
+])('beside an older node, a VM %s', async (_, guest, n2, further, verdicts) => {
+  const cluster = { nodes: { n1: NEW, n2, n3: OLD }, guests: { 100: guest } };
+  const { structured } = await askSmall(cluster, 'get_guest', MIGRATION, further);
+  const [live_migration, offline_migration, ha_recovery] = verdicts.split(' ');
+  expect(structured?.['targets']).toContainEqual(
+    expect.objectContaining({ node: 'n2', live_migration, offline_migration, ha_recovery }),
+  );
+});
+
+test('a pending pin alone gets the lists read', async () => {
+  const cluster = clusterOf({ ha: 'started', pending: pinned('11.0') }, NEW, OLD);
+  const { structured } = await askSmall(cluster, 'get_ha_status');
+  expect(JSON.stringify(structured)).toContain('is too old');
+});
+
+test("a stopped VM's answer doesn't doubt an older QEMU", async () => {
+  const { structured } = await askSmall(clusterOf({ status: 'stopped' }, NEW, OLD), 'get_guest', MIGRATION);
+  expect(JSON.stringify(structured?.['targets'])).not.toContain('QEMU');
+});
+
+test('HA moves a pinned VM on from the only old node', async () => {
+  const cluster = { nodes: { n1: NEW, n2: OLD, n3: NEW }, guests: { 100: { ha: 'started', config: pinned('11.0') } } };
+  const { structured } = await askSmall(cluster, 'get_guest', MIGRATION);
+  expect(structured?.['migration']).toMatchObject({ ha_recovery: 'yes' });
+});
+
 async function requestsFor(cluster: SmallCluster): Promise<readonly string[]> {
   const { session, paths } = openSmall(cluster, runsWith('11.0'));
   const { inventory } = modelFrom(cluster).facts;
@@ -138,4 +176,5 @@ test("HA's review takes the releases from the nodes' status, which the checks re
   const { inventory } = modelFrom(cluster).facts;
   await readPlacement(createCall(session), inventory, { guests: inventory.guests });
   expect(paths.filter((path) => /^\/nodes\/.*\/(?:machines|version)$/.test(path))).toEqual([]);
+  expect(paths).not.toContain('/cluster/options');
 });

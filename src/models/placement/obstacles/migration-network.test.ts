@@ -35,6 +35,7 @@ test.each<[string, ReturnType<typeof clusterOf>, Row, string]>([
   ['like all others, outside', clusterOf('10.99.0.0/24', OUTSIDE), {}, 'yes'],
   ['inside by a port that is up', clusterOf(V4, OUTSIDE), withPort({ active: 1 }), 'yes'],
   ['inside by a port that is down', clusterOf(V4, OUTSIDE), withPort({ exists: 1 }), 'unknown'],
+  ['inside by an alias', clusterOf(V4, OUTSIDE), withPort({ iface: 'vmbr0:1', type: 'alias' }), 'yes'],
   ['inside by its address in the cluster', clusterOf(V4, {}), { '/cluster/status': MEMBERS }, 'yes'],
   ['with unread options', clusterOf(V4, INSIDE), { '/cluster/options': FAILED }, 'unknown'],
 ])('a target %s', async (_, cluster, further, verdict) => {
@@ -49,6 +50,17 @@ test('a reboot plan passes over the emptier node if that is outside', async () =
   const nodes = { ...cluster.nodes, n3: { vmbr0: OUTSIDE, free: 200 } };
   const { structured } = await askSmall({ ...cluster, nodes }, 'get_node_status', { node: 'n1', sections: ['reboot'] });
   expect(structured?.['reboot_guests']).toMatchObject([{ action: 'migrate live', to: 'n2' }]);
+});
+
+test.each([
+  [{}, "wasn't checked"],
+  [{ '/nodes/n3/network': FAILED }, "can't see whether n3 has an address"],
+])('if no node shows the network, with %j, the answer says: %s', async (further, remark) => {
+  const cluster = clusterOf('10.99.0.0/24', OUTSIDE);
+  const { structured } = await askSmall(cluster, 'get_guest', { vmid: 100, sections: ['migration'] }, further);
+  expect(structured?.['targets']).toContainEqual(
+    expect.objectContaining({ node: 'n3', remarks: expect.stringContaining(remark) }),
+  );
 });
 
 test('a hidden bridge may hold the address', () => {
