@@ -10,6 +10,7 @@ test.each([
   [{ iommugroup: 15 }, 'differs'],
   [{ iommugroup: -1 }, 'differs'],
   [{ subsystem_device: '0x0001' }, 'differs'],
+  [{ subsystem_vendor: undefined, subsystem_device: undefined }, 'yes'],
 ])('the first of two mapped cards with %j is present: %s', async (change, present) => {
   const devices = [
     { id: '0000:01:00.0', ...CARD, ...change },
@@ -25,6 +26,16 @@ test('a card in another IOMMU group is still listed with its mapping', async () 
   const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, iommugroup: 15 }] };
   const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
   expect(structured).toMatchObject({ pci: [{ mapping: ['gpu'] }], mappings: [{ present: 'differs' }] });
+});
+
+test.each([
+  [15, 'until the mapping is saved again'],
+  [-1, 'until the IOMMU is switched on'],
+])('for a card that is now in IOMMU group %d, no VM starts %s', async (iommugroup, remedy) => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP.replace(';0000:02:00.0', '')] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, iommugroup }] };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
+  expect(JSON.stringify(structured)).toContain(remedy);
 });
 
 const WITH_CARD = { config: { hostpci0: '0000:01:00.0' } };

@@ -7,6 +7,7 @@ import { readPlacement } from '../read-placement.ts';
 import { planReboot } from '../reboot.ts';
 
 const OLD = { version: '9.1.9', machines: ['5.0', '10.0', '10.0+pve1', '10.1'] };
+const FIRST = { version: '9.0.3', machines: ['9.2', '9.2+pve1', '10.0'] };
 const NEW = { version: '9.2.11', machines: [...OLD.machines, '11.0', '11.0+pve1'] };
 const PATCHED = { version: '9.2.20', machines: [...NEW.machines, '11.0+pve2'] };
 const NEWEST = { version: '9.3.1', machines: ['6.0', '11.0', '11.1'] };
@@ -35,10 +36,10 @@ test.each<[string, Row, SmallNode, SmallNode, Row, string]>([
   ['to a node with its revision', {}, PATCHED, NEW, runsWith('11.0+pve1'), 'yes yes yes'],
   [
     'to a node that lists no revisions',
-    pinned('4.1+pve2'),
+    {},
     OLD,
     { version: '8.2.4', machines: ['4.1', '9.0'] },
-    {},
+    runsWith('4.1+pve2'),
     'yes yes yes',
   ],
   ['pinned to a newer version', pinned('11.0'), NEW, OLD, {}, 'no no no'],
@@ -49,8 +50,14 @@ test.each<[string, Row, SmallNode, SmallNode, Row, string]>([
   ['a new Windows VM, after 5.1 is dropped', windows('9.2.0'), NEW, NEWEST, {}, 'yes yes yes'],
   ['a new Windows VM, to an older QEMU', windows('11.0.0'), NEW, OLD, runsWith('11.0+pve0'), 'no yes yes'],
   ['with an unread running version', {}, NEW, OLD, { [STATUS]: FAILED }, 'unknown yes yes'],
+  ['to a node with an empty list', pinned('11.0'), NEW, { ...OLD, machines: [] }, {}, 'yes yes yes'],
+  ['to an older QEMU, without any status', {}, NEW, OLD, { '/nodes/n2/status': FAILED, ...runsWith('11.0') }, 'no yes yes'],
   ['with an unread list', {}, NEW, OLD, { [LIST]: FAILED, ...runsWith('11.0') }, 'unknown yes yes'],
   ['pinned, with an unread list', pinned('11.0'), NEW, OLD, { [LIST]: FAILED }, 'unknown unknown unknown'],
+  ['pinned to what all of 9 has, with an unread list', pinned('10.0'), NEW, OLD, { [LIST]: FAILED }, 'yes yes yes'],
+  ['pinned to a revision that 9.0 lacked', pinned('10.0+pve1'), NEW, FIRST, {}, 'no no no'],
+  ['pinned to a version that 9.0 lacked', pinned('10.1'), NEW, FIRST, {}, 'no no no'],
+  ['pinned, to a node of unknown release', pinned('10.0'), NEW, { version: '', machines: ['9.2'] }, {}, 'no no no'],
   ['pinned to an old version, with an unread list', pinned('5.1'), NEW, NEW, { [LIST]: FAILED }, 'unknown unknown unknown'],
   ['with the unread list of a lower patch level', {}, PATCHED, NEW, { [LIST]: FAILED, ...runsWith('11.0') }, 'yes yes yes'],
 ])('%s', async (_, config, from, to, further, verdicts) => {
@@ -104,6 +111,42 @@ test.each<[string, Row]>([
   expect(blocked).toEqual([expect.stringContaining('101')]);
 });
 
+test.each<[string, SmallGuest, SmallNode, Row, string]>([
+  ['with a pending pin', { pending: pinned('11.0') }, OLD, runsWith('10.1'), 'yes no no'],
+  ['with an unread running version, to a node of its own release', {}, NEW, { [STATUS]: FAILED }, 'yes yes yes'],
+  [
+    'to a node of its own release, whose status is unread',
+    {},
+    NEW,
+    { '/nodes/n2/status': FAILED, [LIST]: FAILED },
+    'yes yes yes',
+  ],
+])('beside an older node, a VM %s', async (_, guest, n2, further, verdicts) => {
+  const cluster = { nodes: { n1: NEW, n2, n3: OLD }, guests: { 100: guest } };
+  const { structured } = await askSmall(cluster, 'get_guest', MIGRATION, further);
+  const [live_migration, offline_migration, ha_recovery] = verdicts.split(' ');
+  expect(structured?.['targets']).toContainEqual(
+    expect.objectContaining({ node: 'n2', live_migration, offline_migration, ha_recovery }),
+  );
+});
+
+test('a pending pin alone gets the lists read', async () => {
+  const cluster = clusterOf({ ha: 'started', pending: pinned('11.0') }, NEW, OLD);
+  const { structured } = await askSmall(cluster, 'get_ha_status');
+  expect(JSON.stringify(structured)).toContain('is too old');
+});
+
+test("a stopped VM's answer doesn't doubt an older QEMU", async () => {
+  const { structured } = await askSmall(clusterOf({ status: 'stopped' }, NEW, OLD), 'get_guest', MIGRATION);
+  expect(JSON.stringify(structured?.['targets'])).not.toContain('QEMU');
+});
+
+test('HA moves a pinned VM on from the only old node', async () => {
+  const cluster = { nodes: { n1: NEW, n2: OLD, n3: NEW }, guests: { 100: { ha: 'started', config: pinned('11.0') } } };
+  const { structured } = await askSmall(cluster, 'get_guest', MIGRATION);
+  expect(structured?.['migration']).toMatchObject({ ha_recovery: 'yes' });
+});
+
 async function requestsFor(cluster: SmallCluster): Promise<readonly string[]> {
   const { session, paths } = openSmall(cluster, runsWith('11.0'));
   const { inventory } = modelFrom(cluster).facts;
@@ -115,6 +158,7 @@ test.each<[string, SmallGuest, SmallNode, SmallNode]>([
   ['a VM within one release', {}, NEW, NEW],
   ['a pinned VM within one release', { config: pinned('10.1') }, NEW, NEW],
   ['an old Windows VM within 9.2', { config: windows('8.1.2') }, NEW, NEW],
+  ['a VM that is pinned to what all of 9 has', { config: pinned('9.2+pve1') }, NEW, OLD],
   ['a VM to a newer release', {}, OLD, NEW],
   ['a container to an older release', { type: 'lxc' }, NEW, OLD],
 ])('moving %s takes only the request for the migration network', async (_, guest, from, to) => {
@@ -124,4 +168,13 @@ test.each<[string, SmallGuest, SmallNode, SmallNode]>([
 test("a VM isn't asked for its version if all nodes offer the same", async () => {
   const requests = await requestsFor(clusterOf({}, NEW, { ...NEW, version: '9.2.10' }));
   expect(requests).toEqual(['/cluster/options', ...['n1', 'n2', 'n3'].map((node) => LIST.replace('n2', node))]);
+});
+
+test("HA's review takes the releases from the nodes' status, which the checks read anyway", async () => {
+  const cluster = clusterOf({ ha: 'started', config: { cpu: 'host', ...pinned('11.0') } }, NEW, NEW);
+  const { session, paths } = openSmall(cluster);
+  const { inventory } = modelFrom(cluster).facts;
+  await readPlacement(createCall(session), inventory, { guests: inventory.guests });
+  expect(paths.filter((path) => /^\/nodes\/.*\/(?:machines|version)$/.test(path))).toEqual([]);
+  expect(paths).not.toContain('/cluster/options');
 });
