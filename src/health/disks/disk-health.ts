@@ -19,7 +19,7 @@ interface DiskSign {
 export interface DiskVerdict {
   /** Whether the disk itself reports that it is failing. */
   readonly failing: boolean;
-  /** Set if the disk reports a temperature outside its limits, e.g. `84 Celsius`. */
+  /** Set if the disk is too hot, e.g. `84 Celsius`. */
   readonly heat: string | undefined;
   /** Remaining lifetime, 0..1; undefined if unknown. */
   readonly lifeLeft: number | undefined;
@@ -65,6 +65,16 @@ const NVME_WARNINGS: ReadonlyMap<number, string> = new Map([
   [0x10, 'power-loss protection failed'],
 ]);
 
+/**
+ * The temperatures at which a hard disk is too hot, in degrees Celsius. They are rated for 55 to 65, but most have no threshold,
+ * and so never flag it. A reading beyond this range is a filler.
+ */
+const HARD_DISK_HEAT = { from: 60, below: 100 };
+/** SMART holds a temperature in a signed byte. A larger raw value packs several figures, or is a filler. */
+const MAX_CELSIUS = 127;
+/** The SMART values that show a hard disk: those of a SATA disk's moving parts, and a SAS disk's temperature. */
+const HARD_DISK_VALUES = ['Spin_Retry_Count', 'Seek_Error_Rate', 'Current Drive Temperature'];
+
 export function judgeDisk(disk: Disk): DiskVerdict {
   const { health, smart } = disk;
   const values = rawValuesOf(smart);
@@ -77,7 +87,7 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   const isHot = heatAttribute !== undefined || (nvmeWarningBits & NVME_HEAT) !== 0;
   return {
     failing: health !== undefined && !/^(?:passed|ok)$/i.test(health) && !isOnlyHot,
-    heat: isHot ? (temperature ?? 'unknown') : undefined,
+    heat: isHot ? (temperature ?? 'unknown') : hardDiskHeat(disk),
     lifeLeft: weighWear(disk).lifeLeft,
     signs: [
       ...counterSigns(disk),
@@ -90,6 +100,23 @@ export function judgeDisk(disk: Disk): DiskVerdict {
         .map(({ name }): DiskSign => ({ what: name, text: `${name} failed`, severity: 'warning' })),
     ],
   };
+}
+
+function hardDiskHeat(disk: Disk): string | undefined {
+  const degrees = temperatureOf(disk) ?? 0;
+  const isHot = degrees >= HARD_DISK_HEAT.from && degrees < HARD_DISK_HEAT.below;
+  return isHot && isHardDisk(disk) ? `${degrees} Celsius` : undefined;
+}
+
+/**
+ * Behind SAS or USB, Proxmox VE calls hard disks and some SSDs alike `unknown` or `usb`, and an SSD even `hdd`, with a speed of 0.
+ * Their SMART values tell them apart.
+ */
+function isHardDisk(disk: Disk): boolean {
+  if (disk.type === 'ssd' || disk.type === 'nvme') return false;
+  if (disk.type === 'hdd' && disk.rpm !== 0) return true;
+  const values = rawValuesOf(disk.smart);
+  return weighWear(disk).lifeLeft === undefined && HARD_DISK_VALUES.some((name) => values.has(name));
 }
 
 /**
@@ -137,7 +164,7 @@ export function temperatureOf({ smart }: Disk): number | undefined {
   const raw = ['Temperature_Celsius', 'Airflow_Temperature_Cel', 'Temperature', 'Current Drive Temperature'].flatMap(
     (name) => values.get(name) ?? [],
   );
-  return raw.map(parseCount).find((degrees) => degrees > 0);
+  return raw.map(parseCount).find((degrees) => degrees > 0 && degrees <= MAX_CELSIUS);
 }
 
 function parseCount(raw: string): number {
