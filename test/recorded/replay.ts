@@ -148,7 +148,9 @@ function localBridges(set: RecordingSet, { path, query, params }: ReplayRequest)
   const list = set.find(`/nodes/${params.node}/network`);
   const interfaces = rowsOf(list);
   if (params.zone !== 'localnetwork' || !list || !interfaces) return undefined;
-  const isMissing = (name: string) => interfaces.some(({ iface, type, exists }) => iface === name && type === 'eth' && !exists);
+  // A virtual NIC is active, although the list doesn't say that it exists.
+  const isMissing = (name: string) =>
+    interfaces.some(({ iface, type, exists, active }) => iface === name && type === 'eth' && !exists && !active);
   const data = interfaces
     .filter(({ type }) => type === 'bridge')
     .map(({ iface, active, bridge_ports: ports = '', bridge_vlan_aware: isVlanAware = 0 }) => {

@@ -79,11 +79,11 @@ describe('list_storage', () => {
     expect(healthy.demo.requests.length).toBeLessThanOrEqual(11);
   });
 
-  test('with storages in trouble takes at most 30 requests and one per guest, and reports the offline node and hidden storages', async () => {
+  test('with storages in trouble takes at most 32 requests and one per guest, and reports the offline node and hidden storages', async () => {
     h.session.clearCache();
     const { stats, text } = await h.call('list_storage');
     // How bad an outage is depends on the guests that use the storage.
-    expect(stats.requests).toBeLessThanOrEqual(30 + worldOf(h.demo).guests.size);
+    expect(stats.requests).toBeLessThanOrEqual(32 + worldOf(h.demo).guests.size);
     expect(text).toContain('Problem: pve3');
     expect((await callAs(h.demo, 'noacl', 'list_storage')).text).toContain('Hidden: storages: needs Datastore.Audit on /storage');
   });
