@@ -9,6 +9,7 @@ import type { ListedStorage } from './node-signs.ts';
  * first, so that a hang costs an answer the least.
  */
 const RESOURCE_NAMES: Readonly<Record<Resource, string>> = {
+  network: 'the ports of its bridges',
   service: 'a system service',
   zfs: 'ZFS',
   lvm: 'LVM',

@@ -32,8 +32,8 @@ describe('list_node_network', () => {
     expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('changes=true'), expect.stringMatching(/^get_sdn /)]);
     const withJournal = await h.as('logs').call('list_node_network', { node: 'pve1' });
     expect(linesOf(withJournal.text, 'Next')[0]).toMatch(/^get_incident_timeline node=pve1 since=7d /);
-    // The tool needs the inventory, the interfaces, the kernel's ports and the token's privileges.
-    expect(stats.requests).toBeLessThanOrEqual(8);
+    // The tool needs the inventory, the interfaces, the kernel's ports and the token's privileges. The limiter reads the uptime.
+    expect(stats.requests).toBeLessThanOrEqual(9);
   });
 
   test('without node=, lists all nodes, and reports the one that is offline', async () => {

@@ -222,14 +222,14 @@ test.each([
   ['a VNet with waiting changes', (lab) => useVnet(lab, { vnet: { state: 'changed', pending: { tag: 30 } } })],
   ['a zone that is not loaded', (lab) => useVnet(lab, { zone: { status: 'pending' } })],
   ['a bond that has lost a member', (lab) => useBond(lab, 'eno2 eno8')],
-])('with %s, the checks add at most six cheap requests to an address', async (_, plant) => {
+])('with %s, the checks add at most seven cheap requests to an address', async (_, plant) => {
   const lab = labWith(plant);
   lab.privileges.push('Sys.Syslog');
   lab.guests[0].config.agent = '0';
   const { sent } = await lab.ask('get_guest_network', { vmid: 100 });
   const added = sent.map(({ path }) => path).filter((path) => !/\/resources$|\/100\/config$/.test(path));
-  expect(added.filter((path) => !/\/(?:version|permissions|network|bridges|zones|vnets)$/.test(path))).toEqual([]);
-  expect(added.length).toBeLessThanOrEqual(6);
+  expect(added.filter((path) => !/\/(?:version|permissions|network|bridges|pve1\/status|zones|vnets)$/.test(path))).toEqual([]);
+  expect(added.length).toBeLessThanOrEqual(7);
 });
 
 describe.each([...NETWORK_CALLS, ['get_guest', { vmid: 100 }]])('the row of a VNet in %s %j', (tool, args) => {

@@ -7,6 +7,7 @@ import { rows } from '../../../src/view/answers.ts';
 import { healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import { LOST_PORT, useBridge } from '../../support/lab-networks.ts';
+import { openWorkers } from '../../support/node-workers.ts';
 import { linesOf } from '../../support/read-answer.ts';
 
 const LIVE_PORTS = '/nodes/{node}/sdn/zones/{zone}/bridges';
@@ -103,6 +104,16 @@ test("a busy pvedaemon doesn't hold up the answer", async () => {
   const { ms, text } = await lab.ask('list_node_network', { node: 'pve1' });
   expect(ms).toBeLessThan(3_000);
   expect(linesOf(text, 'Problem')).toEqual([]);
+});
+
+test('a kernel that never answers costs two of the three workers at most, in a week of daily checks', async () => {
+  const lab = await openWorkers();
+  lab.hang(/pve1.*localnetwork\/bridges/);
+  for (let day = 0; day < 7; day += 1) {
+    await lab.lose('sdn/zones/{zone}/bridges', { zone: 'localnetwork' });
+    lab.skip(86_400);
+  }
+  expect(lab.held()).toBe(2);
 });
 
 async function networkOf(lab) {
