@@ -17,6 +17,9 @@ const MAY_BE_NULL: ReadonlySet<string> = new Set(['/nodes/{node}/lxc/{vmid}/inte
 /** These read the tasks only to spare a guest's agent, and go by its lock without them, so their answers lack nothing. */
 const HAS_FALLBACK: ReadonlySet<string> = new Set(['get_guest_network /cluster/tasks', 'explain_firewall_path /cluster/tasks']);
 
+/** Without the kernel's ports, the list of interfaces is judged, as on older releases. */
+const ONLY_CONFIRMS = '/nodes/{node}/sdn/zones/{zone}/bridges';
+
 let h: Harness;
 let examples: Examples;
 beforeAll(async () => {
@@ -60,7 +63,8 @@ it.each(coveredTools.map(([, tool]) => tool))("$name doesn't treat null as an em
       if (done.has(path)) continue;
       done.add(path);
       const outcome = await runTool(tool, args, without(session, path, new Set()), options);
-      if (!tells(outcome) && !HAS_FALLBACK.has(`${tool.name} ${path}`)) silent.push(`${path} ${JSON.stringify(args)}`);
+      const hasFallback = path === ONLY_CONFIRMS || HAS_FALLBACK.has(`${tool.name} ${path}`);
+      if (!tells(outcome) && !hasFallback) silent.push(`${path} ${JSON.stringify(args)}`);
       if (outcome.errorKind === 'internal') silent.push(`${path} ${JSON.stringify(args)}: ${outcome.text}`);
     }
   }

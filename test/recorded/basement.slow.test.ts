@@ -64,6 +64,8 @@ function unrecorded(): string[] {
     'pve3/rrddata?cf=MAX&timeframe=day',
     // The history of a stopped VM, which dates its end where the journal can't.
     'pve1/qemu/304/rrddata?cf=AVERAGE&timeframe=day',
+    // The memory pressure of a container that uses most of its memory.
+    'pve1/lxc/402/rrddata?cf=AVERAGE&timeframe=hour',
     // The history of a container whose disk is nearly full.
     'pve1/lxc/402/rrddata?cf=AVERAGE&timeframe=month',
     // The log of a migration that ended OK.
@@ -88,9 +90,7 @@ function unrecorded(): string[] {
     'pve1/journal',
     'pve2/journal',
     ...ofWholeCluster.flatMap((request) => [`${request} as admin`, `${request} as audit`]),
-    ...[...historiesOf('pve1/lxc/401'), 'pve1/qemu/301/agent/get-time', 'pve1/version', 'pve2/version'].map(
-      (request) => `${request} as saver`,
-    ),
+    ...[...historiesOf('pve1/lxc/401'), 'pve1/qemu/301/agent/get-time'].map((request) => `${request} as saver`),
   ].map((request) => `GET /nodes/${request}`);
 }
 

@@ -23,7 +23,7 @@ describe('get_guest', () => {
     for (const { vmid } of guests.values()) {
       const { text, stats } = await h.call('get_guest', { vmid });
       // Nearly all of the demo's guests rest on something that is broken, so the others' configurations are read too.
-      expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(70 + guests.size);
+      expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(72 + guests.size);
       expect(text.length, `characters for ${vmid}`).toBeLessThanOrEqual(6_000);
       expect(headlineOf(text).length, `first line of ${vmid}`).toBeLessThanOrEqual(240);
       expect(headlineOf(text)).not.toMatch(/…$/);
