@@ -76,6 +76,15 @@ test.each([
   expect(alarms.map((found) => [`${found.check} ${found.severity}`, found.mayBeStale])).toEqual([[alarm, mayBeStale]]);
 });
 
+test('a row of several alarms says once that they can outlast a repair', async () => {
+  const lab = failing(labWith([], LOST_PORT, { iface: 'vmbr2', type: 'bridge', bridge_ports: 'eno8', ...UP }), 501);
+  lab.guests[1].config.net0 = 'name=eth0,bridge=vmbr2';
+  const { text } = await lab.ask('check_health');
+  const row = text.split('\n').find((line) => line.includes('PVE-W06'));
+  expect(row).toMatch(/eno9.*eno8/);
+  expect(row.split(STALE)).toHaveLength(2);
+});
+
 test('list_node_network shows the same loss', async () => {
   const { viewData } = await labWith([]).ask('list_node_network', { node: 'pve1' });
   expect(rows(viewData, 'interfaces').filter(({ problem }) => problem)).toMatchObject([{ iface: 'vmbr1' }]);
