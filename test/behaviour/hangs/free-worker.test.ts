@@ -14,7 +14,7 @@ test.each([...RESOURCES, 'everything'])('while %s hangs, requests to all endpoin
     if (!resourcesOf({ path, query }).some((own) => resource === 'everything' || own === resource)) return 0;
     return isUnbounded(path) ? Number.POSITIVE_INFINITY : 5_000;
   };
-  const params = { node: 'pve1', vmid: 100, storage: 'nas-backup', name: 'rpool', osdid: 0 };
+  const params = { node: 'pve1', vmid: 100, storage: 'nas-backup', name: 'rpool', osdid: 0, zone: 'localnetwork' };
   const blocking = PATHS.filter((path) => endpoints[path].blocks !== 'nothing');
   for (let round = 0; round < 3; round += 1) {
     const calls = [lab.start(), lab.start({ role: 'auditor' })].map(({ session }) => createCall(session));
@@ -32,6 +32,7 @@ test("the endpoints declare what their handlers wait for in Proxmox's source", (
   expect(Object.fromEntries(unbounded)).toEqual({
     '/cluster/config/qdevice': 'service',
     services: 'service',
+    'sdn/zones/{zone}/bridges': 'network',
     'lxc/{vmid}/status/current': 'container',
     'lxc/{vmid}/interfaces': 'container',
     storage: 'storages',
