@@ -178,6 +178,12 @@ describe("a VM with only Docker's addresses", () => {
     expect(toolsOf(await withOnly('docker0').ask('get_guest_network', { vmid: 100 }))).not.toContain('search_inventory');
   });
 
+  test("is marked in get_guest's table of several, unlike its neighbour", async () => {
+    const { text } = await withOnly('docker0').ask('get_guest', { vmid: [100, 102] });
+    const cells = tableOf(text, 'guest_details').map(({ addresses }) => addresses);
+    expect(cells).toEqual(['none on its cards, 172.17.0.1/16', '10.0.0.102']);
+  });
+
   test('is found by ip=none, and its cell says so', async () => {
     const { viewData } = await withOnly('docker0').ask('list_guests', { where: ['ip=none'] });
     expect(rows(viewData, 'guests')).toMatchObject([
