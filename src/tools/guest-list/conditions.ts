@@ -130,9 +130,10 @@ function parseAlternative(
   return alternative((own) => hasAmount(own, amount, (a, b) => a === b));
 }
 
-function isUnset({ items, synonyms = [], whyUnknown }: GuestValue): Verdict {
+function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
   // Some settings, such as `vga`, have a value `none` of their own.
   if ([...items, ...synonyms].some((item) => item === undefined || item === NONE)) return true;
+  if (mayBeUnset) return undefined;
   return items.length > 0 ? false : falseUnless(whyUnknown);
 }
 

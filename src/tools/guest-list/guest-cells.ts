@@ -155,7 +155,7 @@ function vlansOf({ nics }: GuestConfig, facts: GuestFacts): GuestValue {
   const vlans = nics.map((nic) => vlanOf(nic, facts));
   const mayLackVnet = facts.vnets !== undefined && facts.vnets.coverage !== 'complete';
   if (!mayLackVnet || !vlans.includes(undefined)) return { cell, items: vlans };
-  return { cell, items: vlans.filter((vlan) => vlan !== undefined), whyUnknown: "its VNet couldn't be read" };
+  return { cell, items: vlans.filter((vlan) => vlan !== undefined), whyUnknown: "its VNet couldn't be read", mayBeUnset: true };
 }
 
 function firewallOf(_: GuestConfig, facts: GuestFacts): GuestValue {

@@ -47,6 +47,8 @@ export interface GuestValue {
   readonly synonyms?: readonly Item[] | undefined;
   /** Set if the value is unknown, or if there may be more to it than `items`. */
   readonly whyUnknown?: string | undefined;
+  /** Set if an unknown item may be "not set" although others are known, as with the VLAN of a second card. */
+  readonly mayBeUnset?: boolean;
   /** Decides about a wanted text that is none of the items, such as the subnet that an address lies in. */
   matches?(wanted: string): Verdict;
 }

@@ -18,10 +18,18 @@ async function askAbout({ row = {}, further = {}, ...guest }, args) {
 const NOT_REPORTING = { row: { status: 'unknown', name: undefined } };
 const FILTERED = { config: { net0: `${MAC},bridge=vmbr0,firewall=1` } };
 const guestFirewall = { '/nodes/n1/qemu/100/firewall/options': { enable: 1 } };
+const ONE_VLAN_UNKNOWN = {
+  config: { net0: `${MAC},bridge=shop`, net1: 'virtio=BC:24:11:00:00:03,bridge=vmbr0,tag=20' },
+  further: { '/cluster/sdn/vnets': UNREADABLE },
+};
 const container = (config) => ({ type: 'lxc', status: 'stopped', config });
 
 test.each([
   ['vlan=none', 'unknown', { config: { net0: `${MAC},bridge=shop` }, further: { '/cluster/sdn/vnets': UNREADABLE } }],
+  ['vlan=none', 'unknown', ONE_VLAN_UNKNOWN],
+  ['vlan!=none', 'unknown', ONE_VLAN_UNKNOWN],
+  ['vlan=20', 'matches', ONE_VLAN_UNKNOWN],
+  ['ip=none', 'fails', container({ net0: 'name=eth0,ip=10.1.2.3/24', net1: 'name=eth1,ip=dhcp' })],
   ['firewall=off', 'unknown', { ...FILTERED, further: { ...guestFirewall, '/cluster/firewall/options': UNREADABLE } }],
   ['clone_of=none', 'unknown', { config: { scsi0: 'lvm:vm-100-disk-0,size=8G' } }],
   ['ha=yes', 'matches', { ha: 'started' }],
