@@ -123,25 +123,24 @@ export function checkPciMapping(
   devices: readonly PciDevice[] | undefined,
 ): 'yes' | 'no' | 'differs' | undefined {
   if (devices === undefined) return undefined;
-  const presence = findMappedDevice(entry, devices);
-  return presence === 'yes' && describeRemedy(entry, devices) !== undefined ? 'differs' : presence;
+  return findDeviceChange(entry, devices) === undefined ? findMappedDevice(entry, devices) : 'differs';
 }
 
-/**
- * Says what must be done about a mapped device that is still at its address, and why. Proxmox VE compares only the first one's
- * group.
- */
-export function describeRemedy(entry: MappingEntry, devices: readonly PciDevice[]): string | undefined {
+/** A property of a mapped device that is no longer as the mapping saved it. A device has no group while the IOMMU is off. */
+export type DeviceChange =
+  | { readonly property: 'IOMMU group'; readonly saved: number; readonly current: number | undefined }
+  | { readonly property: 'subsystem ID'; readonly saved: string; readonly current: string };
+
+/** Returns what has changed about a mapped device that is still at its address. Proxmox VE compares only the first one's group. */
+export function findDeviceChange(entry: MappingEntry, devices: readonly PciDevice[]): DeviceChange | undefined {
   if (findMappedDevice(entry, devices) !== 'yes') return undefined;
   const device = pciDevicesAt(entry.path ?? '', devices)[0]?.[0];
   // A mapping that was saved without an IOMMU has the group -1.
   const { iommuGroup: savedGroup = -1, subsystemIds: savedIds } = entry;
   const group = device?.iommuGroup;
-  if (savedGroup >= 0 && group === undefined) return `the IOMMU is switched on: its group was ${savedGroup}, and it now has none`;
-  if (savedGroup >= 0 && group !== savedGroup)
-    return `the mapping is saved again: its IOMMU group was ${savedGroup}, and is now ${group}`;
+  if (savedGroup >= 0 && group !== savedGroup) return { property: 'IOMMU group', saved: savedGroup, current: group };
   if (savedIds === undefined || device?.subsystemIds === undefined || device.subsystemIds === savedIds) return undefined;
-  return `the mapping is saved again: its subsystem ID was ${savedIds}, and is now ${device.subsystemIds}`;
+  return { property: 'subsystem ID', saved: savedIds, current: device.subsystemIds };
 }
 
 /** Whether a device of the mapped model is at the mapping's address; `differs` if another one is. */
