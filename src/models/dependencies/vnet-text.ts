@@ -1,10 +1,9 @@
 /** Describes a VNet that a guest depends on. */
 
 import type { Inventory } from '../../pve/inventory/inventory.ts';
-import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
+import { DEFAULT_MTU, type NodeInterface } from '../../pve/nodes/read-node-network.ts';
 import { isInZone, NOT_LOADED, type Vnet, type Zone } from '../../pve/sdn/vnets.ts';
 
-const DEFAULT_MTU = 1_500;
 const TUNNEL_HEADER_BYTES = 50;
 
 /**

@@ -5,7 +5,7 @@ import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { levelEnabled } from '../../pve/firewall/read-rules.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { type Family, type IpRange, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import { type Family, type IpRange, parseIpRange, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type Packet, sourceInSet } from './match.ts';
 import type { FirewallNames } from './names.ts';
 import { nodeRules } from './node-rules.ts';
@@ -145,10 +145,6 @@ function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Fam
     return ranges.length > 0 && ranges.every((range) => range.family === 6);
   };
   return hasOnlyIpv6(target) && (sender === undefined || hasOnlyIpv6(sender)) ? 6 : 4;
-}
-
-function withoutPrefixLength(address: string): string {
-  return address.split('/')[0] ?? address;
 }
 
 /** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */

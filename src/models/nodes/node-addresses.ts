@@ -1,8 +1,8 @@
 /** Compares the addresses of the nodes with each other and with those that the cluster expects. */
 
-import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
+import { type IpRange, parseIpRange, relationOf, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import type { Member } from '../../pve/inventory/read-cluster-status.ts';
-import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { DEFAULT_MTU, type NodeInterface, type NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { leavesNode, stackOf } from './network-faults.ts';
 
@@ -15,8 +15,6 @@ export interface NodeAddress {
   readonly subnet: IpRange;
   readonly mtu: number;
 }
-
-const DEFAULT_MTU = 1_500;
 
 /** A Linux bridge or bond that sets no MTU has the default, whatever its ports have. A VLAN inherits its device's. */
 function decidesMtu({ mtu, type }: NodeInterface): boolean {
@@ -36,10 +34,6 @@ function addressesOf(node: string, { interfaces }: NodeNetwork): readonly NodeAd
           : [{ node, iface: name, address: withoutPrefixLength(cidr), subnet, mtu }];
       });
     });
-}
-
-function withoutPrefixLength(cidr: string): string {
-  return cidr.replace(/\/.*/, '');
 }
 
 /** Whether the node's configuration has an address; undefined if it could come from something that the list doesn't show. */

@@ -3,6 +3,7 @@
  * file, and only its diff shows what runs.
  */
 
+import { withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type NodeInterface, type NodeNetwork, parseInterfaces } from '../../pve/nodes/read-node-network.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -126,9 +127,9 @@ export function findRemovedSettings(network: NodeNetwork): RemovedSettings {
 function compareExcerpts(network: NodeNetwork): RemovedSettings {
   const { running, edited } = derive(network, parseDiff);
   const nameOf = (stanza: string): string | undefined => (stanza.startsWith(HUNK_MARK) ? undefined : stanza);
-  const addressOf = (cidr: string): string => cidr.replace(/\/.*/, '');
-  const holders = groupBy(edited.addresses, ({ cidr }) => addressOf(cidr));
-  const holdersOf = (cidr: string): readonly string[] => holders.get(addressOf(cidr))?.map(({ stanza }) => stanza) ?? [];
+  const holders = groupBy(edited.addresses, ({ cidr }) => withoutPrefixLength(cidr));
+  const holdersOf = (cidr: string): readonly string[] =>
+    holders.get(withoutPrefixLength(cidr))?.map(({ stanza }) => stanza) ?? [];
   const takenAway = running.addresses.filter(({ stanza, cidr }) => !holdersOf(cidr).includes(stanza));
   const isReplaced = (stanza: string, cidr: string): boolean =>
     cidr === LEASE ? edited.addresses.length > 0 : holdersOf(LEASE).includes(stanza);
@@ -136,7 +137,7 @@ function compareExcerpts(network: NodeNetwork): RemovedSettings {
   const stays = (stanza: string): boolean => nameOf(stanza) === undefined || edited.defined.has(stanza);
   const isEmptied = (stanza: string): boolean => stays(stanza) && (edited.ports.get(stanza) ?? []).length === 0;
   return {
-    addresses: removed.map(({ stanza, cidr }) => ({ iface: nameOf(stanza), address: addressOf(cidr) })),
+    addresses: removed.map(({ stanza, cidr }) => ({ iface: nameOf(stanza), address: withoutPrefixLength(cidr) })),
     movesAddress: takenAway.some(({ cidr }) => holdersOf(cidr).length > 0),
     editedAddresses: edited.addresses.map(({ cidr }) => cidr),
     gateways: edited.gateways.length === 0 ? running.gateways : [],

@@ -9,6 +9,7 @@ import { backupJobTitle, targetStoragesOf } from '../../pve/backups/read-jobs.ts
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
+import { withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
 import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
@@ -251,7 +252,8 @@ function nodesWithAddress({ target, networks = [], memberIps }: ImpactFacts): De
     if (withAddress.length === 0) return [];
     const clusterIp = memberIps?.get(node);
     const hasClusterIp =
-      clusterIp !== undefined && withAddress.some(({ addresses }) => addresses.some((cidr) => cidr.split('/')[0] === clusterIp));
+      clusterIp !== undefined &&
+      withAddress.some(({ addresses }) => addresses.some((cidr) => withoutPrefixLength(cidr) === clusterIp));
     return {
       kind: 'node',
       id: node,

@@ -6,6 +6,7 @@
 import { propertiesOf } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 import { escapedForPattern } from '../../pve/tasks/involved.ts';
@@ -47,7 +48,7 @@ export function identityPatterns(config: GuestConfig | undefined): readonly Patt
 export function addressPatterns(config: GuestConfig | undefined, reported: readonly string[]): readonly Pattern[] {
   const settings = config?.nics.flatMap(({ ip, ip6 }) => [ip ?? '', ip6 ?? '']) ?? [];
   const configured = settings.filter((address) => address.includes('/'));
-  return [...configured, ...reported].map((address) => addressPattern(address.replace(/\/.*/, '')));
+  return [...configured, ...reported].map((address) => addressPattern(withoutPrefixLength(address)));
 }
 
 function addressPattern(ip: string): Pattern {

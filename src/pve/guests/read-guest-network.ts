@@ -10,6 +10,7 @@ import { cleanText } from '../../redact/plain-text.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/inventory.ts';
+import { withoutPrefixLength } from '../inventory/ip-ranges.ts';
 import { claimedDevices } from './claimed-devices.ts';
 import { type GuestNic, normalMac } from './guest-nics.ts';
 import { canQueryAgent, type GuestInterface, INTERFACE_CHARS, readAgentInterfaces } from './read-agent.ts';
@@ -220,7 +221,7 @@ function compareAddresses(a: GuestAddress, b: GuestAddress): number {
 
 /** Strips the prefix length from an address. */
 export function ipOf(address: string): string {
-  return normaliseIp(address.split('/')[0] ?? '');
+  return normaliseIp(withoutPrefixLength(address));
 }
 
 /** Strips the zone (`%eth0`) from an address and converts it to lower case. */

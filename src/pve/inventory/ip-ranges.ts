@@ -23,6 +23,11 @@ export function parseIpRange(text: string): IpRange | undefined {
   return parseCache.get(text)?.range;
 }
 
+/** Turns `192.0.2.1/24` into `192.0.2.1`. */
+export function withoutPrefixLength(cidr: string): string {
+  return cidr.split('/')[0] ?? cidr;
+}
+
 function parseUncached(text: string): IpRange | undefined {
   const dash = text.indexOf('-');
   if (dash > 0) {
@@ -138,7 +143,7 @@ export function isPrivateRange(range: IpRange): boolean {
 
 /** Whether an address, with or without its prefix length, lies in one of the networks. */
 export function isWithin(address: string, networks: readonly string[]): boolean {
-  const range = parseIpRange(address.replace(/\/.*/, ''));
+  const range = parseIpRange(withoutPrefixLength(address));
   const ranges = networks.flatMap((network) => parseIpRange(network) ?? []);
   return range !== undefined && relationToAny(range, ranges) === 'inside';
 }

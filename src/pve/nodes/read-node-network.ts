@@ -4,6 +4,8 @@ import { type Gaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
 
+export const DEFAULT_MTU = 1_500;
+
 /** A configured network interface, or an unconfigured NIC detected on the node. */
 export type NodeInterface = Readonly<ReturnType<typeof parseInterface>>;
 

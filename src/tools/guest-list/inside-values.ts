@@ -9,7 +9,7 @@ import {
   hasUnknownAddresses,
   isIsolated,
 } from '../../pve/guests/read-guest-network.ts';
-import { isWithin } from '../../pve/inventory/ip-ranges.ts';
+import { isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import {
   type GuestFacts,
   type GuestValue,
@@ -60,7 +60,7 @@ export function addressesOf(facts: GuestFacts): GuestValue {
   const { config, selfReport } = facts;
   const network = assembleNetwork(config?.nics, selfReport?.live);
   const { addresses, nics } = network;
-  const ips = addresses.map(({ address }) => address.replace(/\/.*/, ''));
+  const ips = addresses.map(({ address }) => withoutPrefixLength(address));
   const areAllConfigured = config !== undefined && (ips.length > 0 ? !hasUnknownAddresses(config) : isIsolated(config));
   const areAllKnown = selfReport?.live !== undefined || areAllConfigured;
   const usesDhcp = nics.some(({ ip }) => ip === 'dhcp');

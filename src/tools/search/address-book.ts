@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import { holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isLocal, type LiveInterfaces } from '../../pve/guests/read-guest-network.ts';
-import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
+import { type IpRange, parseIpRange, relationOf, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import type { AddressSources, VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
@@ -282,7 +282,7 @@ export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplica
       const entriesByOwner = groupBy(group, ({ holder }) => holderName(holder));
       if (entriesByOwner.size < 2 || first.what === 'vlan') return [];
       const holders = [...entriesByOwner.values()].map((owned) => ({ holder: owned[0].holder, sources: listSources(owned) }));
-      const value = first.what === 'ip' ? withoutPrefixLength(first.value) : first.value;
+      const value = first.what === 'ip' ? withoutPrefixLength(first.value).toLowerCase() : first.value;
       return [{ what: first.what, value, holders }];
     });
 }
@@ -310,9 +310,4 @@ function describeDuplicate({ value, holders }: Duplicate): string {
   const names = holders.slice(0, MAX_HOLDERS).map(({ holder, sources }) => `${holderName(holder)} (${sources.join(', ')})`);
   const remainder = holders.length > MAX_HOLDERS ? ` and ${holders.length - MAX_HOLDERS} more` : '';
   return `${value} used by ${names.join(' and ')}${remainder}`;
-}
-
-/** Strips the prefix length and converts to lower case. */
-function withoutPrefixLength(ip: string): string {
-  return (ip.split('/')[0] ?? '').toLowerCase();
 }
