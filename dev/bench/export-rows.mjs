@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+const PRINT_PEAK = import.meta.resolve('./print-peak.mjs');
 const EXPORTS = [
   '--fields vmid,name,cpu_type,storage,disk_size,vlan,onboot --output csv',
   '--fields vmid,name,cpu_type,storage,disk_size,vlan,onboot --output json',
@@ -14,8 +15,6 @@ const EXPORTS = [
 /** Returns the lines of a Markdown table. */
 export async function exportRows(folder, root, cluster) {
   writeFileSync(join(folder, 'export-ca.pem'), cluster.ca);
-  const peak = join(folder, 'peak.cjs');
-  writeFileSync(peak, "process.on('exit', () => console.error('peak', process.resourceUsage().maxRSS));");
   const env = {
     PATH: process.env.PATH,
     XDG_CACHE_HOME: folder,
@@ -27,12 +26,12 @@ export async function exportRows(folder, root, cluster) {
   };
   const lines = ['| export of 5,000 guests | rows | seconds | peak MiB |', '| --- | --- | --- | --- |'];
   for (const flags of EXPORTS) {
-    const args = ['--require', peak, join(root, 'dist/mcp-proxmox.mjs'), 'call', 'list_guests', ...flags.split(' ')];
+    const args = ['--import', PRINT_PEAK, join(root, 'dist/mcp-proxmox.mjs'), 'call', 'list_guests', ...flags.split(' ')];
     const began = performance.now();
     const { stdout, stderr } = await promisify(execFile)(process.execPath, args, { env, maxBuffer: 2 ** 28 });
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     const rows = flags.endsWith('csv') ? stdout.trimEnd().split('\r\n').length - 1 : rowsIn(JSON.parse(stdout));
-    const mib = Math.round(Number(/^peak (\d+)/m.exec(stderr)?.[1]) / 1024);
+    const mib = Number(/^peak (\d+)/m.exec(stderr)[1]);
     lines.push(`| \`call list_guests ${flags}\` | ${rows} | ${seconds} | ${mib} |`);
   }
   return lines;

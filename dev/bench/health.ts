@@ -12,6 +12,7 @@ import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/toolkit/run-tool.ts';
 import { settingsFor } from '../../test/support/harness.ts';
 import { toolNamed } from '../../test/support/tool-named.ts';
+import { readPeakMiB } from './peak-memory.mjs';
 
 const Host = z.object({ url: z.string(), ca: z.string(), auditor: z.object({ id: z.string(), secret: z.string() }) });
 type Host = z.infer<typeof Host>;
@@ -84,7 +85,7 @@ const before = process.cpuUsage();
 const first = await ask();
 const { user, system } = process.cpuUsage(before);
 const cpuMs = (user + system) / 1000;
-const peakMiB = process.resourceUsage().maxRSS / 1024;
+const peakMiB = readPeakMiB();
 const second = await ask();
 const ratio = first.ms / (await timeRaw(first.paths));
 const toServer = first.paths.filter(({ origin }) => origin === server?.url).length;

@@ -14,6 +14,7 @@ import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { DAY } from '../../src/util/time/durations.ts';
 import { settingsFor } from '../../test/support/harness.ts';
+import { readPeakMiB } from './peak-memory.mjs';
 
 const Cluster = z.object({ url: z.string(), ca: z.string(), logs: z.object({ id: z.string(), secret: z.string() }) });
 const [, , given = '', runs = '9'] = process.argv;
@@ -60,7 +61,7 @@ async function measure() {
   await digest();
   const ms = performance.now() - began;
   const { user, system } = process.cpuUsage(cpuBefore);
-  const peakMiB = process.resourceUsage().maxRSS / 1024;
+  const peakMiB = readPeakMiB();
   const paths = [...sent];
   const rawBegan = performance.now();
   for (const path of paths) await raw(path);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { startCluster } from './start-cluster.mjs';
 
+const PRINT_PEAK = import.meta.resolve('./print-peak.mjs');
 const MAX_MIB = 400;
 const MAX_AT_A_TIME = 8;
 
@@ -20,7 +21,7 @@ subscribe('http.client.request.start', ({ request }) => {
   if (!/(subscription|json.version)$/.test(request.path)) most = Math.max(most, open.add(request).size);
 });
 for (const end of ['response.finish', 'request.error']) subscribe('http.client.' + end, ({ request }) => open.delete(request));
-process.on('exit', () => console.error('peak', process.resourceUsage().maxRSS, most));
+process.on('exit', () => console.error('at a time', most));
 `;
 
 /** Returns the lines of a Markdown table, with a row for each checkout. Sets the exit code if a limit is exceeded. */
@@ -54,13 +55,15 @@ async function measure(folder, root, cluster) {
     PROXMOX_TOKEN_SECRET: cluster.auditor.secret,
     PROXMOX_CA_FILE: ca,
   };
-  const args = ['--require', meter, join(root, 'dist/mcp-proxmox.mjs'), 'report', '--out', page, '--fail-on', 'never'];
+  const meters = ['--require', meter, '--import', PRINT_PEAK];
+  const args = [...meters, join(root, 'dist/mcp-proxmox.mjs'), 'report', '--out', page, '--fail-on', 'never'];
   const began = performance.now();
   const { stderr } = await promisify(execFile)(process.execPath, args, { env });
   const seconds = Math.round((performance.now() - began) / 1000);
-  const [, kib, atATime] = /^peak (\d+) (\d+)/m.exec(stderr).map(Number);
+  const mib = Number(/^peak (\d+)/m.exec(stderr)[1]);
+  const atATime = Number(/^at a time (\d+)/m.exec(stderr)[1]);
   const { total, paths } = await cluster.counts();
   // Only a guest that is read in full is asked for its snapshots.
   const guests = paths.filter(([path]) => path.endsWith('/snapshot')).reduce((sum, [, count]) => sum + count, 0);
-  return { guests, requests: total, atATime, seconds, mib: Math.round(kib / 1024) };
+  return { guests, requests: total, atATime, seconds, mib };
 }
