@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
 
@@ -15,4 +15,11 @@ it('each release names the commit of the one before it, down to the oldest that 
   const earlierReleases = sections.map((section) => /^### To go back\n\n(\S+) is commit `[0-9a-f]{8}`/m.exec(section)?.[1]);
   const end = releases.indexOf('0.3.0');
   expect(earlierReleases.slice(0, end)).toEqual(releases.slice(1, end + 1));
+});
+
+it('the files that each of those releases saved are recorded, under its commit or its version', () => {
+  const recorded = readdirSync('test/contract/releases/saved');
+  const named = [...changelog.matchAll(/^(\S+) is commit `(\w+)`/gm)];
+  const missing = named.filter(([, version, commit]) => !recorded.includes(commit) && !recorded.includes(version));
+  expect(missing.map(([sentence]) => sentence)).toEqual([]);
 });
