@@ -1,13 +1,15 @@
 /** Counts the guests for which a question can't be answered. Each is counted once, under its first unknown value. */
 
-import { int, list, type RowOf, table, text } from '../../answer/spec.ts';
+import { int, list, listingGaps, type RowOf, table, text } from '../../answer/spec.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Condition } from './conditions.ts';
 import type { Examined } from './sift-guests.ts';
 
 const unknownColumns = { field: text(), reason: text(), guests: int(), vmids: list() };
 
-export const unknownTable = table(unknownColumns, 'with where= or by=: the guests whose value is unknown, each in one row');
+export const unknownTable = listingGaps(
+  table(unknownColumns, 'with where= or by=: the guests whose value is unknown, each in one row'),
+);
 
 export interface UnknownValue {
   readonly vmid: number;

@@ -34,6 +34,14 @@ describe("while a cluster can't be read", () => {
     }
   });
 
+  test.each([{}, { by: 'node' }])("guests whose value is unknown don't count as found, with %j", async (grouping) => {
+    const args = { where: ['os~centos'], ...grouping };
+    const labs = { north: labWith(100), south: 'off' };
+    const { errorKind, structured } = await askLabs(labs, 'list_guests', args, { form: 'structured' });
+    expect(structured.unknown).toMatchObject([{ cluster: 'north', vmids: ['100'] }]);
+    expect(errorKind).toBe('unreachable');
+  });
+
   test('its name is not cut off by many that lack the guest', async () => {
     const labs = Object.fromEntries(Array.from({ length: 19 }, (_, index) => [`customer-${index}`, labWith(100 + index)]));
     const { errorKind, firstLine } = await askLabs({ ...labs, south: 'off' }, 'check_backup_coverage', { name: 'shop' });
