@@ -55,6 +55,11 @@ function configColumn(
   };
 }
 
+/** Limits a column to the type of guest that has this setting. That is known even if a guest's configuration can't be read. */
+function onlyWithSetting(setting: string, column: ReadColumn): ReadColumn {
+  return { ...column, value: (facts) => (isSettingOf(facts.guest.type, setting) ? column.value(facts) : NOT_APPLICABLE) };
+}
+
 function perNicColumn(about: string, read: (nic: GuestNic) => Item): ReadColumn {
   return configColumn(list(`${about} of each network card`), ({ nics }) => knownList(nics.map(read)));
 }
@@ -76,10 +81,13 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
   nic_model: perNicColumn('model', ({ model }) => model),
   firewall: configColumn(text('whether it filters, as in get_guest'), firewallOf, 'firewall'),
   os: configColumn(text('marked as reported or configured'), osOf, 'os'),
-  kernel: configColumn(text("as a VM's agent reports it"), kernelOf, 'os'),
+  kernel: onlyWithSetting('agent', configColumn(text("as a VM's agent reports it"), kernelOf, 'os')),
   hostname: configColumn(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
-  agent: configColumn(text('responding, not responding, enabled (if not asked), disabled or not set'), agentOf, 'ping'),
-  cpu_type: configColumn(text(), cpuTypeOf),
+  agent: onlyWithSetting(
+    'agent',
+    configColumn(text('responding, not responding, enabled (if not asked), disabled or not set'), agentOf, 'ping'),
+  ),
+  cpu_type: onlyWithSetting('cpu', configColumn(text(), cpuTypeOf)),
   vcpus: configColumn(text(), vcpusOf),
   disks: configColumn(list(), ({ disks }) => knownList(disks.filter(holdsData).map(diskText))),
   disk_size: { column: bytes('configured size of all its disks; blank if unknown'), needs: ['config'], value: diskSizeOf },
@@ -116,7 +124,8 @@ export function isSettingOf(type: Guest['type'], name: string): boolean {
 
 /** Returns the column of this name. Any other name is taken for a Proxmox setting. */
 export function readColumnOf(name: string): ReadColumn {
-  return READ_COLUMNS[name] ?? configColumn(text(), (config) => settingOf(config, name));
+  const readSetting = (config: GuestConfig): GuestValue => settingOf(config, name);
+  return READ_COLUMNS[name] ?? onlyWithSetting(name, configColumn(text(), readSetting));
 }
 
 /** Whether a name that the inventory doesn't have is a Proxmox setting, and none of our own columns. */
@@ -126,7 +135,6 @@ export function isRawSetting(name: string): boolean {
 
 /** Returns a setting's value or default. A name for a family of keys, such as `hostpci` or `lxc.mount`, lists them all. */
 function settingOf(config: GuestConfig, name: string): GuestValue {
-  if (!isSettingOf(config.type, name)) return NOT_APPLICABLE;
   const defaultIfUnset = defaultValues(config).get(name);
   if (defaultIfUnset !== undefined) return byDefault(defaultIfUnset, `${NOT_SET} (default: ${defaultIfUnset})`);
   const lines = linesOf(config, name);

@@ -10,17 +10,7 @@ import {
   isIsolated,
 } from '../../pve/guests/read-guest-network.ts';
 import { isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
-import {
-  type GuestFacts,
-  type GuestValue,
-  known,
-  NOT_APPLICABLE,
-  NOT_SET,
-  UNKNOWN,
-  UNSET,
-  unknown,
-  unread,
-} from './guest-value.ts';
+import { type GuestFacts, type GuestValue, known, NOT_SET, UNKNOWN, UNSET, unknown, unread } from './guest-value.ts';
 
 /** The value of a guest that didn't report it. */
 function unreported(facts: GuestFacts): GuestValue {
@@ -96,22 +86,20 @@ export function osOf(config: GuestConfig, facts: GuestFacts): GuestValue {
   };
 }
 
-function agentValue({ type }: GuestConfig, facts: GuestFacts, reported: string | undefined): GuestValue {
-  if (type === 'lxc') return NOT_APPLICABLE;
+function agentValue(facts: GuestFacts, reported: string | undefined): GuestValue {
   return reported === undefined ? unreported(facts) : known(reported);
 }
 
-export function kernelOf(config: GuestConfig, facts: GuestFacts): GuestValue {
-  return agentValue(config, facts, facts.selfReport?.os?.kernel);
+export function kernelOf(_: GuestConfig, facts: GuestFacts): GuestValue {
+  return agentValue(facts, facts.selfReport?.os?.kernel);
 }
 
 export function hostNameOf(config: GuestConfig, facts: GuestFacts): GuestValue {
-  return config.type === 'lxc' ? known(config.values.get('hostname')) : agentValue(config, facts, facts.selfReport?.hostName);
+  return config.type === 'lxc' ? known(config.values.get('hostname')) : agentValue(facts, facts.selfReport?.hostName);
 }
 
-export function agentOf({ type, values }: GuestConfig, facts: GuestFacts): GuestValue {
+export function agentOf({ values }: GuestConfig, facts: GuestFacts): GuestValue {
   const { guest, selfReport } = facts;
-  if (type === 'lxc') return NOT_APPLICABLE;
   if (!values.has('agent')) return { ...UNSET, synonyms: ['disabled'] };
   if (!agentEnabled(values.get('agent'))) return known('disabled');
   if (selfReport?.responds !== undefined)

@@ -22,6 +22,10 @@ const ONE_VLAN_UNKNOWN = {
   config: { net0: `${MAC},bridge=shop`, net1: 'virtio=BC:24:11:00:00:03,bridge=vmbr0,tag=20' },
   further: { '/cluster/sdn/vnets': UNREADABLE },
 };
+const UNREAD_CONTAINER = {
+  type: 'lxc',
+  further: { '/nodes/n1/lxc/100/config': UNREADABLE, '/nodes/n1/lxc/100/pending': UNREADABLE },
+};
 const container = (config) => ({ type: 'lxc', status: 'stopped', config });
 
 test.each([
@@ -30,6 +34,11 @@ test.each([
   ['vlan!=none', 'unknown', ONE_VLAN_UNKNOWN],
   ['vlan=20', 'matches', ONE_VLAN_UNKNOWN],
   ['ip=none', 'fails', container({ net0: 'name=eth0,ip=10.1.2.3/24', net1: 'name=eth1,ip=dhcp' })],
+  ['onboot=1', 'unknown', UNREAD_CONTAINER],
+  ['bios!=ovmf', 'fails', UNREAD_CONTAINER],
+  ['cpu_type=host', 'fails', UNREAD_CONTAINER],
+  ['agent=none', 'fails', UNREAD_CONTAINER],
+  ['kernel~6', 'fails', UNREAD_CONTAINER],
   ['firewall=off', 'unknown', { ...FILTERED, further: { ...guestFirewall, '/cluster/firewall/options': UNREADABLE } }],
   ['clone_of=none', 'unknown', { config: { scsi0: 'lvm:vm-100-disk-0,size=8G' } }],
   ['ha=yes', 'matches', { ha: 'started' }],

@@ -102,7 +102,8 @@ const VALUES = {
   memory: fromNode((plan) => [plan.gib]),
   uptime: fromNode((plan) => (plan.isRunning ? [plan.days] : [])),
   disk_size: fromNode((plan) => [plan.diskGib]),
-  bios: fromNode((plan) => (plan.isVm ? [plan.bios ?? 'seabios'] : [])),
+  // A container has no BIOS, whether or not its node answers.
+  bios: (plan) => (plan.isVm ? fromNode(({ bios = 'seabios' }) => [bios])(plan) : []),
   onboot: fromNode((plan) => [plan.onboot ?? 0]),
   vlan: fromNode((plan) => plan.vlans.map((vlan) => vlan ?? 'none')),
   snapshots: fromNode((plan) => [plan.hasSnapshot ? 'before' : 'none']),
