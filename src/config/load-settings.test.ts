@@ -319,7 +319,7 @@ describe('--settings', () => {
       tls: { verify: true },
     });
     expect(settings.warnings).toEqual([
-      '--settings defines the connection: PROXMOX_URL, PROXMOX_TOKEN_ID, PROXMOX_TOKEN_SECRET, PROXMOX_VERIFY_TLS, PROXMOX_CONFIG from the environment are not used',
+      'the settings file defines the connection: PROXMOX_URL, PROXMOX_TOKEN_ID, PROXMOX_TOKEN_SECRET, PROXMOX_VERIFY_TLS, PROXMOX_CONFIG from the environment are not used',
     ]);
   });
 

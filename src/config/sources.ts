@@ -70,7 +70,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
   const ignored = options.connection ? listIgnoredVariables(fileOnlyNames, options) : [];
   if (ignored.length > 0) {
     const verb = ignored.length === 1 ? 'is' : 'are';
-    warnings.push(`--settings defines the connection: ${ignored.join(', ')} from the environment ${verb} not used`);
+    warnings.push(`the settings file defines the connection: ${ignored.join(', ')} from the environment ${verb} not used`);
   }
 
   const { given, refused } = lookUpVariables(options, file, fileOnlyNames, problems);
