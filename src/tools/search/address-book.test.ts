@@ -171,6 +171,7 @@ describe('duplicates', () => {
       unique: true,
     });
     expect(duplicatesOf([entry(1, '2001:db8::1/64'), entry(2, '2001:DB8:0::1')])).toHaveLength(1);
+    expect(duplicatesOf([entry(1, '2001:DB8::1/64'), entry(2, '2001:db8::1')])).toMatchObject([{ value: '2001:db8::1' }]);
     expect(duplicatesOf([entry(1, '10.0.0.1'), entry(2, '10.0.0.11')])).toEqual([]);
   });
   test('detects an address used by both a guest and a node', () => {

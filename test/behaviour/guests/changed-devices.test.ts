@@ -30,12 +30,27 @@ test('a card in another IOMMU group is still listed with its mapping', async () 
 
 test.each([
   [15, 'until the mapping is saved again'],
+  [0, 'until the mapping is saved again'],
   [-1, 'until the IOMMU is switched on'],
 ])('for a card that is now in IOMMU group %d, no VM starts %s', async (iommugroup, remedy) => {
   const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP.replace(';0000:02:00.0', '')] }] } };
   const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, iommugroup }] };
   const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
   expect(JSON.stringify(structured)).toContain(remedy);
+});
+
+test('the summary gives the saved subsystem ID, and then the current one', async () => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP.replace(';0000:02:00.0', '')] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:01:00.0', ...CARD, subsystem_device: '0x0001' }] };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
+  expect(structured?.['summary']).toMatch(/1458:3863.*1458:0001/);
+});
+
+test("a card that is gone doesn't count as changed", async () => {
+  const cluster = { mappings: { pci: [{ id: 'gpu', map: [MAP] }] } };
+  const further = { '/nodes/n1/hardware/pci': [{ id: '0000:02:00.0', ...CARD }] };
+  const { structured } = await askSmall(cluster, 'list_hardware', { node: 'n1' }, further);
+  expect(structured?.['mappings']).toMatchObject([{ present: 'no' }]);
 });
 
 const WITH_CARD = { config: { hostpci0: '0000:01:00.0' } };

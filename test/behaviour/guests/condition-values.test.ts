@@ -39,6 +39,7 @@ test.each([
   ['cpu_type=host', 'fails', UNREAD_CONTAINER],
   ['agent=none', 'fails', UNREAD_CONTAINER],
   ['kernel~6', 'fails', UNREAD_CONTAINER],
+  ['unprivileged!=1', 'fails', {}],
   ['firewall=off', 'unknown', { ...FILTERED, further: { ...guestFirewall, '/cluster/firewall/options': UNREADABLE } }],
   ['clone_of=none', 'unknown', { config: { scsi0: 'lvm:vm-100-disk-0,size=8G' } }],
   ['ha=yes', 'matches', { ha: 'started' }],
