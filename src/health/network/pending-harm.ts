@@ -41,7 +41,7 @@ const NEEDS_ABSENT_NIC: StateAdvice = {
   happened: "Network changes not applied, with a NIC that doesn't exist now",
   why: 'applying them now would cut off whatever uses that NIC',
   remark:
-    "if you have pinned interface names, neither apply nor revert the changes, but reboot with a console ready, and don't apply SDN first; otherwise correct the name before the next reboot",
+    'if you have pinned interface names, neither apply nor revert the changes, nor apply SDN, but reboot with a console ready; otherwise correct the name before the next reboot',
 };
 
 const CUTS_OFF_GUESTS: StateAdvice = {
