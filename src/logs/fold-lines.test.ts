@@ -88,3 +88,13 @@ test("an error about another part isn't folded into the report around it", () =>
   const kept = unusual(...lines.map((line) => [500, `pvestatd[7]: ${line}`, 3]));
   expect(kept.map(({ example }) => example)).toContain(lines[2]);
 });
+
+test.each([
+  ['ends with it', [], false],
+  ['goes on for hours', [100], true],
+])('an error that begins with a report and %s (%j) has its own row: %s', (_, laterAges, hasRow) => {
+  const error = (ago, thing) => [ago, `pvestatd[7]: failed to load the ${thing}`, 3];
+  const report = ['anvil', 'bucket', 'candle', 'drill', 'easel', 'funnel'].map((thing) => error(10_000, thing));
+  const rows = unusual(...report, ...laterAges.map((ago) => error(ago, 'easel')));
+  expect(rows.some(({ example }) => example.includes('easel'))).toBe(hasRow);
+});

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseInterfaces, parsePendingNetwork } from '../../pve/nodes/read-node-network.ts';
-import { awaitsChanges, mayBeEdited, runningInterfaces } from './running-network.ts';
+import { awaitsChanges, findRemovedSettings, mayBeEdited, runningInterfaces } from './running-network.ts';
 
 const networkOf = (rows, lines) => ({ interfaces: parseInterfaces(rows), pending: parsePendingNetwork(lines.join('\n')) });
 
@@ -63,4 +63,12 @@ test.each([
     { iface: 'vlan30', 'vlan-raw-device': secondDevice },
   ];
   expect(runningInterfaces(networkOf(vlans, lines)).map(({ vlanDevice }) => vlanDevice)).toEqual(devices);
+});
+
+test.each([
+  ['removed', [], false],
+  ['given to another interface', [' iface vmbr1 inet static', '+address 10.0.0.5/24'], true],
+])('whether an address that is %s has moved', (_, furtherLines, hasMoved) => {
+  const network = networkOf([], [' iface vmbr0 inet static', '-address 10.0.0.5/24', ...furtherLines]);
+  expect(findRemovedSettings(network).movesAddress).toBe(hasMoved);
 });

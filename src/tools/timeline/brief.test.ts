@@ -57,3 +57,32 @@ test("the row names a node's shell before the guests, since its changes leave no
   const shell = task('vncshell', { upid: 'UPID:n1:00000001:00000001:00000001:vncshell::root@pam:', start: NOW - 30, end: NOW });
   expect(shownOf([shell, ...consoles(20)]).at(-1)?.what).toMatch(/, on n1, 219, /);
 });
+
+test.each([
+  ['the same node', 'n1', false],
+  ['another node', 'n2', true],
+])('in a crowded timeline, a simultaneous error on %s (%s) has its own row: %s', (_, node, isShown) => {
+  const logged = (node, time, example) => ({
+    time,
+    source: 'journal',
+    level: 'error',
+    node,
+    what: example,
+    lines: { program: 'kernel', example, vmids: [], names: [], alike: [], count: 1 },
+  });
+  const leads = Array.from({ length: 22 }, (_, at) =>
+    logged('n1', NOW - 3_600 * (at + 1), `part ${at} failed ${'x'.repeat(150)}`),
+  );
+  const error = logged(node, leads[0].time + 1, 'another part failed');
+  const incidents = leads.map((lead, at) => ({
+    lead,
+    level: 'error',
+    from: lead.time,
+    to: lead.time,
+    episodes: [],
+    events: at === 0 ? [lead, error] : [lead],
+  }));
+  const events = [...leads.toReversed(), error];
+  const answer = { headline: '', sections: timelineTables(events, [], 'info'), gaps: NO_GAPS };
+  expect(shortenTimeline(answer, events, incidents, NOW * 1000).shown.includes(error)).toBe(isShown);
+});
