@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { factsOf, NOW } from '../../../test/support/health-facts.ts';
+import { HomeLab, NOW as LAB_NOW } from '../../../test/support/home-lab.ts';
 import { checkContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { CLUSTER, onNode } from '../../findings/finding.ts';
@@ -29,17 +30,20 @@ test.each([
   ['only this machine differs, by an hour', [3600, 3601, 3599], [`${CLUSTER.name} warning`]],
   ['another node is wrong', [0, 540, 0], ['n2 critical']],
   ['the entry node is wrong', [540, 0, 0], ['n1 critical']],
-  ['the entry node is slightly wrong', [-10, 0], ['n1 warning']],
+  ['two nodes differ slightly', [-10, 0], ['n1 warning', 'n2 warning']],
   ['the entry node is wrong, and this machine a little', [520, -20, -20], ['n1 critical']],
-  ['the entry node and another are wrong in different ways', [540, 0, -10], ['n1 critical', 'n3 warning']],
-  ['two of three nodes are wrong alike', [540, 540, 0], ['n1 critical', 'n2 critical']],
+  ['no two of three nodes agree', [540, 0, -10], ['n1 critical', 'n2 warning', 'n3 warning']],
+  ['half of the nodes are no majority', [0, 0, 60, 60], ['n1 critical', 'n2 critical', 'n3 critical', 'n4 critical']],
+  ['the difference is just below the threshold', [0, 0, 4], []],
+  ['the difference reaches the threshold', [0, 0, 5], ['n3 warning']],
+  ['this machine shares the clock of one wrong node among three', [540, 540, 0], ['n3 critical']],
   ['this machine shares the clock of one wrong node among four', [-540, -540, -540, 0], ['n4 critical']],
   ['this machine shares the clock of the wrong entry node among four', [0, -540, -540, -540], ['n1 critical']],
-  ['the two other nodes are wrong alike', [0, 540, 540], ['n2 critical', 'n3 critical']],
-  ['the entry node is wrong, and this machine by most of a minute', [495, -45], ['n1 critical']],
+  ['this machine shares the clock of the wrong entry node among three', [0, 540, 540], ['n1 critical']],
+  ['this machine is near one of two nodes', [495, -45], ['n1 critical', 'n2 critical']],
   ['the entry node is wrong, and this machine by an hour', [4140, 3600, 3600], ['n1 critical']],
-  ['this machine is hardly nearer to either node', [-20, -14], ['n2 warning']],
-  ['this machine is far from both nodes', [-3600, -400], ['n2 critical']],
+  ['this machine is hardly nearer to either node', [-20, -14], ['n1 warning', 'n2 warning']],
+  ['this machine is far from both nodes', [-3600, -400], ['n1 critical', 'n2 critical']],
 ])('%s', (_, offsets, expected) => {
   expect(judge(offsets).map(({ on, severity }) => `${on.name} ${severity}`)).toEqual(expected);
 });
@@ -47,6 +51,7 @@ test.each([
 test.each([
   ["a proxy that shares this machine's error", [-45, -45], 0, []],
   ["a proxy that shares this machine's large error", [-600, -600], 0, [CLUSTER.name]],
+  ['a proxy before a single node', [-45], 0, []],
   ['a proxy whose clock alone is wrong', [0, 0, 0], -600, []],
 ])('no node is blamed for the Date header of %s', (_, offsets, dateAhead, blamed) => {
   expect(blamedIn(factsWith(offsets, dateAhead))).toEqual(blamed);
@@ -87,4 +92,23 @@ test("a missing time service explains a single node's difference, but not that o
 test("the difference from this machine isn't fixed just because the nodes now differ too", () => {
   const unproven = (offsets: readonly number[]) => clocksOutOfSyncCheck.cannotProveFixOf(factsWith(offsets), context);
   expect([unproven([540, 600]), unproven([0, 60])]).toEqual([[CLUSTER], []]);
+});
+
+test('either side may be wrong only if no time has a majority', () => {
+  const doubtsIn = (offsets) => judge(offsets).map(({ evidence }) => evidence.includes('either may be wrong'));
+  expect([doubtsIn([540, 0, 0]), doubtsIn([540, 0])]).toEqual([[false], [true, true]]);
+});
+
+test.each([
+  ['pve1', 'pve2', [], 3],
+  ['pve2', 'pve2', ['pve2'], 3],
+  ['pve3', 'pve2', [], 1],
+])('if %s is wrong, a question about %s blames %j, and reads %i clocks', async (wrong, node, blamed, reads) => {
+  const lab = Object.assign(new HomeLab(), { nodes: ['pve1', 'pve2', 'pve3'] });
+  // The Date header and this machine have the time of pve1.
+  const leadOf = (name) => 540 * (Number(name === wrong) - Number(wrong === 'pve1'));
+  lab.responses['/nodes/{node}/time'] = (job) => ({ timezone: 'UTC', time: LAB_NOW + leadOf(job.node) });
+  const { structured, sent } = await lab.ask('check_health', { node, check: ['N11'] }, { form: 'structured' });
+  expect((structured.findings ?? []).flatMap(({ on }) => on)).toEqual(blamed);
+  expect(sent.filter(({ path }) => path.endsWith('/time'))).toHaveLength(reads);
 });

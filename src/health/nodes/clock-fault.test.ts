@@ -5,8 +5,8 @@ import { clockFault } from './clock-fault.ts';
 test.each([
   [4, 4, undefined],
   [-5, -5, 'entry node'],
-  [0, -540, undefined],
-  [-45, -540, 'this machine'],
+  [0, -540, 'entry node'],
+  [-45, -540, 'entry node'],
   [29, 0, undefined],
   [-30, 0, 'this machine'],
 ])('a clock %i s ahead of this machine and %i s ahead of the entry node differs from: %s', (ahead, aheadOfEntry, of) => {

@@ -43,6 +43,7 @@ const clock = (aheadOfEntry: number | undefined, timezone = 'UTC') => ({
   ahead: aheadOfEntry,
   aheadOfEntry,
 });
+const clocksAhead = (...leads: number[]) => new Map(leads.map((lead, index) => [`n${index + 1}`, clock(lead)]));
 const pack = (name: string, installed: string, candidate = installed) => ({ name, installed, candidate });
 const versions = (manager: string, kernel: string, newest = kernel, packages = [pack('pve-manager', manager)]) => ({
   packages,
@@ -210,20 +211,9 @@ export const cases: Cases = {
     ],
   },
   'PVE-N11': {
-    fires: {
-      clocks: new Map([
-        ['n1', clock(6)],
-        ['n2', clock(-40)],
-      ]),
-    },
+    fires: { clocks: clocksAhead(6, -40, 0, 0, 0) },
     on: ['n1:warning', 'n2'],
-    second: {
-      clocks: new Map([
-        ['n1', clock(6)],
-        ['n2', clock(-40)],
-        ['n3', clock(6)],
-      ]),
-    },
+    second: { clocks: clocksAhead(6, -40, 0, 0, 0, 0, 6) },
     near: [
       {
         clocks: new Map([
