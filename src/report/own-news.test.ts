@@ -43,7 +43,9 @@ describe('a page with an identity', () => {
   test.each([
     ['the same, under another name and address', at('old', 'z'), 'A', [lab], true],
     ["the same, but a clone's", lab, 'A', [lab], false],
-    ['another, although the settings are the same', home, 'B', [lab], false],
+    ['another, under the same name and address', home, 'B', [lab], true],
+    ['another, under another name at the same address', at('old', 'x'), 'B', [lab], false],
+    ["another, under the only cluster's earlier name", at('old', 'x'), 'B', [], true],
     ["another, at the only cluster's earlier address", at('home', 'z'), 'B', [], false],
     ['another, because the only node was reinstalled', home, 'B', [], true],
     ['the same, from variables with an earlier address', at('default', 'z'), 'A', [lab], true],

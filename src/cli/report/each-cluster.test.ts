@@ -175,12 +175,6 @@ describe('after another cluster has become the first', () => {
     expect(titles()).toEqual(['home: Warning', 'lab: Critical alarm', 'home: Critical alarm']);
   });
 
-  test('the certificate authority tells, even if the settings are the same', async () => {
-    const { ca } = parseSavedFindings(firstPage);
-    writeFileSync(page, firstPage.replace(ca, '0000'));
-    expect(objectsIn(await morning('--json'))[0]).toMatchObject({ cluster: 'home', changes: null });
-  });
-
   test.each([
     ['its own', ['lab'], true],
     ["the other's", [], false],
@@ -215,4 +209,10 @@ describe("an earlier release's page, which has no identity,", () => {
     onTestFinished(failRestore(home));
     expect(objectsIn(await morning('--json'))[0]).toMatchObject({ cluster: 'home', changed });
   });
+});
+
+test('a cluster with a new certificate authority goes on under its name and address', async () => {
+  const { ca } = parseSavedFindings(firstPage);
+  writeFileSync(page, firstPage.replace(ca, '0000'));
+  expect(objectsIn(await morning('--json'))[0]).toMatchObject({ cluster: 'home', changed: false, changes: [] });
 });
