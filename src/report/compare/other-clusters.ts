@@ -1,6 +1,6 @@
 /**
- * A report leaves out the backup server's findings that are known to be other clusters'. But it may have announced one before
- * it knew that, as while that cluster was down, or before it was configured. It then keeps that alarm until it ends.
+ * A report leaves out the backup server's findings that cluster-share.ts gives to other clusters. But it may have announced one
+ * before, as while that cluster was down, or before it was configured. It then keeps that alarm until it ends.
  *
  * A server that can't be read hides its sync jobs, so only the earlier report shows that it concerns this cluster too.
  */
