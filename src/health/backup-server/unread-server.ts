@@ -24,7 +24,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited' |
   judge: ({ unread, awaited: expectedBackupsOn, shareOut }) =>
     unread.map((server) => {
       const finding = findingOn(server, expectedBackupsOn?.(server));
-      return shareOut?.(CHECK.pbsUnreadable, finding, { server: server.server }) ?? finding;
+      return shareOut?.(unreadServerCheck, finding, { server: server.server }) ?? finding;
     }),
 };
 
