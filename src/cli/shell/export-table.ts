@@ -6,7 +6,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { type ExportedPage, isScan, joinHeadlines, joinSideRows, type ReadPage, readPages } from './read-pages.ts';
 import { UsageError } from './tool-words.ts';
 
-export interface Export {
+export interface Export extends Pick<ToolOutcome, 'errorKind'> {
   readonly csv: string;
   /** What a table can't hold: the headline, and what is missing from the answer. */
   readonly remarks: readonly string[];
@@ -28,7 +28,7 @@ export async function exportTable({
   ask,
 }: ExportRequest): Promise<Export | ToolOutcome> {
   const first = await ask(undefined);
-  if (first.tables === undefined || first.errorKind !== undefined) return { ...first, isError: true };
+  if (first.tables === undefined) return { ...first, isError: true };
   const name = table ?? mainTable(first.tables.tables, tool)?.name;
   const tableIn = ({ tables }: ExportedPage) => tables.tables.find((candidate) => candidate.name === name);
   const firstPage = { ...first, tables: first.tables };
@@ -41,13 +41,15 @@ export async function exportTable({
   const pages = await readPages(firstPage, ask, (read) => !(isPaged || isScan(read)) || rowsOf(read).length >= limit);
   if ('isError' in pages) return pages;
   const chosen = pages.flatMap((page) => tableIn(page) ?? [])[0];
+  // The table may be missing only because a cluster or server can't be read.
+  if (chosen === undefined && first.errorKind !== undefined) return { ...first, isError: true };
   if (chosen === undefined) throw noSuchTable(first.tables);
   const otherNames = unique(pages.flatMap(({ tables }) => tables.tables.map((other) => other.name))).filter(
     (other) => other !== name,
   );
   const remarks = new Set([joinHeadlines(pages) ?? first.tables.headline, ...pages.flatMap((page) => page.tables.gaps)]);
   if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
-  return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks] };
+  return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks], errorKind: first.errorKind };
 }
 
 function mainTable(tables: readonly ExportedTable[], tool: string): ExportedTable | undefined {

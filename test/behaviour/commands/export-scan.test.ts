@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { exportJson } from '../../../src/cli/shell/export-json.ts';
 import { exportTable } from '../../../src/cli/shell/export-table.ts';
 import { listGuests } from '../../../src/tools/guest-list/list-guests.ts';
-import { labWith } from '../../support/several-labs.ts';
+import { askLabs, labWith } from '../../support/several-labs.ts';
 
 const VMIDS = Array.from({ length: 60 }, (_, index) => 100 + index);
 
@@ -40,4 +40,19 @@ it("CSV's remarks have the headline and the other tables of every page", async (
   const { remarks } = await exportTable({ tool: 'list_guests', table: undefined, limit: undefined, ask: slowScan([158]) });
   expect(remarks[0]).toContain('unknown for 1 guest');
   expect(remarks.at(-1)).toContain('--table gives unknown');
+});
+
+it.each([
+  ['one page', { status: 'locked' }],
+  ['a scan', { where: ['onboot=0'] }],
+])('%s without results has its header and its error, while a cluster is off', async (_, args) => {
+  const home = labWith(...VMIDS);
+  home.takes = (job) => (home.guestOf(job) === undefined ? 0 : 300);
+  const ask = (cursor) => askLabs({ home, lab: 'off' }, 'list_guests', { ...args, cursor }, { tables: true, budgetMs: 5_000 });
+  const request = { tool: 'list_guests', limit: undefined, ask };
+  expect(await exportTable({ ...request, table: 'guests' })).toMatchObject({
+    csv: expect.stringMatching(/^\ufeffcluster,vmid,.*\r\n$/),
+    errorKind: 'unreachable',
+  });
+  expect(await exportTable({ ...request, table: 'disks' })).toMatchObject({ isError: true, errorKind: 'unreachable' });
 });
