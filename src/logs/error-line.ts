@@ -43,6 +43,8 @@ const WEAK = /(?:^|\s)(?:no|not)\s|n't\s| at … line \d+/i;
 const WARNINGS: readonly RegExp[] = [
   // `tar: warning: file changed`
   /^(?:\S+ ?: ){0,2}(?:warn(?:ing)?\b|W: )/i,
+  // `[pve2] kvm: -device vfio-pci,id=hostpci0: warning: no error recovery`, with or without the node and the option
+  /^(?:\[\S+\] )?(?:\S+: ){1,2}(?:-\w+ \S+: )?warning: /,
   // `lock is busy, retrying...`
   /\b(?:ignor(?:ed|ing)|continuing|falling back|retrying)\W*$|\btrying to continue\b/i,
 ];

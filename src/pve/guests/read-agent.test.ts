@@ -146,3 +146,12 @@ test('a command that the agent refuses is its error, not a malformed response', 
   for (const parse of [parseFileSystems, parseAgentInterfaces, parseAgentUsers])
     expect(() => parse(refusal)).toThrow(expect.objectContaining({ kind: 'upstream', message: expect.stringContaining(desc) }));
 });
+
+test.each([
+  ['Windows 10 Pro', { 'version-id': '11' }, 'Windows 11 Pro'],
+  ['Windows 10 Pro', { 'version-id': '10', 'kernel-release': '22000' }, 'Windows 11 Pro'],
+  ['Windows 10 Pro', { 'version-id': '10', 'kernel-release': '19045' }, 'Windows 10 Pro'],
+  ['Windows Server 2025', { 'version-id': '2025', 'kernel-release': '26100' }, 'Windows Server 2025'],
+])('"%s" with %j is %s', (prettyName, versions, name) => {
+  expect(parseOsInfo({ result: { 'pretty-name': prettyName, ...versions } }).name).toBe(name);
+});

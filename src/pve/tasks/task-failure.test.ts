@@ -12,6 +12,14 @@ const SEND = "command 'pvesm export tank:vm-1-disk-0 zfs - | /usr/bin/ssh root@1
 
 describe('the quoted reason', () => {
   test.each([
+    ...[
+      'kvm: -device vfio-pci,host=0000:02:00.0,id=hostpci0: warning: vfio 0000:02:00.0: could not set up a feature',
+      '[n2] kvm: -drive file=/dev/a,if=none: warning: failed to probe the format',
+      'QEMU: kvm: -device {"driver":"vfio-pci"}: warning: unable to reset',
+      '[n2] kvm: warning: failed to set a flag',
+      'kvm: -device vfio-pci,id=hostpci0: info: OpRegion detected',
+      'kvm: -device vfio-pci,id=hostpci0: Failed to mmap 0000:02:00.0 BAR 1. Performance may be slow',
+    ].map((survived) => [QEMU, [survived, 'kvm: group 1 is not viable'], 'kvm: group 1 is not viable']),
     [QEMU, ["kvm: -device usb-host,id=usb0,bus=xhci.0: Bus 'xhci.0' not found"], "kvm: -device usb-host: Bus 'xhci.0' not found"],
     [
       QEMU,
