@@ -4,6 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { selectToolsets } from '../config/toolsets.ts';
 import { CALLER_NAME, parseExpiryTime } from '../server/http/auth-file.ts';
 import { systemClock } from '../util/time/clock.ts';
+import { splitNames } from '../util/words/split-names.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { parseEndTime } from './typed-end.ts';
 
@@ -24,9 +25,9 @@ export function makeHttpToken(
   now: number,
 ): { readonly token: string; readonly entry: Readonly<Record<string, unknown>> } | { readonly wrong: string } {
   if (!CALLER_NAME.test(name)) return { wrong: 'the name is not valid; use letters, digits and @ . _ + -, at most 64' };
-  const clusters = flags.clusters?.split(',').map((part) => part.trim());
+  const clusters = flags.clusters === undefined ? undefined : splitNames(flags.clusters);
   if (clusters?.some((cluster) => cluster === '')) return { wrong: '--clusters has an empty entry' };
-  const toolsets = flags.toolsets?.split(',').map((part) => part.trim().toLowerCase());
+  const toolsets = flags.toolsets === undefined ? undefined : splitNames(flags.toolsets.toLowerCase());
   const fault = toolsets && selectToolsets(toolsets).fault;
   if (fault !== undefined) return { wrong: `--toolsets ${fault.what}; use ${fault.accepts}` };
   const expiry = flags.expires === undefined ? undefined : parseExpiry(flags.expires, now);

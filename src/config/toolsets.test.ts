@@ -6,6 +6,7 @@ test.each([
   ['all', TOOLSETS],
   ['nodes', ['nodes']],
   ['logs, nodes,NODES', ['nodes', 'logs']],
+  ['logs nodes', ['nodes', 'logs']],
   ['logs,default', [...DEFAULT_TOOLSETS, 'logs', 'pbs']],
   ['all,ceph', TOOLSETS],
 ])('the list %j is accepted', (list, names) => {
@@ -18,7 +19,7 @@ test.each([
   ['frewall', '"frewall" is not a toolset (did you mean firewall?)'],
   ['default,lgos', '"lgos" is not a toolset (did you mean logs?)'],
   ['kubernetes', '"kubernetes" is not a toolset'],
-  ['nodes guests', '"nodes guests" is not a toolset'],
+  ['nodes gests', '"gests" is not a toolset'],
   ['constructor', '"constructor" is not a toolset'],
 ])('%j is rejected outright', (list, words) => {
   const { fault } = parseTools(list);
