@@ -233,7 +233,7 @@ export function narrowToBundleNode(
 ): readonly string[] {
   if (constraints === undefined || constraints.together.length < 2) return nodes;
   const memberCount = (node: string): number => constraints.together.filter((sid) => nodeOf(sid) === node).length;
-  const [fullest] = nodes.filter((node) => memberCount(node) > 0).sort((a, b) => memberCount(b) - memberCount(a));
+  const [fullest] = nodes.filter((node) => memberCount(node) > 0).sort((a, b) => memberCount(b) - memberCount(a) || byText(a, b));
   return fullest === undefined ? nodes : [fullest];
 }
 

@@ -1,5 +1,6 @@
 /** Where the guests of a lost node would go, and whether memory suffices. Needs no guest's configuration. */
 
+import { byText } from '../../api/lenient.ts';
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
@@ -83,7 +84,9 @@ function placeHaGuests(
     // A guest joins its bundle: the guests that a rule keeps it together with. Those that already ran elsewhere limit its options.
     const options = narrowToBundleNode(constraints, allowedNodes(constraints, usableNodes, nodeNow), nodeBeforeLoss);
     // Those that have just been placed decide only which of the options it takes today.
-    const candidates = narrowToBundleNode(constraints, options, nodeNow).map((node) => receivers.get(node));
+    const todaysOptions = narrowToBundleNode(constraints, options, nodeNow);
+    // HA breaks a tie by comparing the names as text, so pve10 comes before pve2.
+    const candidates = todaysOptions.toSorted(byText).map((node) => receivers.get(node));
     // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
     const receiver = isPredictable(constraints) ? pickBest(candidates, order) : undefined;
     if (receiver !== undefined) newNodes.set(resource.sid, receiver.host.node);
@@ -135,7 +138,7 @@ function byFreeShare(a: ReceivingNode, b: ReceivingNode): number {
   return b.free / (b.host.maxMem ?? 1) - a.free / (a.host.maxMem ?? 1);
 }
 
-/** On a tie the earlier one wins; nodes are sorted by name, as HA sorts them. */
+/** On a tie the earlier one wins. */
 function pickBest(
   receivers: readonly (ReceivingNode | undefined)[],
   order: (a: ReceivingNode, b: ReceivingNode) => number,

@@ -1,6 +1,7 @@
 /** Parses the API's responses about Ceph: its status, pools, OSDs and daemons. "Groups" are placement groups (PGs). */
 
 import { lineOf } from '../../answer/shown-text.ts';
+import { compareNatural } from '../../answer/sort-key.ts';
 import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -54,10 +55,12 @@ export function parseCephStatus(data: unknown) {
     health: textOf(health['status']) ?? 'unknown',
     checks: [...laggyChecks(mdsNamesInState('up:active(laggy or crashed)')), ...parseChecks(health)],
     fsid: textOf(response['fsid']),
-    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...quorumNames])].sort(byText),
+    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...quorumNames])].sort(
+      compareNatural,
+    ),
     /** For example, `10.0.0.1:6789/0`. */
     monitorAddresses: rowsOf(monmap['mons']).flatMap((row) => textOf(row['addr']) ?? []),
-    inQuorum: [...quorumNames].sort(byText),
+    inQuorum: [...quorumNames].sort(compareNatural),
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
@@ -212,7 +215,7 @@ export function parseCephVersions(data: unknown) {
     if (id !== undefined) add('osd', textOf(row['ceph_version_short']), `osd.${id}`);
   }
   return [...byKindAndVersion.values()]
-    .map((entry) => ({ ...entry, who: entry.who.sort(byText) }))
+    .map((entry) => ({ ...entry, who: entry.who.sort(compareNatural) }))
     .sort((a, b) => byText(a.kind, b.kind) || byText(b.version, a.version));
 }
 
@@ -293,7 +296,7 @@ export function parseCephDaemons(kind: 'mon' | 'mgr' | 'mds', data: unknown) {
         },
       ];
     })
-    .sort((a, b) => byText(a.name, b.name));
+    .sort((a, b) => compareNatural(a.name, b.name));
 }
 
 export function shortText(value: unknown): string | undefined {

@@ -1,3 +1,4 @@
+import { compareNatural } from '../../answer/sort-key.ts';
 import { attempt } from '../../api/attempt.ts';
 import { capGaps, hiddenGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -100,7 +101,7 @@ async function readProblemTasks(
  * `since`, because a long task can have started days before it failed.
  */
 function findBusyNodes(tasks: readonly Task[], since: number): readonly string[] {
-  return [...new Set(tasks.map((task) => task.node))].sort().filter((node) => {
+  return [...new Set(tasks.map((task) => task.node))].sort(compareNatural).filter((node) => {
     const nodeTasks = tasks.filter((task) => task.node === node);
     return (
       nodeTasks.length >= CLUSTER_LIST_TASKS_PER_NODE &&

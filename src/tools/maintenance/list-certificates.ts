@@ -1,4 +1,5 @@
 import { priorityOf } from '../../answer/priority.ts';
+import { naturalKey } from '../../answer/sort-key.ts';
 import { int, list, namedBy, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
 import { namesOrCount } from '../../answer/unread-words.ts';
@@ -71,7 +72,10 @@ export const listCertificates = defineTool({
           ])),
       priority: priorityOf({ critical: [expiresWithin(0)], warning: [expiresWithin(warnDays)] }),
       sections: {
-        certificates: { rows, key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, row.nodes?.join() ?? '', row.file ?? ''] },
+        certificates: {
+          rows,
+          key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, naturalKey(row.nodes?.join()), row.file ?? ''],
+        },
       },
       gaps: mergeGaps(reads.gaps, args.node === undefined ? offlineGaps(inventory) : NO_GAPS),
     };

@@ -3,6 +3,7 @@
  * function that looks at the history so far, and returns the tasks whose logs it wants next.
  */
 
+import { compareNatural } from '../../../answer/sort-key.ts';
 import { shortList } from '../../../answer/units.ts';
 import { attempt, attemptPart, attemptReading } from '../../../api/attempt.ts';
 import { withTimeoutUnlessReport } from '../../../api/call.ts';
@@ -237,7 +238,7 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     read,
     canRead: (task) => budgets.has(task.node) && !attemptedUpids.has(task.upid),
     gaps() {
-      const unread = `further backup logs on ${shortList([...exhaustedNodes].sort())}`;
+      const unread = `further backup logs on ${shortList([...exhaustedNodes].sort(compareNatural))}`;
       return mergeGaps(...gaps, truncationGaps(exhaustedNodes.size > 0, unread, `${unread} were not read`));
     },
   };
