@@ -15,3 +15,8 @@ test('a warning that comes and goes costs four messages, or five if its job fail
 
 // None of the first fifth has such a morning.
 test('an alarm that missing data puts in doubt for days is still announced', () => playMornings(3, 1, '7'));
+
+test('every lasting alarm is announced once, and ends with a word, through twelve random mornings', () => playMornings(1, 1));
+
+test('switching off a firewall, a job, HA or replication resolves nothing, through twelve random mornings', () =>
+  playSwitches(1, 1));

@@ -1,4 +1,4 @@
-/** "Why has my VM no network?" That each fault is found is tested in no-false-comfort.test.ts. */
+/** "Why has my VM no network?" That each fault is found is tested in no-false-comfort.slow.test.ts. */
 import { describe, expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
 import { fill, healthyLab, logInKernel } from '../../contract/agreement/planted-faults.ts';
