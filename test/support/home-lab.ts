@@ -29,6 +29,8 @@ export class HomeLab {
   urls = ['https://127.0.0.1:8006'];
   /** Those of `nodes` that are off. */
   offlineNodes = [];
+  /** How many seconds the Date header is ahead of this machine. */
+  dateAhead = 0;
   privileges = AUDITED.map((kind) => `${kind}.Audit`);
   health = { ignore: [], thresholds: {} };
   memory = { total: 256 * GIB, used: 40 * GIB, arc: 0 };
@@ -96,7 +98,14 @@ export class HomeLab {
       const failure = this.fails(job) ?? usualFailure(this, job);
       const data = failure ? null : applyQuery(dataFor(this, job, Math.floor(clock.now() / 1000)), job.query);
       const body = JSON.stringify({ data, changes: job.path.endsWith('/network') ? this.networkChanges : undefined });
-      return { status: 200, reason: 'OK', ...failure, body, contentType: 'application/json', serverTime: clock.now() };
+      return {
+        status: 200,
+        reason: 'OK',
+        ...failure,
+        body,
+        contentType: 'application/json',
+        serverTime: clock.now() + 1000 * this.dateAhead,
+      };
     };
     const get = (url: string, _token: string, { signal, timeoutMs }) =>
       new Promise((resolve, reject) => {

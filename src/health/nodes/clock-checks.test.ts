@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { factsOf, NOW } from '../../../test/support/health-facts.ts';
-import { HomeLab, NOW as LAB_NOW } from '../../../test/support/home-lab.ts';
 import { checkContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { CLUSTER, onNode } from '../../findings/finding.ts';
@@ -99,16 +98,12 @@ test('either side may be wrong only if no time has a majority', () => {
   expect([doubtsIn([540, 0, 0]), doubtsIn([540, 0])]).toEqual([[false], [true, true]]);
 });
 
-test.each([
-  ['pve1', 'pve2', [], 3],
-  ['pve2', 'pve2', ['pve2'], 3],
-  ['pve3', 'pve2', [], 1],
-])('if %s is wrong, a question about %s blames %j, and reads %i clocks', async (wrong, node, blamed, reads) => {
-  const lab = Object.assign(new HomeLab(), { nodes: ['pve1', 'pve2', 'pve3'] });
-  // The Date header and this machine have the time of pve1.
-  const leadOf = (name) => 540 * (Number(name === wrong) - Number(wrong === 'pve1'));
-  lab.responses['/nodes/{node}/time'] = (job) => ({ timezone: 'UTC', time: LAB_NOW + leadOf(job.node) });
-  const { structured, sent } = await lab.ask('check_health', { node, check: ['N11'] }, { form: 'structured' });
-  expect((structured.findings ?? []).flatMap(({ on }) => on)).toEqual(blamed);
-  expect(sent.filter(({ path }) => path.endsWith('/time'))).toHaveLength(reads);
+test("of two nodes, one isn't fixed just because the other is off", () => {
+  const membership = { members: [{ node: 'n1', local: true }, { node: 'n2' }] };
+  const facts = factsOf({ clocks: factsWith([0]).clocks.data, membership });
+  expect(clocksOutOfSyncCheck.cannotProveFixOf(facts, context)).toEqual([onNode('n1')]);
+});
+
+test("an entry node that isn't known doesn't vote twice", () => {
+  expect(blamedIn(factsOf({ clocks: factsWith([540, 0, 0]).clocks.data }))).toEqual(['n1']);
 });

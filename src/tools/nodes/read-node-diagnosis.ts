@@ -4,6 +4,7 @@ import { attempt, attemptReading } from '../../api/attempt.ts';
 import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { complete, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { readVotingClocks } from '../../health/nodes/read-voting-clocks.ts';
 import { examineSubject, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory, Node } from '../../pve/inventory/inventory.ts';
@@ -52,12 +53,13 @@ export async function readNodeDiagnosis(
   // The live uptime shows whether the inventory's figures for this node are out of date, which the checks need to know.
   const liveUptimes = new Map(status.uptime === undefined ? [] : [[name, status.uptime]]);
   const markedInventory = markStaleNodes(call.session, inventory, liveUptimes);
+  const clocks = clock && (await readVotingClocks(call, inventory, name, clock));
   const examination = await examineSubject(call, markedInventory, {
     isNode: true,
     directDependencies: { node: name, storages: 'all' },
     // This symptom makes the checks look for a cause in the node and its storages.
     symptoms: hasHighIoDelay ? ['infrastructure'] : [],
-    preloadedFacts: clock && { clocks: { data: new Map([[name, clock]]), factGaps: [] } },
+    preloadedFacts: clocks && { clocks: { data: clocks, factGaps: [] } },
   });
 
   const { findings } = examination.data;

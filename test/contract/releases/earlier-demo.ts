@@ -9,3 +9,9 @@ export function letWeeklyBackupsSucceed(world: DemoWorld): void {
     Object.assign(task, { status: 'OK', log: () => [...others, 'TASK OK'] });
   }
 }
+
+/** Adds the one finding that a corrected rule brings. Up to 0.13.0, only one of the demo's two differing clocks was reported. */
+export function withBothClocks(saved) {
+  const ofPve2 = saved.findings.find(({ check, on }) => check === 'PVE-N11' && on === 'pve2');
+  return { ...saved, findings: [...saved.findings, { ...ofPve2, on: 'pve1', node: 'pve1', label: 'pve1' }] };
+}
