@@ -43,6 +43,7 @@ describe('a page with an identity', () => {
   test.each([
     ['the same, under another name and address', at('old', 'z'), 'A', [lab], true],
     ["the same, but a clone's", lab, 'A', [lab], false],
+    ['another, from variables with the same address', at('default', 'x'), 'B', [lab], true],
     ['another, under the same name and address', home, 'B', [lab], true],
     ['another, under another name at the same address', at('old', 'x'), 'B', [lab], false],
     ["another, under the only cluster's earlier name", at('old', 'x'), 'B', [], true],

@@ -211,8 +211,8 @@ describe("an earlier release's page, which has no identity,", () => {
   });
 });
 
-test('a cluster with a new certificate authority goes on under its name and address', async () => {
+test('a cluster with a new certificate authority goes on at its address', async () => {
   const { ca } = parseSavedFindings(firstPage);
   writeFileSync(page, firstPage.replace(ca, '0000'));
-  expect(objectsIn(await morning('--json'))[0]).toMatchObject({ cluster: 'home', changed: false, changes: [] });
+  expect(objectsIn(await morning('--json'))[0]).toMatchObject({ cluster: 'home', changed: false, changes: { new: [] } });
 });
