@@ -257,7 +257,8 @@ describe('conditions in query=', () => {
     ['search_inventory', { query: 'pool=a or pool=b' }, '| parts alternatives'],
     ['search_inventory', { query: 'memory>16' }, 'memory>=16G'],
     ['list_guests', { query: 'cache=none ssd=1' }, 'has no field cache'],
-    ['search_inventory', { query: 'cores>8,onboot=1' }, "list_guests where='cores>8',onboot=1 "],
+    ['search_inventory', { query: 'cpus>8,tag=a' }, "list_guests where='cpus>8',tag=a "],
+    ['search_inventory', { query: 'onboot=1,tag=20' }, 'list_guests where=onboot=1,tag=20 '],
   ])('%s %j is refused with the call that answers it', async (tool, args, advice) => {
     const { errorKind, text } = await askSmall(SMALL, tool, args);
     expect([errorKind, text]).toEqual(['bad-argument', expect.stringContaining(advice)]);
@@ -266,11 +267,12 @@ describe('conditions in query=', () => {
   test.each([
     ['bridge=vmbr0,tag=20', 'list_guests where=bridge=vmbr0,vlan=20 '],
     ['bridge=vmbr0,tag=prod', 'list_guests where=bridge=vmbr0,tag=prod '],
-    ['onboot=1,tag=20', 'list_guests where=onboot=1,tag=20 '],
+    ['rootfs=nas:1,size=9G', 'list_guests '],
     ['cache=none ssd=1', 'has no field cache'],
   ])('the search %j may be a text, so it has 0 results and leads to where=', async (query, advice) => {
     const { errorKind, structured } = await askSmall(SMALL, 'search_inventory', { query });
     expect([errorKind, structured?.found, structured?.next[0]]).toEqual([undefined, [], expect.stringContaining(advice)]);
+    expect(structured.notes[0]).toContain('conditions');
   });
 
   test.each(['cpu=epyc', 'startup=order=1,up=9', 'no such thing'])('the search %j still has 0 results', async (query) => {
