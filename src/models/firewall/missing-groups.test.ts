@@ -28,7 +28,7 @@ test.each([
     isMissing ? ['100 g100', 'cluster', 'pve1'] : [],
   );
   expect((await lab.ask('get_guest', { vmid: 100 })).text.includes('F13')).toBe(isMissing);
-  const { rules } = await ask(lab, 'get_firewall_rules', { vmid: 100 });
+  const { rules } = await ask(lab, 'get_firewall_rules', { vmid: 100, sections: ['rules'] });
   expect(rules[0].errors !== undefined).toBe(isMissing);
 });
 
