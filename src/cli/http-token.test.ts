@@ -7,6 +7,11 @@ import { makeHttpToken } from './http-token.ts';
 const NOW = Date.UTC(2026, 10, 30);
 
 describe('http-token', () => {
+  it('takes lists with spaces', () => {
+    const { entry } = makeHttpToken('alice', { clusters: 'lab prod', toolsets: 'guests nodes' }, NOW);
+    expect(entry).toMatchObject({ clusters: ['lab', 'prod'], toolsets: ['guests', 'nodes'] });
+  });
+
   it('generates a valid auth file entry that holds only a hash of the token', () => {
     const made = makeHttpToken('alice', { clusters: 'lab, prod', toolsets: 'guests,Nodes', expires: '90d' }, NOW);
     if ('wrong' in made) throw new Error(made.wrong);

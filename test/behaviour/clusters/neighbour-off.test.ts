@@ -38,9 +38,11 @@ beforeAll(async () => {
     BREAK[id](provider.group(...object.split(' ')));
     if (entry) provider.health.ignore.push({ id, on: `pbs ${object}`, cluster: 'south', reason: 'known', ...entry });
   }
-  const unclaimed = provider.group('second/c', 'vm/300');
-  provider.stopBackups(unclaimed, 40);
-  for (const snapshot of unclaimed.snapshots) snapshot.verification = undefined;
+  // Nothing verifies these. `main` also holds north's own backups, and no cluster writes to `second`.
+  for (const neglected of [provider.group('second/c', 'vm/300'), provider.group('main/b', 'vm/300')]) {
+    provider.stopBackups(neglected, 40);
+    for (const snapshot of neglected.snapshots) snapshot.verification = undefined;
+  }
   provider.setLastRun('gc', 'second', 'it failed', 'error: it failed');
   provider.clusters.south.isOff = true;
   whileOff = await reportAlarms();
@@ -52,6 +54,10 @@ test.each(CASES)('%s (%s on %s) is reported: %s', (_, id, object, isReported) =>
 
 test("a datastore's own warning is reported", () => {
   expect(whileOff).toContain('PBS-S01 pbs garbage collection of second');
+});
+
+test('so is one that also covers its own guests', () => {
+  expect(whileOff).toContain('PBS-V03 pbs main');
 });
 
 test('an answer lists what the report leaves out', async () => {

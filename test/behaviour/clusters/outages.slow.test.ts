@@ -18,10 +18,11 @@ test.each([
 
   provider.clusters.south.isOff = true;
   const reports = [await provider.report('north'), await provider.report('north')];
-  expect(reports.map(gradesIn).map((grades) => grades.sort())).toEqual(Array(2).fill(['PBS-B03 info', 'PBS-V01 warning']));
+  // A warning in the other's namespace waits for that cluster.
+  const expected = layout === APART ? ['PBS-B03 info'] : ['PBS-B03 info', 'PBS-V01 warning'];
+  expect(reports.map(gradesIn).map((grades) => grades.sort())).toEqual([expected, expected]);
   expect(reports[1].html).not.toContain('guest is gone');
-  // The other's damaged backup is announced, because it might be this cluster's own.
-  expect(reports.map(({ changed }) => changed)).toEqual([layout === APART, false]);
+  expect(reports.map(({ changed }) => changed)).toEqual([false, false]);
 });
 
 test('an unreadable datastore is announced by the cluster that writes to it, and by no other', async () => {

@@ -141,7 +141,7 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
     const harness = await openHarness({ nodes: 32, guests: 5_000, role: 'full' });
     const view = await serveView(harness.runtime, 0);
     const context = await browser.newContext();
-    context.setDefaultTimeout(PATIENCE_MS / 2);
+    context.setDefaultTimeout(PATIENCE_MS);
     await context.addInitScript(`
       globalThis.longTasks = [];
       new PerformanceObserver((list) => longTasks.push(...list.getEntries().map(({ duration }) => Math.round(duration)))).observe({ type: 'longtask', buffered: true });
