@@ -34,3 +34,14 @@ test("another node that hangs doesn't hold up the answer", async () => {
   expect([structured.coverage, structured.problems]).toEqual(['complete', []]);
   expect(ms).toBeLessThan(2_000);
 });
+
+test('unread clocks are a gap if they could decide the vote', async () => {
+  const lab = labWith([20, 0, 0]);
+  lab.isLost = ({ node }) => node !== 'pve1';
+  const { structured } = await lab.ask('check_health', { node: 'pve1', check: ['N11'] }, { form: 'structured' });
+  expect(structured.coverage).toBe('partial');
+});
+
+test("without a majority, the first line doesn't say whose clock is wrong", async () => {
+  expect((await labWith([0, 540]).ask('get_node_status', { node: 'pve2' })).text).toMatch(/^.*Its clock differs from another/);
+});

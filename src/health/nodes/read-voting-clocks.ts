@@ -7,22 +7,27 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { type NodeClock, readNodeClock } from '../../pve/nodes/read-node-status.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import type { PerNode } from '../engine/define-fact.ts';
+import { type Fact, type PerNode, toFactGaps } from '../engine/define-fact.ts';
 
 /**
  * Returns the node's clock and, if that differs from the entry node's or this machine's, those of the other nodes. One that can't
- * be read has no vote. It leaves no gap, since the question isn't about it, and a finding says if it rests on no majority.
+ * be read leaves a gap only if the node lacks a majority without it.
  */
 export async function readVotingClocks(
   call: Call,
   inventory: Inventory,
   node: string,
   clock: NodeClock,
-): Promise<PerNode<NodeClock>> {
+): Promise<Fact<PerNode<NodeClock>>> {
   const tolerance = thresholdOf(call.session.health.thresholds, 'clock-warning');
   const differs = [clock.ahead, clock.aheadOfEntry].some((seconds = 0) => Math.abs(seconds) >= tolerance);
-  if (!differs) return new Map([[node, clock]]);
+  if (!differs) return { data: new Map([[node, clock]]), factGaps: [] };
+
   const otherNodes = onlineNodes(inventory).filter((name) => name !== node);
-  const { byItem: otherClocks } = await eachNode(withTimeout(call, LIMIT_MS.slowNode), otherNodes, readNodeClock);
-  return new Map([[node, clock], ...otherClocks]);
+  const { byItem: otherClocks, gaps } = await eachNode(withTimeout(call, LIMIT_MS.slowNode), otherNodes, readNodeClock);
+  const clocks = new Map([[node, clock], ...otherClocks]);
+  const agrees = ({ aheadOfEntry }: NodeClock): boolean =>
+    aheadOfEntry !== undefined && Math.abs(aheadOfEntry - (clock.aheadOfEntry ?? 0)) < tolerance;
+  const hasMajority = [...clocks.values()].filter(agrees).length > (otherNodes.length + 1) / 2;
+  return { data: clocks, factGaps: hasMajority ? [] : toFactGaps(gaps) };
 }

@@ -30,6 +30,7 @@ test.each([
   expect((await lab.ask('get_guest', { vmid: 100 })).text.includes('F13')).toBe(isMissing);
   const { rules } = await ask(lab, 'get_firewall_rules', { vmid: 100, sections: ['rules'] });
   expect(rules[0].errors !== undefined).toBe(isMissing);
+  expect((await ask(lab, 'get_firewall_rules', { vmid: 100 })).group_rules).toHaveLength(isMissing ? 0 : 1);
 });
 
 test.each(['F09', 'F13'])("if the groups can't be read, %s has a gap, and no finding", async (id) => {

@@ -59,7 +59,7 @@ export async function readNodeDiagnosis(
     directDependencies: { node: name, storages: 'all' },
     // This symptom makes the checks look for a cause in the node and its storages.
     symptoms: hasHighIoDelay ? ['infrastructure'] : [],
-    preloadedFacts: clocks && { clocks: { data: clocks, factGaps: [] } },
+    preloadedFacts: clocks && { clocks },
   });
 
   const { findings } = examination.data;

@@ -56,7 +56,7 @@ test("a datastore's own warning is reported", () => {
   expect(whileOff).toContain('PBS-S01 pbs garbage collection of second');
 });
 
-test('so is one that also covers its own guests', () => {
+test('a warning that also covers its own guests is reported', () => {
   expect(whileOff).toContain('PBS-V03 pbs main');
 });
 

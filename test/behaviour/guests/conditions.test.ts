@@ -267,7 +267,7 @@ describe('conditions in query=', () => {
   test.each([
     ['bridge=vmbr0,tag=20', 'list_guests where=bridge=vmbr0,vlan=20 '],
     ['bridge=vmbr0,tag=prod', 'list_guests where=bridge=vmbr0,tag=prod '],
-    ['rootfs=nas:1,size=9G', 'list_guests '],
+    ['rootfs=nas:1,size=9G', 'list_guests where=rootfs=nas:1,size=9G '],
     ['cache=none ssd=1', 'has no field cache'],
   ])('the search %j may be a text, so it has 0 results and leads to where=', async (query, advice) => {
     const { errorKind, structured } = await askSmall(SMALL, 'search_inventory', { query });
