@@ -7,3 +7,13 @@ export function worldOf({ world }: Pick<DemoData, 'world'>): DemoWorld {
   // The cast is safe because only createWorld returns objects with an `areas` property.
   return world as DemoWorld;
 }
+
+/** Corrects the clock of pve2, whose alarm concerns the guests of both online nodes. Returns a function that undoes that. */
+export function synchroniseClocks(demo) {
+  const node = worldOf(demo).areas.maintenance.node('pve2');
+  const { clockSkew } = node;
+  node.clockSkew = 0;
+  return () => {
+    node.clockSkew = clockSkew;
+  };
+}

@@ -14,6 +14,7 @@ test.each([
   [[20, 0, 0], 'pve1', true, 3],
   [[0, 540, 0], 'pve2', true, 3],
   [[0, 540], 'pve2', true, 2],
+  [[0, 540], 'pve1', true, 2],
   [[0, 0, 540], 'pve2', false, 1],
 ])('with the clocks %j, a question about %s blames it: %s, and reads %i clocks', async (leads, node, isBlamed, reads) => {
   for (const [tool, args] of Object.entries({ check_health: { check: ['N11'] }, get_node_status: {} })) {

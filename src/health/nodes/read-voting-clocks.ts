@@ -21,9 +21,10 @@ export async function readVotingClocks(
 ): Promise<Fact<PerNode<NodeClock>>> {
   const tolerance = thresholdOf(call.session.health.thresholds, 'clock-warning');
   const differs = [clock.ahead, clock.aheadOfEntry].some((seconds = 0) => Math.abs(seconds) >= tolerance);
-  if (!differs) return { data: new Map([[node, clock]]), factGaps: [] };
-
   const otherNodes = onlineNodes(inventory).filter((name) => name !== node);
+  // Of two nodes, each needs the other for a majority.
+  if (!differs && otherNodes.length !== 1) return { data: new Map([[node, clock]]), factGaps: [] };
+
   const { byItem: otherClocks, gaps } = await eachNode(withTimeout(call, LIMIT_MS.slowNode), otherNodes, readNodeClock);
   const clocks = new Map([[node, clock], ...otherClocks]);
   const agrees = ({ aheadOfEntry }: NodeClock): boolean =>

@@ -1,5 +1,5 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { worldOf } from '../../../test/support/demo-world.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { synchroniseClocks, worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { headlineOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { openTasks } from '../../pve/tasks/read-guest-tasks.ts';
@@ -23,7 +23,7 @@ describe('get_guest', () => {
     for (const { vmid } of guests.values()) {
       const { text, stats } = await h.call('get_guest', { vmid });
       // Nearly all of the demo's guests rest on something that is broken, so the others' configurations are read too.
-      expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(72 + guests.size);
+      expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(73 + guests.size);
       expect(text.length, `characters for ${vmid}`).toBeLessThanOrEqual(6_000);
       expect(headlineOf(text).length, `first line of ${vmid}`).toBeLessThanOrEqual(240);
       expect(headlineOf(text)).not.toMatch(/…$/);
@@ -32,6 +32,7 @@ describe('get_guest', () => {
   });
 
   test('several guests get a line and a row each, and an unknown one does not affect the others', async () => {
+    onTestFinished(synchroniseClocks(h.demo));
     const { text, isError } = await h.call('get_guest', { vmid: [203, '106', 999] });
     expect(isError).toBe(false);
     expect(text.split('\n')[0]).toContain('2 of 3 guests: 1 running with a problem (203) and 1 stopped with a problem (106).');

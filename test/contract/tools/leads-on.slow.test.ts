@@ -1,11 +1,13 @@
 /** An answer that shows something abnormal leads to the facts behind it, and shows what it has read. */
 import { afterAll, expect, test } from 'vitest';
+import { synchroniseClocks } from '../../support/demo-world.ts';
 import type { Args } from '../../support/examples.ts';
 import { suggestedCalls, type ToolCall } from '../../support/follow-next.ts';
 import { openHarness } from '../../support/harness.ts';
 import { linesOf, recordOf, tableOf } from '../../support/read-answer.ts';
 
 const auditor = await openHarness();
+synchroniseClocks(auditor.demo);
 const withLogs = auditor.as('logs');
 afterAll(() => auditor.close());
 
