@@ -18,6 +18,7 @@ export function columnKey(name: string, kind: Kind): string {
 const RESERVED: ReadonlySet<string> = new Set([
   'summary',
   'shown',
+  'unexpected_gaps',
   'coverage',
   'coverage_why',
   'problems',

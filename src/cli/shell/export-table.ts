@@ -8,7 +8,7 @@ import { UsageError } from './tool-words.ts';
 
 export interface Export extends Pick<ToolOutcome, 'errorKind'> {
   readonly csv: string;
-  /** What a table can't hold: the headline, and what is missing from the answer. */
+  /** What a table can't hold: the headline, what is missing from the answer, and its notes. */
   readonly remarks: readonly string[];
 }
 
@@ -47,7 +47,11 @@ export async function exportTable({
   const otherNames = unique(pages.flatMap(({ tables }) => tables.tables.map((other) => other.name))).filter(
     (other) => other !== name,
   );
-  const remarks = new Set([joinHeadlines(pages) ?? first.tables.headline, ...pages.flatMap((page) => page.tables.gaps)]);
+  const remarks = new Set([
+    joinHeadlines(pages) ?? first.tables.headline,
+    ...pages.flatMap(({ tables }) => tables.gaps),
+    ...pages.flatMap(({ tables }) => tables.notes),
+  ]);
   if (otherNames.length > 0) remarks.add(`Note: this is the table ${chosen.name}; --table gives ${otherNames.join(', ')}`);
   return { csv: toCsv({ ...chosen, rows: rowsOf(pages).slice(0, limit) }), remarks: [...remarks], errorKind: first.errorKind };
 }

@@ -3,6 +3,7 @@
 import { int, list, listingGaps, type RowOf, table, text } from '../../answer/spec.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Condition } from './conditions.ts';
+import { isWhollyUnknown } from './guest-value.ts';
 import type { Examined } from './sift-guests.ts';
 
 const unknownColumns = { field: text(), reason: text(), guests: int(), vmids: list() };
@@ -30,8 +31,8 @@ export function findUndecided({ guest, values }: Examined, conditions: readonly 
 /** Returns the first of these columns of which nothing is known, if there is one. */
 export function findMissing({ guest, values }: Examined, names: readonly string[]): UnknownValue | undefined {
   for (const field of names) {
-    const { items = [], whyUnknown: reason } = values.get(field) ?? {};
-    if (reason !== undefined && items.length === 0) return { vmid: guest.vmid, field, reason };
+    const value = values.get(field);
+    if (value !== undefined && isWhollyUnknown(value)) return { vmid: guest.vmid, field, reason: value.whyUnknown };
   }
   return undefined;
 }
