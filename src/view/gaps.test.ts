@@ -80,7 +80,7 @@ test.each([
   ['pve2', false],
 ])('a problem on %s that the health check has weighed leaves its verdict first: %s', (node, isFirst) => {
   const on = (node: string) => [{ kind: 'timeout', where: [{ node }] }];
-  const Health = { answer: { verdict: { says: 'All is well.', all_clear: true }, problems: on('pve1') } };
+  const Health = { answer: { verdict: { says: 'All is well.', is_quiet: true }, problems: on('pve1') } };
   expect(overviewHeadline({ Health, Guests: { answer: { problems: on(node) } } }).startsWith('No problems found')).toBe(isFirst);
 });
 
@@ -90,7 +90,7 @@ test('a view that takes its colours from the health check says so if that failed
 });
 
 test("the probe of the token's permissions is no part of the verdict", () => {
-  const Health = { answer: { verdict: { all_clear: true, says: 'Fine.' } } };
+  const Health = { answer: { verdict: { is_quiet: true, says: 'Fine.' } } };
   const slow = { answer: { problems: [{ kind: 'timeout', where: [{ node: 'pve1' }] }] } };
   for (const Rights of [slow, { error: 'late', kind: 'timeout' }])
     expect([overviewHeadline({ Health, Rights }), stableGapNames({ Health, Rights })]).toEqual(['Fine.', []]);
@@ -102,4 +102,14 @@ test.each([
 ])('a missing privilege says whether it also allows changes: %j', (gap, allowsChanges) => {
   const [{ why }] = collectGapCauses(repliesOf({ hidden: [gap] }));
   expect(why.includes('allows changes')).toBe(allowsChanges);
+});
+
+test('for a token that is limited on purpose, only what it lacks on its own guests is unexpected', () => {
+  const agent = { what: 'addresses', privilege: 'VM.GuestAgent.Audit', paths: ['/vms/100'] };
+  const Health = { answer: { verdict: { scope: 'pool shop' }, hidden: [guests, agent] } };
+  const Jobs = { error: 'not allowed', kind: 'forbidden' };
+  expect(collectGapCauses({ Health, Jobs })).toMatchObject([
+    { names: [expect.stringContaining('pool shop')], isByDesign: true },
+    { names: ['addresses'], isByDesign: false },
+  ]);
 });

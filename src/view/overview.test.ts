@@ -8,7 +8,7 @@ import { type Child, h, toText } from './tree.ts';
 const SAYS = 'No problems found in what could be checked.';
 const HEALTHY = 'No problems found: everything looks healthy.';
 const JOURNAL = { what: ['the journal'], why: 'that needs Sys.Syslog', by_design: true };
-const clear = { verdict: { says: HEALTHY, all_clear: true }, unseen: columns(JOURNAL) };
+const clear = { verdict: { says: HEALTHY, is_quiet: true }, unseen: columns(JOURNAL) };
 
 const titleOf = (drawn: Child): string => toText(visible(drawn, 'h1'));
 
@@ -26,7 +26,7 @@ test("a healthy cluster is told so, with what wasn't looked at in one line", () 
 test.each<[string, Record<string, Answer>]>([
   ['guests are hidden', { Health: clear, Guests: { hidden: [{ what: 'guests', privilege: 'VM.Audit' }] } }],
   ['time ran out', { Health: { ...clear, unseen: columns({ what: ['disks'], why: 'time ran out' }) } }],
-  ['there is no all-clear', { Health: { verdict: { says: SAYS, all_clear: false } } }],
+  ['there is no all-clear', { Health: { verdict: { says: SAYS, is_quiet: false } } }],
 ])('it is not called healthy if %s', (_, answers) => {
   expect(titleOf(drawnAt('', answers))).toBe(SAYS);
 });

@@ -340,7 +340,7 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
 describe('as saver, who can see two guests and a storage', () => {
   it('checks that could not be run are not reported as passed', () => {
     expect(headlineOf(answer('saver', 'check_health', { area: ['backups'] }))).toBe(
-      "pve3 is offline, so it couldn't be checked, and this token's view is limited. Nothing could be checked.",
+      "pve3 is offline, so it couldn't be checked, and this token's view is limited. Nothing could be checked. This token sees only guests 301, 401 and storage vault.",
     );
   });
 
