@@ -25,6 +25,7 @@ function clusterJson(report: ClusterReport): object {
     ...connectionJson(report, clusterVerdictOf(report)),
     nodes: report.nodes,
     identity: access && { ...access.identity, owner: access.owner },
+    scope: report.scope && { pools: report.scope.pools, guests: report.scope.vmids },
     areas: access?.areas.map((area) => ({
       area: area.area,
       sees: area.sees,

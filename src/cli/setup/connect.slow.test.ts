@@ -18,10 +18,10 @@ async function tryOut(url: string, { id, secret }: { readonly id: string; readon
   onTestFinished(() => printing.mockRestore());
   const texts = [url, id];
   let cure: string | undefined;
-  const [warn, success] = [vi.fn(), vi.fn()];
+  const [warn, success, show] = [vi.fn(), vi.fn(), vi.fn()];
   const ignore = () => undefined;
   const ui: Dialog = {
-    ...{ intro: ignore, outro: ignore, info: ignore, success, warn, error: ignore, show: ignore },
+    ...{ intro: ignore, outro: ignore, info: ignore, success, warn, error: ignore, show },
     text: async ({ message }) => texts.shift() ?? expect.unreachable(message),
     secret: async () => secret,
     confirm: async () => true,
@@ -32,7 +32,7 @@ async function tryOut(url: string, { id, secret }: { readonly id: string; readon
     },
   };
   const { checked } = await connect(ui, CLUSTER, { saved: undefined });
-  return { ...checked, cure, warnings: warn.mock.calls.join(), successes: success.mock.calls.join() };
+  return { ...checked, cure, shown: show.mock.calls, warnings: warn.mock.calls.join(), successes: success.mock.calls.join() };
 }
 
 test('tells whether the token reads the system log', async () => {
@@ -52,10 +52,16 @@ test('suggests another secret only if the token was refused', async () => {
   expect(await tryOut(demo.url.replace('https', 'http'), token)).toMatchObject({ cure: 'connection' });
 });
 
-test('suggests checking again if the token has no permissions, but going on if it is only limited', async () => {
+test('suggests checking again if the token has no permissions, but going on if it only lacks one guest', async () => {
   const checked = await tryOut(demo.url, demo.token('noacl'));
   expect([checked.cure, checked.readsSystemLog]).toEqual(['again', undefined]);
-  expect(await tryOut(demo.url, demo.token('scoped'))).toMatchObject({ cure: 'go' });
+  expect(await tryOut(demo.url, demo.token('blind-one'))).toMatchObject({ cure: 'go' });
+});
+
+test('passes a token for one pool, says what it covers, and gives one command that widens it', async () => {
+  const { exit, cure, scope, shown } = await tryOut(demo.url, demo.token('scoped'));
+  expect([exit, cure]).toEqual([0, undefined]);
+  expect(shown).toContainEqual([expect.stringContaining(scope.pools[0]), [expect.stringContaining('pveum acl modify / ')]]);
 });
 
 test('names the optional privileges with which the token can write', async () => {

@@ -85,8 +85,9 @@ function showTestResult(ui: Dialog, token: TokenAnswers, testResult: ConnectionT
 function announceSuccess(ui: Dialog, token: TokenAnswers, testResult: ConnectionTestResult): void {
   const lacksSystemLog = token.wantsSystemLog && testResult.readsSystemLog === false;
   const opening = lacksSystemLog ? 'Apart from the system log, the' : 'The';
-  if (testResult.writePrivileges?.length) ui.info(`${opening} token sees everything it should, but it isn't read-only.`);
-  else ui.success(`${opening} token is set up correctly: it sees everything it should, and has no extra privileges.`);
+  const reach = testResult.scope === undefined ? 'sees everything it should' : 'sees its own guests';
+  if (testResult.writePrivileges?.length) ui.info(`${opening} token ${reach}, but it isn't read-only.`);
+  else ui.success(`${opening} token is set up correctly: it ${reach}, and has no extra privileges.`);
 }
 
 /** Turns the user's answers into settings. @throws ConfigErrors */
