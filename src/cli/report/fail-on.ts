@@ -1,0 +1,38 @@
+/** Decides whether a report has what `--fail-on` names. A report that is blind fails too, since it would find nothing. */
+
+import { acceptCommand } from '../../findings/accept-text.ts';
+import { shortId } from '../../findings/check.ts';
+import { unreadCheck } from '../../health/run/unread-check.ts';
+import { seesNothing } from '../../pve/inventory/token-scope.ts';
+import { listUnexplainedGaps, unreadNames } from '../../report/compare/lasting-gaps.ts';
+import { hasAlarm } from '../../report/compare/news.ts';
+import type { Report } from '../../report/make-report.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import type { ReportFlags } from './flags.ts';
+
+type FailOn = NonNullable<ReportFlags['failOn']>;
+
+export interface Judgement {
+  readonly code: ExitCode;
+  /** For standard error: what couldn't be seen, if that fails the report. */
+  readonly blindness: string | undefined;
+}
+
+/** @param cluster the cluster's name in the settings, for the command that accepts a gap */
+export function judgeReport(report: Report, failOn: FailOn, cluster: string | undefined): Judgement {
+  const { worst, isBadNews, news } = report;
+  const hasFinding = { critical: worst === 'critical', warning: hasAlarm(news.saved), new: isBadNews, never: false }[failOn];
+  const blindness = describeBlindness(report, failOn, cluster);
+  return { code: hasFinding || blindness !== undefined ? EXIT.critical : EXIT.ok, blindness };
+}
+
+function describeBlindness({ news: { saved: run } }: Report, failOn: FailOn, cluster: string | undefined): string | undefined {
+  if (failOn !== 'critical' && failOn !== 'warning') return undefined;
+  if (run.permissions !== undefined && seesNothing(run.permissions))
+    return `the token can't see any guest, storage or node; ${clusterCommand('check')} shows how to grant it access`;
+  const unread = failOn === 'warning' ? listUnexplainedGaps(run) : [];
+  if (unread.length === 0) return undefined;
+  const accept = acceptCommand(`${shortId(unreadCheck)} --reason WHY`, cluster);
+  return `couldn't read ${unreadNames(unread)}; if it is meant to stay so, run ${accept}`;
+}
