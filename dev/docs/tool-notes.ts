@@ -67,6 +67,8 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     '- `stopped_since` is known only while the node lists the task that stopped the guest.',
     "- Disk sizes leave out snapshots, replicas and unused disks. LVM-thin and Btrfs don't show a linked clone's template.",
     '',
+    'Those fields are text for people, such as `192.0.2.10/24 (reported)`. With `call --output json`, each guest also has `values`, with a list of bare values for every field in `fields=` and `where=`: `{"ip": ["192.0.2.10"], "snapshots": []}`. An empty list means none, and an unknown field is absent. If a guest\'s agent doesn\'t answer, a list has only what its configuration shows.',
+    '',
     '## Conditions and totals',
     '',
     '[Conditions](../recipes.md#conditions-and-totals) can use any field but those about backups and the last 30 days.',
