@@ -122,15 +122,14 @@ describe("check, with each of the embedded cluster's tokens", () => {
     ]);
   });
 
-  it('scoped: partly visible areas are marked "some"', async () => {
-    const { code, stdout } = await check(envOf('scoped'));
-    expect(code).toBe(1);
+  it('scoped: passes, and with --optional, partly visible areas are marked "some"', async () => {
+    const { code, stdout } = await check(envOf('scoped'), '--optional');
+    expect(code).toBe(0);
     expect(area(stdout, 'guests')).toMatch(/^guests some only \/vms\/\d+.* needs VM\.Audit on \/vms$/);
     expect(area(stdout, 'storage')).toMatch(/^storage some only \/storage\/.* needs Datastore\.Audit on \/storage/);
     expect(area(stdout, 'nodes')).toBe('nodes none needs Sys.Audit on /nodes, Sys.Audit on /');
     expect(stdout).toMatch(/\/cluster\/status +not permitted: needs Sys\.Audit on \//);
     expect(stdout).toMatch(/privsep +hidden: needs/);
-    expect(stdout).toContain("Problems found: the token can't see all of: guests, ");
   });
 
   it('full: lists every privilege beyond read access', async () => {
@@ -180,6 +179,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
     const closed = demo.world.acl.find((row) => row.ugid === 'mcp@pve!blind-one' && row.roleid === 'NoAccess')?.path;
     expect(area(stdout, 'guests')).toBe(`guests all with exceptions no VM.Audit on ${closed}; needs VM.Audit on ${closed}`);
     expect(stdout).toContain(`pveum acl delete ${closed} --tokens 'mcp@pve!blind-one' --roles NoAccess`);
+    expect(stdout).toContain("Problems found: the token can't see all of: guests");
     expect(code).toBe(1);
   });
 });
@@ -324,8 +324,8 @@ describe('check, with other options', () => {
   it('--json prints one JSON document with the same results', async () => {
     const { code, stdout } = await check(envOf('scoped'), '--json');
     const report = JSON.parse(stdout);
-    expect(code).toBe(1);
-    expect(report.exit_code).toBe(1);
+    expect(code).toBe(0);
+    expect(report.exit_code).toBe(0);
     const [cluster] = report.clusters;
     expect(cluster).toMatchObject({ token: 'mcp@pve!scoped', release: '9.3.1', can_write: false });
     expect(cluster.targets[0].tls).toMatchObject({ state: 'verified', by: 'ca', certificate: { fingerprint: demo.fingerprint } });

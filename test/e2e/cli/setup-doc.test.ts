@@ -15,7 +15,7 @@ const FORMS = [
   /^pveum user token add \S+@\S+ \w+ --privsep 1 --comment '[^']+'$/,
   /^pveum user token remove \S+@\S+ \w+$/,
   /^pveum user delete \S+@\S+$/,
-  /^pveum acl (modify|delete) \/\w* --(users|tokens) '[^']+' --roles \w+(,\w+)*$/,
+  /^pveum acl (modify|delete) \/(\w+(\/\w+)?)? --(users|tokens) '[^']+' --roles \w+(,\w+)*$/,
   /^pveum role add MCP\w+ --privs '[\w.]+( [\w.]+)*'$/,
 ];
 

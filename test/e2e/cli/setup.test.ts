@@ -232,13 +232,17 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('does not exist');
     t.type(`\u0015~/ca.pem${ENTER}`);
     await t.expect('signed by this CA');
-    await giveToken(t, 'scoped');
+    await giveToken(t, 'blind-one');
     await t.expect('It works, but the check found problems');
     t.type(ENTER);
     await t.expect('Where should the settings be saved?');
     t.type(`\u0015~/.config${ENTER}`);
     await t.expect('is a directory');
     t.type(ENTER);
+    for (const use of ['Ceph', 'SDN']) {
+      await t.expect(`${use}. Add`);
+      t.type('n');
+    }
     await t.expect('(without PROXMOX_TLS_FINGERPRINT)');
     await t.expect('PROXMOX_HEADERS will now be used with a new address');
     await t.expect('Write it?');
@@ -255,7 +259,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type(END_OF_INPUT);
     expect(await t.ended).toBe(0);
     expect(t.text()).not.toMatch(/default,logs|open-sesame/);
-    const { id, secret } = demo.token('scoped');
+    const { id, secret } = demo.token('blind-one');
     expect(readFileSync(file, 'utf8')).toBe(
       `# mine\nPROXMOX_HEADERS='X-Gate: open-sesame'\nPROXMOX_TOOLSETS=default,logs\nPROXMOX_URL=${demo.url}\nPROXMOX_TOKEN_ID=${id}\nPROXMOX_TOKEN_SECRET=${secret}\nPROXMOX_CA_FILE=~/ca.pem\n`,
     );

@@ -25,11 +25,15 @@ let env: Record<string, string>;
 
 const IN_CLONE = 'node dist/mcp-proxmox.mjs';
 
-/** The shell code blocks in these pages. The README's first block is a list of separate steps. */
+/**
+ * The shell code blocks in these pages. The README's first block is a list of separate steps. Those with jq need a healthy
+ * cluster, so script-recipes.slow.test.ts runs them.
+ */
 const blocks = ['README.md', 'docs/clients.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8'))
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])
   .map(([, text = '']) => text.trim())
+  .filter((block) => !block.includes('| jq '))
   .flatMap((block) => (block.startsWith('npm run demo') ? block.split('\n') : [block]));
 
 beforeAll(async () => {
