@@ -65,3 +65,16 @@ it('an assistant gets no values', async () => {
   const { structured } = await shop().ask('list_guests', { fields: ['vmid', 'ip'] }, { form: 'structured' });
   expect(Object.keys(structured.guests[0])).toEqual(['vmid', 'ip']);
 });
+
+it('an OS type that stands for several releases gives only what they share', async () => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { status: 'stopped', config: { ostype: 'win10' } });
+  expect(await valuesOf(lab, { fields: ['os'] })).toEqual([{ os: ['Windows'] }]);
+});
+
+it('a value has no control characters', async () => {
+  const lab = new HomeLab();
+  lab.addGuest(100, { config: { hookscript: 'local:snippets/\u001b[2Jhook\u202e.sh' } });
+  const [{ hookscript }] = await valuesOf(lab, { fields: ['hookscript'] });
+  expect(hookscript).toEqual([expect.stringMatching(/^local:\P{C}+$/u)]);
+});

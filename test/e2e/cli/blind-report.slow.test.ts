@@ -69,3 +69,15 @@ it('check passes a token for one pool with one command that widens it, but not w
   lab.privileges.push('VM.PowerMgmt');
   expect(await runCli(['check'], env)).toMatchObject({ code: 1 });
 });
+
+it("a pool token's page gives a cautious all-clear", async () => {
+  const { stdout } = await runCli(['report'], await serveLab(limitTo(labWithPool(), POOL_PATHS)));
+  expect(stdout).toContain('nothing to act on in what could be checked');
+});
+
+it("check shows a pool token's failed request", async () => {
+  const lab = limitTo(labWithPool(), POOL_PATHS);
+  const refuse = lab.fails;
+  lab.fails = (job) => (job.template.startsWith('/access/users/') ? { status: 500, reason: 'it broke' } : refuse(job));
+  expect((await runCli(['check'], await serveLab(lab))).stdout).toContain('it broke');
+});
