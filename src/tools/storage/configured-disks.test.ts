@@ -26,3 +26,8 @@ it('each of several clusters keeps to the limit', async () => {
   const { structured } = await askLabs({ a: lab(), b: lab() }, 'list_storage_content', { storage: 'tank', limit: 2 }, STRUCTURED);
   expect(structured.configured_disks.map(({ cluster }) => cluster)).toEqual(['a', 'a', 'b', 'b']);
 });
+
+it('without limit= or fields=, the volumes stay the table that an export writes', async () => {
+  const { tables } = await lab().ask('list_storage_content', { storage: 'tank' }, { tables: true });
+  expect(tables.tables.find(({ paged }) => paged).name).toBe('volumes');
+});
