@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { unreadKey } from '../../report/compare/lasting-gaps.ts';
 import { judgeReport } from './fail-on.ts';
 
-const codeOf = (run, failOn) =>
-  judgeReport({ isBadNews: false, news: { saved: { findings: [], nodeOutages: [], ...run } } }, failOn, undefined).code;
+const codeOf = (run, failOn, isBlind = false) =>
+  judgeReport({ isBlind, isBadNews: false, news: { saved: { findings: [], nodeOutages: [], ...run } } }, failOn, undefined).code;
 
 it.each([
   ['none', 4],
@@ -15,5 +15,5 @@ it.each([
 });
 
 it('a token that sees nothing fails --fail-on new only if that is news', () => {
-  expect(['critical', 'new'].map((failOn) => codeOf({ permissions: new Map() }, failOn))).toEqual([4, 0]);
+  expect(['critical', 'new'].map((failOn) => codeOf({}, failOn, true))).toEqual([4, 0]);
 });

@@ -1,9 +1,9 @@
 /** Decides whether a report has what `--fail-on` names. A report that is blind fails too, since it would find nothing. */
 
+import { shortList } from '../../answer/units.ts';
 import { acceptCommand } from '../../findings/accept-text.ts';
 import { shortId } from '../../findings/check.ts';
 import { unreadCheck } from '../../health/run/unread-check.ts';
-import { seesNothing } from '../../pve/inventory/token-scope.ts';
 import { listUnexplainedGaps, unreadNames } from '../../report/compare/lasting-gaps.ts';
 import { hasAlarm } from '../../report/compare/news.ts';
 import type { Report } from '../../report/make-report.ts';
@@ -27,12 +27,14 @@ export function judgeReport(report: Report, failOn: FailOn, cluster: string | un
   return { code: hasFinding || blindness !== undefined ? EXIT.critical : EXIT.ok, blindness };
 }
 
-function describeBlindness({ news: { saved: run } }: Report, failOn: FailOn, cluster: string | undefined): string | undefined {
+function describeBlindness({ isBlind, news }: Report, failOn: FailOn, cluster: string | undefined): string | undefined {
   if (failOn !== 'critical' && failOn !== 'warning') return undefined;
-  if (run.permissions !== undefined && seesNothing(run.permissions))
-    return `the token can't see any guest, storage or node; ${clusterCommand('check')} shows how to grant it access`;
-  const unread = failOn === 'warning' ? listUnexplainedGaps(run) : [];
-  if (unread.length === 0) return undefined;
+  if (isBlind) return `the token can't see anything; ${clusterCommand('check')} shows how to grant it access`;
+  if (failOn === 'critical') return undefined;
+  const unread = listUnexplainedGaps(news.saved);
   const accept = acceptCommand(`${shortId(unreadCheck)} --reason WHY`, cluster);
-  return `couldn't read ${unreadNames(unread)}; if it is meant to stay so, run ${accept}`;
+  if (unread.length > 0) return `couldn't read ${unreadNames(unread)}; if it is meant to stay so, run ${accept}`;
+  // These losses never become a finding, such as that of the journal or of one pool, so they fail only the run that sees them.
+  const lostPrivileges = news.comparison?.lostPrivileges ?? [];
+  return lostPrivileges.length === 0 ? undefined : `the token has lost ${shortList(lostPrivileges)}`;
 }

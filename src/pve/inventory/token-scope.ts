@@ -42,13 +42,14 @@ export function findTokenScope(permissions: Permissions, inventory: Inventory): 
   };
 }
 
-/** Whether the token can audit no guest, storage or node. */
-export function seesNothing(permissions: Permissions): boolean {
-  return !(
-    holdsBelow(permissions, 'VM.Audit', '/vms') ||
-    holdsBelow(permissions, 'Datastore.Audit', '/storage') ||
-    holdsBelow(permissions, 'Sys.Audit', '/nodes')
-  );
+/**
+ * Whether the token can audit no guest, storage or node.
+ *
+ * @param listsGuests false if its list of guests is empty, as when its only entry is for a VMID that isn't in use
+ */
+export function seesNothing(permissions: Permissions, listsGuests = true): boolean {
+  const seesGuest = listsGuests && holdsBelow(permissions, 'VM.Audit', '/vms');
+  return !(seesGuest || holdsBelow(permissions, 'Datastore.Audit', '/storage') || holdsBelow(permissions, 'Sys.Audit', '/nodes'));
 }
 
 /** Whether any object below the path has the privilege, through an entry of its own or by inheritance. */

@@ -1,5 +1,7 @@
 /** A report that can't see fails its monitor, and a token for one pool doesn't. */
 import { join } from 'node:path';
+import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
+import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NOW } from '../../support/home-lab.ts';
 import { failReads, labWithPool, limitTo, POOL_PATHS } from '../../support/limited-labs.ts';
@@ -10,6 +12,16 @@ import { skipPauses } from '../../support/skip-pauses.ts';
 const report = (env, ...flags: string[]) => runCli(['report', '--json', ...flags], env);
 const codesOf = (env, levels: readonly string[]) =>
   Promise.all(levels.map(async (level) => (await report(env, '--fail-on', level)).code));
+
+/** Returns a function that makes the next report. It runs in this process, so that its pauses before an alert can be skipped. */
+async function startSeries(lab) {
+  skipPauses();
+  vi.useFakeTimers({ toFake: ['Date'], now: 1000 * NOW });
+  onTestFinished(() => void vi.useRealTimers());
+  const env = await serveLab(lab);
+  const page = join(env.HOME, 'page.html');
+  return () => runCliInProcess(['report', '--json', '--out', page, '--previous', page, '--fail-on', 'warning'], env);
+}
 
 it('unreadable disks fail only --fail-on warning, until the command on standard error accepts that', async () => {
   const env = await serveLab(failReads(labWithPool(), /disks\/list$/));
@@ -39,14 +51,8 @@ it('a token for one pool passes, and the report names the pool once', async () =
 });
 
 it('a token that is cut down to one pool is announced, and fails on every later run', async () => {
-  // The report checks again before it announces a loss. It runs in this process, so that its pauses can be skipped.
-  skipPauses();
-  vi.useFakeTimers({ toFake: ['Date'], now: 1000 * NOW });
-  onTestFinished(() => void vi.useRealTimers());
   const lab = labWithPool();
-  const env = await serveLab(lab);
-  const page = join(env.HOME, 'page.html');
-  const compare = () => runCliInProcess(['report', '--json', '--out', page, '--previous', page, '--fail-on', 'warning'], env);
+  const compare = await startSeries(lab);
   expect(await compare()).toMatchObject({ code: 0 });
 
   limitTo(lab, POOL_PATHS);
@@ -80,4 +86,31 @@ it("check shows a pool token's failed request", async () => {
   const refuse = lab.fails;
   lab.fails = (job) => (job.template.startsWith('/access/users/') ? { status: 500, reason: 'it broke' } : refuse(job));
   expect((await runCli(['check'], await serveLab(lab))).stdout).toContain('it broke');
+});
+
+it("a token whose only entry is for a guest that doesn't exist fails a plain report", async () => {
+  expect(await report(await serveLab(limitTo(labWithPool(), ['/vms/999'])))).toMatchObject({ code: 4 });
+});
+
+it('without a cluster, a backup server whose token has no privileges fails a plain report', async () => {
+  const demo = await createLocalCluster({ nodes: 1, guests: 1 });
+  const server = await startBackupServer(demo, { authDelayMs: 0 });
+  onTestFinished(() => server.close());
+  const { id, secret } = server.token('noacl');
+  const env = { PBS_URL: server.url, PBS_TOKEN_ID: id, PBS_TOKEN_SECRET: secret, PBS_TLS_FINGERPRINT: server.fingerprint };
+  expect(await report(env)).toMatchObject({ code: 4 });
+});
+
+it('the loss of one of two pools is announced, and fails once', async () => {
+  const lab = limitTo(labWithPool(), [...POOL_PATHS, '/pool/lab', '/vms/102']);
+  const compare = await startSeries(lab);
+  expect(await compare()).toMatchObject({ code: 0 });
+
+  limitTo(lab, POOL_PATHS);
+  const { code, stdout } = await compare();
+  expect([code, JSON.parse(stdout)]).toMatchObject([
+    4,
+    { changed: true, changes: { lost_privileges: ['VM.Audit on /pool/lab'] } },
+  ]);
+  expect(await compare()).toMatchObject({ code: 0 });
 });
