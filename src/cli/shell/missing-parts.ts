@@ -7,6 +7,7 @@ const MAX_GAPS_CHARS = 200;
 
 const ONE_PAGE_OF_JSON = 'this is only one page of the answer; its "cursor" or "next" leads to the rest';
 const ONE_PAGE_OF_ROWS = 'this is only one page, and more rows follow; --output csv writes them all';
+const SOME_FINDINGS = 'there are more findings than the text shows; --output csv --table findings writes them all';
 const PARTS_CUT = 'some of the answer was cut to fit; its last line has the call that shows more';
 const PART_OF_LOG = 'this may be only a part of the log; --lines shows more';
 
@@ -32,11 +33,12 @@ function describeMissingJson(outcome: ToolOutcome, args: Arguments): readonly st
 
 function describeCutText(outcome: ToolOutcome, args: Arguments): readonly string[] {
   if (outcome.cut === 'rows') return [ONE_PAGE_OF_ROWS];
+  if (outcome.omits === 'findings') return [SOME_FINDINGS];
   return outcome.cut === undefined ? describeCutLog(outcome, args) : [PARTS_CUT];
 }
 
-function describeCutLog({ omitsLogLines }: ToolOutcome, args: Arguments): readonly string[] {
-  return omitsLogLines === true && args['lines'] === undefined ? [PART_OF_LOG] : [];
+function describeCutLog({ omits }: ToolOutcome, args: Arguments): readonly string[] {
+  return omits === 'log lines' && args['lines'] === undefined ? [PART_OF_LOG] : [];
 }
 
 function describeGaps({ unexpectedGaps = [] }: ToolOutcome): readonly string[] {

@@ -136,7 +136,8 @@ it.each([
   const log = Array.from({ length }, (_, index) => ({ n: index + 1, t: LONG_WORDS[index % LONG_WORDS.length] }));
   const lab = labServing({ '/nodes/{node}/tasks/{upid}/log': log });
   lab.addTask('qmstart', 100, 600);
-  expect(await lab.ask('get_task', { upid: lab.tasks[0].upid })).toMatchObject({ omitsLogLines });
+  const { omits } = await lab.ask('get_task', { upid: lab.tasks[0].upid });
+  expect(omits).toBe(omitsLogLines ? 'log lines' : undefined);
 });
 
 function labWithLongBridges(): HomeLab {

@@ -247,6 +247,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('PROXMOX_HEADERS will now be used with a new address');
     await t.expect('Write it?');
     t.type(ENTER);
+    await t.expect('Connect it?');
+    t.type(DOWN + ENTER);
     await t.expect('Configure a client?');
     t.type(DOWN.repeat(2) + ENTER);
     await t.expect(`Claude Code: ${join(home, '.claude.json')}`);

@@ -77,7 +77,8 @@ describe.skipIf(process.platform === 'win32').each(Object.entries(CASES))('%s', 
 
 it.skipIf(process.platform === 'win32').each([
   ['a critical finding', () => healthyLabWith(failDisk), 2],
-  ['unreadable disks', () => failReads(healthyLab(), /disks\/list$/), 1],
+  ['unreadable disks', () => failReads(healthyLab(), /disks\/list$/), 3],
+  ['a warning', () => healthyLabWith((lab) => Object.assign(lab.storages[1], { used: 830 * GIB })), 1],
   ['a cluster that only returns errors', () => failReads(healthyLab(), /./), 3],
 ])("the Nagios check gives Nagios's code for %s", async (_, lab, code) => {
   expect(await run('Nagios', lab())).toBe(code);
