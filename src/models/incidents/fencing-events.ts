@@ -1,8 +1,9 @@
 /** Turns HA's fencing of a node into one timeline event, and recognises the other events that it causes on every node. */
 
 import { isoMinute } from '../../answer/units.ts';
+import { MAX_FENCING_SECONDS } from '../../pve/tasks/guest-moves.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { type Fencing, fencingStory, MAX_FENCING_SECONDS } from './fencings.ts';
+import { type Fencing, fencingStory } from './fencings.ts';
 import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 

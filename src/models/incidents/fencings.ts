@@ -3,6 +3,7 @@
 import { shortList } from '../../answer/units.ts';
 import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
+import { MAX_FENCING_SECONDS } from '../../pve/tasks/guest-moves.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
@@ -20,8 +21,6 @@ export interface Fencing {
   readonly recoveries: readonly Recovery[];
 }
 
-/** The longest time from the loss of a node to the start of its last guest elsewhere. */
-export const MAX_FENCING_SECONDS = 10 * MINUTE;
 /** How far before a fencing the node's own lines are searched. HA declares a node fenced about two minutes after its loss. */
 const LEAD_UP_SECONDS = 4 * MINUTE;
 const MAX_LISTED_GUESTS = 8;

@@ -16,6 +16,8 @@ export interface Takeover extends Recovery {
   readonly startTask: Task;
 }
 
+/** The longest time from the loss of a node to the start of its last guest elsewhere. */
+export const MAX_FENCING_SECONDS = 10 * MINUTE;
 /** HA needs longer than this to recover a guest from a node that has died. */
 const MIN_RECOVERY_S = 2 * MINUTE;
 

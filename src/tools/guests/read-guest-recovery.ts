@@ -2,9 +2,10 @@
 
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
-import { type Fencing, MAX_FENCING_SECONDS } from '../../models/incidents/fencings.ts';
+import type { Fencing } from '../../models/incidents/fencings.ts';
 import { readFencings } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { MAX_FENCING_SECONDS } from '../../pve/tasks/guest-moves.ts';
 import { mayBeRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { isTaskType } from '../../pve/tasks/task-types.ts';
