@@ -1,32 +1,41 @@
-import { isMajority } from '../../api/entry-nodes.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf } from '../../api/lenient.ts';
-import type { Gate } from '../../api/product.ts';
+import type { Gate, GateReader } from '../../api/product.ts';
 import { endpointSpec } from './endpoints.ts';
 import { NO_QUORUM } from './outages.ts';
 
-/** How long the cluster is assumed to be quorate after the entry node reports a majority of nodes online, in milliseconds. */
-const MAJORITY_MS = 10_000;
-
-/** Holds back requests that would only block on a lock while there is no quorum. If the quorum state is unknown, they are sent. */
-export function createQuorumGate(now: () => number): Gate {
-  let quorateUntil = 0;
+/**
+ * Holds back requests that would only block on a lock while there is no quorum. For a token that can't read the quorum, they are
+ * sent unless most nodes are offline.
+ */
+export function createQuorumGate(): Gate {
+  let areMostNodesOffline = false;
   return {
     observe(path, body) {
-      if (path === '/cluster/resources') quorateUntil = isMajority(nodeVisibility(body)) ? now() + MAJORITY_MS : 0;
+      if (path === '/cluster/resources') areMostNodesOffline = nodeVisibility(body) < 0.5;
     },
     async check({ path }, read) {
-      if (endpointSpec(path).locks !== true || now() < quorateUntil) return undefined;
-      const status = await read({ path: '/cluster/status' }).catch((thrown: unknown) => {
-        if (toApiError(thrown).kind === 'cancelled') throw thrown;
-        return undefined;
-      });
-      if (quorateIn(status?.data) !== false) return undefined;
-      throw new ApiError('upstream', 'The cluster has no quorum, and without it this read would only wait for a lock.', {
-        outage: NO_QUORUM,
-      });
+      if (endpointSpec(path).locks !== true) return undefined;
+      // HA's status comes first, because on a node whose corosync has stopped, the other lists stay as they last were.
+      const isQuorate = (await readQuorate(read, '/cluster/ha/status/current')) ?? (await readQuorate(read, '/cluster/status'));
+      if (isQuorate === false)
+        throw new ApiError('upstream', 'The cluster has no quorum, and without it this read would only wait for a lock.', {
+          outage: NO_QUORUM,
+        });
+      if (isQuorate === undefined && areMostNodesOffline)
+        throw new ApiError('upstream', 'Most nodes are offline, and without quorum this read would only wait for a lock.');
+      return undefined;
     },
   };
+}
+
+/** Undefined if the status can't be read. The reads that need it for its own sake report why. */
+async function readQuorate(read: GateReader, path: string): Promise<boolean | undefined> {
+  const status = await read({ path }).catch((thrown: unknown) => {
+    if (toApiError(thrown).kind === 'cancelled') throw thrown;
+    return undefined;
+  });
+  return quorateIn(status?.data);
 }
 
 /**
