@@ -68,6 +68,8 @@ export function prioritiesAmong(
 
   return (result) => {
     const stake = result.finding.stake ?? result.check.stake;
+    // The advice for an offline node is to bring it back, which overwrites the newer data. So this must be read first.
+    if (result.check.id === CHECK.guestRunsFromReplica) return -1;
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;

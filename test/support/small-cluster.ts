@@ -240,6 +240,7 @@ export function modelFrom(cluster: SmallCluster, changes: Partial<PlacementFacts
     replicas: (Array.isArray(jobs) ? jobs : []).flatMap(parseReplicationRow).map(({ job, state }) => ({
       job,
       state,
+      interval: 900,
       status: job.disabled ? 'disabled' : state.failCount > 0 ? 'failing' : 'ok',
       hasJustFailed: hasJustFailed({ job, state, interval: 900 }, MODEL_TIME, 3),
     })),

@@ -1,7 +1,7 @@
 /**
  * Some checks judge a protection, such as a firewall, a backup job, HA or replication, and find nothing once it is switched
  * off or removed. That repairs nothing, so such a check lists its `protections`, and a report doesn't call its finding resolved
- * while one of them is off.
+ * while one of them is off. A check of a risk does the same for the event that makes the risk come true, such as a failover.
  */
 
 import type { CheckContext } from '../../findings/check.ts';

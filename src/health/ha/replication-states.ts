@@ -6,6 +6,7 @@ import type { Cause, Finding, StateAdvice } from '../../findings/finding.ts';
 import { FREE_ZFS_SPACE, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { NO_SPACE } from '../../logs/error-line.ts';
 import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
+import { LOGIN_FAILED, UNREACHABLE } from '../../pve/ha/replication-status.ts';
 import type { Node } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -21,13 +22,10 @@ const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] =
   ],
   [/out of space|space quota exceeded/i, `the target node has too little room, so ${FREE_ZFS_SPACE}`],
   [
-    /host key|permission denied \(publickey/i,
+    LOGIN_FAILED,
     "make sure that root can log in from the source to the target by SSH; pvecm updatecerts on both nodes restores the cluster's keys",
   ],
-  [
-    /no route to host|connection (?:refused|timed out)|network is unreachable/i,
-    'make sure that the target node is up, and that the source can reach it by SSH',
-  ],
+  [UNREACHABLE, 'make sure that the target node is up, and that the source can reach it by SSH'],
   [
     /dataset does not exist/i,
     'see on both nodes where the named dataset is, and keep the job meanwhile, as removing it deletes the replica, which may be the only copy',
@@ -54,7 +52,7 @@ export function failureAdvice(
   { source }: ReplicationJob,
   error = '',
   storages: readonly StorageDefinition[] = [],
-): Pick<Finding, 'remark' | 'command' | 'causedBy'> {
+): Pick<Finding, 'command' | 'causedBy'> & { readonly remark?: string } {
   if (!lacksRoomOnSource(error)) {
     const remark = REMARK_BY_ERROR.find(([wording]) => wording.test(error))?.[1];
     return remark === undefined ? {} : { remark: `${remark}; ${RETRIED}` };

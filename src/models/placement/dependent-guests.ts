@@ -167,7 +167,8 @@ function relationToNode({ status }: Guest): string {
   return status === 'running' ? 'runs on' : 'hosted on';
 }
 
-function describeReplica({ job: { target = '?' }, state }: Replica): string {
+function describeReplica({ job: { target = '?' }, state, recovery }: Replica): string {
+  if (recovery !== undefined) return `not synced to ${target} since HA recovered it`;
   if (state === undefined) return `replication to ${target}, state unknown`;
   return neverSynced(state) ? `replication to ${target} never succeeded` : `replica on ${target}`;
 }

@@ -12,7 +12,7 @@ import {
   type MoveOptions,
   moveOptions,
 } from './move-options.ts';
-import { replicaUsed } from './obstacles/target.ts';
+import { replicaUsed } from './obstacles/replication.ts';
 import { isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf } from './verdict.ts';
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { guest, replication } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { parseInventory } from '../inventory/parse-inventory.ts';
 import { readGuestReplication } from './read-guest-replication.ts';
 import { readReplicationLogs } from './read-replication-logs.ts';
 
@@ -21,5 +22,6 @@ test.each([
 test("a guest's job shows the reason from its log", async () => {
   const job = { id: '100-0', guest: 100, fail_count: 1, error: "command 'ssh' failed: exit code 255" };
   const call = stubCall((path) => (path.endsWith('/log') ? [{ n: 1, t: 'ssh: No route to host' }] : [job]));
-  expect(await readGuestReplication(call, guest(100))).toMatchObject([{ state: { error: 'ssh: No route to host' } }]);
+  const { data } = await readGuestReplication(call, guest(100), parseInventory([]));
+  expect(data).toMatchObject([{ state: { error: 'ssh: No route to host' } }]);
 });

@@ -51,6 +51,16 @@ export async function readReplicationLogs(
   return withGaps(new Map(logs), tails.gaps);
 }
 
+/** Replaces the job's error with the reason in its log, if that was read and gives one. */
+export function withLoggedReason<R extends JobAndState>(
+  replication: R,
+  logs: ReadonlyMap<string, ReplicationLog> | undefined,
+): R {
+  const { job, state } = replication;
+  const reason = logs?.get(job.id)?.reason;
+  return state === undefined || reason === undefined ? replication : { ...replication, state: { ...state, error: reason } };
+}
+
 function findReason(lines: readonly string[]): string | undefined {
   const messages = lines.map((line) => line.replace(LINE_PREFIX, ''));
   // Skip the closing line, which only repeats the job's error.

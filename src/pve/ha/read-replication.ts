@@ -4,6 +4,7 @@ import { toApiError } from '../../api/errors.ts';
 import { eachNode, eachOnItsNode } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Recovery } from '../../logs/cluster-log.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { longestPause } from '../../util/time/schedule.ts';
@@ -23,7 +24,12 @@ export type ReplicationJob = Readonly<NonNullable<ReturnType<typeof parseJob>>>;
 export interface ReplicationState {
   /** Last success, in seconds since the epoch; undefined if there was none. */
   readonly lastSync: number | undefined;
+  /** When the last run began. "Schedule now" clears it. */
   readonly lastTry: number | undefined;
+  /**
+   * The first run after `lastTry`, so it lies in the past while the job waits, and in 1970 without a `lastTry`. Undefined for a
+   * failed job whose target is offline, which isn't retried.
+   */
   readonly nextSync: number | undefined;
   /** Duration of the last run, in seconds. */
   readonly duration: number | undefined;
@@ -32,7 +38,10 @@ export interface ReplicationState {
   readonly running: boolean;
 }
 
-/** True only if the job is known never to have synced; false if its state is unknown (the source node didn't respond). */
+/**
+ * True if the source node knows of no sync; false if it didn't respond. A node keeps only the state of its own runs and of guests
+ * that migrated to it, so this is also true after a recovery by HA.
+ */
 export function neverSynced(state: ReplicationState | undefined): boolean {
   return state !== undefined && state.lastSync === undefined;
 }
@@ -43,6 +52,11 @@ export interface Replication {
   readonly state: ReplicationState | undefined;
   /** Longest interval between two runs in seconds, if the schedule can be parsed. */
   readonly interval: number | undefined;
+  readonly isOfHaGuest?: boolean;
+  /** When the target node last booted, if it is online. */
+  readonly targetBootedAt?: number;
+  /** Set if HA has recovered the guest, and the job hasn't synced since. read-recoveries.ts adds it. */
+  readonly recovery?: Recovery;
 }
 
 export interface ReplicationReading {
@@ -69,15 +83,25 @@ export async function readReplication(
   const wanted = mergeJobs(jobs ?? [], nodeStates.data).filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
   return withGaps(
     {
-      jobs: wanted
-        .map((replication) => ({ ...replication, interval: longestPause(replication.job.schedule) }))
-        .sort((a, b) => byText(a.job.id, b.job.id)),
+      jobs: wanted.map((jobAndState) => toReplication(jobAndState, inventory)).sort((a, b) => byText(a.job.id, b.job.id)),
       clockOffset: nodeStates.data[0]?.clockOffset ?? 0,
     },
     configured,
     nodeStates,
     offlineGaps(inventory, new Set(wanted.flatMap(({ job }) => job.source ?? []))),
   );
+}
+
+/** Adds what the job's schedule and the inventory say about it. */
+export function toReplication({ job, state }: JobAndState, { guests, nodes, readAt }: Inventory): Replication {
+  const targetUptime = nodes.find(({ node, status }) => node === job.target && status === 'online')?.uptime;
+  return {
+    job,
+    state,
+    interval: longestPause(job.schedule),
+    isOfHaGuest: guests.find(({ vmid }) => vmid === job.vmid)?.haState !== undefined,
+    targetBootedAt: targetUptime === undefined ? undefined : readAt - targetUptime,
+  };
 }
 
 /**
@@ -136,7 +160,7 @@ async function readStates(call: Call, nodes: readonly string[], jobs: readonly R
   );
 }
 
-export type JobAndState = Omit<Replication, 'interval'>;
+export type JobAndState = Pick<Replication, 'job' | 'state'>;
 
 function withGuestNodeAsSource(job: ReplicationJob, inventory: Inventory): ReplicationJob {
   const guestNode = inventory.guests.find((guest) => guest.vmid === job.vmid)?.node;
@@ -189,6 +213,8 @@ function parseJob(row: Raw) {
     target: textOf(row['target']),
     schedule: oneLine(textOf(row['schedule']) ?? DEFAULT_SCHEDULE, MAX_SCHEDULE_CHARS),
     disabled: boolOf(row['disable']) ?? false,
+    /** The removal is tried every minute, even if the job is disabled, and normally deletes the disks on the target. */
+    isBeingRemoved: textOf(row['remove_job']) !== undefined,
     /** MB per second, if limited. */
     rate: numberOf(row['rate']),
     comment: comment === undefined ? undefined : lineOf(decodeComment(comment)),

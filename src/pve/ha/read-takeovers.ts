@@ -7,7 +7,6 @@ import type { Recovery } from '../../logs/cluster-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
-import { isManaged } from '../inventory/guest-state.ts';
 import { type Inventory, isOnline } from '../inventory/inventory.ts';
 import { MAX_FENCING_SECONDS, migrationBehind, type Takeover, takeoversIn } from '../tasks/guest-moves.ts';
 import { mayBeRunByHa, readRunByHa } from '../tasks/read-ha-tasks.ts';
@@ -72,7 +71,7 @@ async function readTakeoversFromOffline(
   inventory: Inventory,
   tasks: readonly Task[],
 ): Promise<Reading<readonly Takeover[]>> {
-  const usesHa = inventory.guests.some(({ haState }) => isManaged(haState));
+  const usesHa = inventory.guests.some(({ haState }) => haState !== undefined);
   const hasLoss = usesHa && inventory.nodes.some(({ status }) => status === 'offline');
   const status = hasLoss ? await tryReadHaStatus(call) : NOT_ASKED;
   const offlineManagers =

@@ -6,7 +6,6 @@ import { NOT_READ } from '../../health/subject/examine-subject.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
-import { longestPause } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 /** Maps get_guest's agent states to those of the checks. Undefined means that the agent wasn't queried. */
@@ -26,11 +25,6 @@ export function factsOfGuest(
   const agentDetails = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
   const agentFact = toFact(config && new Map([[guest.vmid, agentDetails]]));
   const runningTasks = tasks?.filter(({ state }) => state === 'running');
-  const jobs = replication?.map(({ job, state }) => ({
-    job: { ...job, source: guest.node },
-    state,
-    interval: longestPause(job.schedule),
-  }));
   const isMissing = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
   // Only the missing volumes are known, so `has` answers "no" or "unknown".
   const knownVolumes = { all: [], of: () => [], has: (volid: string) => (isMissing(volid) ? false : undefined) };
@@ -44,7 +38,9 @@ export function factsOfGuest(
     takenDevices: toFact(new Map([[guest.vmid, start?.taken ?? []]])),
     ...(start && { volumes: toFact(knownVolumes) }),
     // For a guest on an offline node, the checks read the jobs themselves.
-    ...(!hasOfflineJobs && { replication: toFact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
+    ...(!hasOfflineJobs && {
+      replication: toFact(replication && { jobs: replication, clockOffset: 1000 * inventory.clockAhead }),
+    }),
     // An empty map keeps the checks from reading the logs again: the jobs' errors have the reasons from them already.
     replicationLogs: toFact(new Map()),
   };

@@ -53,7 +53,7 @@ function isFailure({ level, fault, example = '' }: LineGroup): boolean {
 export function hasWorkedSince({ example = '', isOfTask, last: loggedAt }: LineGroup, { details }: GuestReview): boolean {
   const { replication = [], tasks = [], backups } = details;
   const jobId = REPLICATION_ERROR.exec(example)?.[1];
-  if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state.lastSync ?? 0) > loggedAt);
+  if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state?.lastSync ?? 0) > loggedAt);
   if (!isOfTask) return false;
   const concurrentTasks = tasks.filter((task) => timeOfTask(task).from <= loggedAt && loggedAt <= timeOfTask(task).to);
   // If none of the guest's own tasks was running, the lines are a backup job's, and a newer backup resolves them.

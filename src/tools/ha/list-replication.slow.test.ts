@@ -143,10 +143,14 @@ test('says that there are no jobs if that is certain', async () => {
 });
 
 test.each([
-  [3, 'late'],
-  [200, 'ok'],
-])('with a threshold of %i intervals, all tools report a job that synced a day ago as %s', async (intervals, state) => {
+  [3, 20, 'late'],
+  [200, 20, 'ok'],
+  [200, 26, 'late'],
+])('with a threshold of %i intervals, all tools report a job that ran %i h ago as %s', async (intervals, hours, state) => {
   const h = await openHarness({ settings: { health: { ignore: [], thresholds: { 'replication-intervals': intervals } } } });
+  const ranAt = h.demo.world.now / 1000 - hours * 3600;
+  const job = h.demo.world.areas.replication.jobs.find(({ id }) => id === '203-0');
+  Object.assign(job, { lastSync: ranAt, lastTry: ranAt });
   const says = new RegExp(`^203-0\\t.*\\t${state}\\b`, 'm');
   expect((await h.call('list_replication')).text).toMatch(says);
   expect((await h.call('get_guest', { vmid: 203 })).text).toMatch(says);

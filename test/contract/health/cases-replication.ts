@@ -3,6 +3,12 @@ import type { Cases } from './case.ts';
 
 const jobs = (...list: ReturnType<typeof replication>[]) => ({ replication: { jobs: list, clockOffset: 0 } });
 const online = [node('n1'), node('n2')];
+const unsynced = (id: string, part = {}) => replication(id, part, { lastSync: undefined, lastTry: undefined });
+const recovered = (...list: ReturnType<typeof replication>[]) => ({
+  ...jobs(...list),
+  nodes: online,
+  unsyncedRecoveries: [100, 101].map((vmid) => ({ vmid, from: 'n2', to: 'n1', time: NOW - 30 * DAY })),
+});
 
 export const cases: Cases = {
   'PVE-R01': {
@@ -56,6 +62,15 @@ export const cases: Cases = {
     second: jobs(replication('100-0', {}, { duration: 3_000 }), replication('100-1', {}, { duration: 3_000 })),
     near: [
       jobs(replication('100-0', {}, { duration: 61 }), { ...replication('101-0', {}, { duration: 9_999 }), interval: undefined }),
+    ],
+  },
+  'PVE-R06': {
+    fires: recovered(unsynced('100-0', { disabled: true }), unsynced('100-1', { target: 'n3' })),
+    on: ['100-0'],
+    second: recovered(unsynced('100-0', { disabled: true }), unsynced('101-0', { vmid: 101 })),
+    near: [
+      recovered(replication('100-0'), unsynced('102-0', { vmid: 102 })),
+      { ...recovered(unsynced('100-0')), unsyncedRecoveries: [] },
     ],
   },
 };

@@ -96,6 +96,7 @@ systemctl status ...
 timedatectl
 vmstat -d
 vmstat 1 5
+zfs list -o name,written
 zfs list -o space
 zfs list -o space -r *
 zfs list -t snapshot -o name,creation

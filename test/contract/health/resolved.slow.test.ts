@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { checkContext } from '../../../src/findings/check.ts';
+import { CHECK } from '../../../src/findings/check-ids.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { factDefinitionOf } from '../../../src/health/all-facts.ts';
 import { NO_PROOF_OF_FIX } from '../../../src/health/engine/proof-of-fix.ts';
@@ -81,7 +82,8 @@ describe.each(healthChecks)('$id', (check) => {
     expect(paths.filter(resolvesWithout)).toEqual([]);
   });
 
-  test('is resolved by a repair, unless it reports events', () => {
-    expect((repaired === undefined ? near : [repaired]).some(resolves)).toBe(check.resolves !== 'silently');
+  test('is resolved by a repair, unless it reports events or ends with a loss', () => {
+    const hasRepair = check.resolves !== 'silently' && check.id !== CHECK.guestRunsFromReplica;
+    expect((repaired === undefined ? near : [repaired]).some(resolves)).toBe(hasRepair);
   });
 });

@@ -100,7 +100,13 @@ const SWITCH_OFFS = [
     'R01 R02 R03 R04 R05',
     changeReplication((jobs) => jobs.map((one) => ({ ...one, job: { ...one.job, disabled: true } }))),
   ],
-  ['replication is removed', 'R01 R02 R03 R04 R05', changeReplication(() => [])],
+  ['replication is removed', 'R01 R02 R03 R04 R05 R06', changeReplication(() => [])],
+  [
+    'replication is being removed',
+    'R01 R02 R03 R05',
+    changeReplication((jobs) => jobs.map((one) => ({ ...one, job: { ...one.job, isBeingRemoved: true } }))),
+  ],
+  ['the first sync has overwritten the newer data', 'R06', changeReplication(() => [replication('100-0')])],
   [
     "an HA guest's replication is removed",
     'H14 H15',
@@ -185,6 +191,20 @@ const idsIn = (names) => names.split(' ').map((name) => (name.startsWith('PBS') 
 
 describe.each(SWITCH_OFFS)('if %s', (_, names, change) => {
   test.each(idsIn(names))('%s is no longer listed', (id) => expect(kindsAfter(id, change)).toEqual(['no_longer_listed']));
+});
+
+describe('a risk that has come true, because HA has recovered the guests of its node', () => {
+  const recentRecoveries = GUESTS.map(({ vmid }) => ({ vmid, from: 'n1', to: 'n2', time: NOW }));
+  const harmless = {
+    placement: reviewFrom({ guests: Object.fromEntries(GUESTS.map(({ vmid }) => [vmid, { ha: 'started' }])) }),
+    replication: { jobs: [replication('100-0')], clockOffset: 0 },
+  };
+
+  test.each(idsIn('H04 H13 H14 H15 H16 G16 G18 R01 R02 R03'))('%s is no longer listed', (id) => {
+    const passing = id === 'PVE-H04' ? CASES[id].near[1] : harmless;
+    expect(kindsAfter(id, () => passing)).toEqual(['resolved']);
+    expect(kindsAfter(id, () => ({ ...passing, recentRecoveries }))).toEqual(['no_longer_listed']);
+  });
 });
 
 test.each([

@@ -1,0 +1,163 @@
+/** What a guest's replication jobs mean for its moves. A migration to a job's target first runs that job, even if it is disabled. */
+
+import { formatBytes, formatDuration } from '../../../answer/units.ts';
+import { shortenError } from '../../../logs/error-line.ts';
+import { neverSynced } from '../../../pve/ha/read-replication.ts';
+import {
+  failedInTargetsReboot,
+  hasLastRunFailed,
+  isInLongRun,
+  LASTING_FAILURES,
+  mayOverwriteNewerData,
+  overwritesNewerData,
+  runningFor,
+} from '../../../pve/ha/replication-status.ts';
+import type { Replica } from '../model.ts';
+import type { Rule } from '../verdict.ts';
+import { copiedVolumes, type GuestOnTarget, isReplicable, type ParsedGuest } from './parsed-guest.ts';
+import { hasSnapshots } from './volumes.ts';
+
+// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
+// that the row is limited to. See `Rule`. A row whose verdicts are all 'yes' only adds a note.
+export const REPLICATION_RUN_RULES: readonly Rule<ParsedGuest>[] = [['replication', 'no', 'no', 'yes', longRun]];
+
+/** The rows that depend on the target node. */
+export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
+  // This row doesn't apply to HA, which forces its migrations.
+  ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
+  ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
+  ['replication', 'no', 'no', 'yes', jobBeingRemoved],
+  ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, 'lasting')],
+  ['first sync', 'risky', 'risky', 'yes', newerDataOnTarget],
+  ['first sync', 'unknown', 'unknown', 'yes', (onTarget) => possiblyNewerData(onTarget, 'unread')],
+  ['first sync', 'yes', 'yes', 'yes', (onTarget) => possiblyNewerData(onTarget, 'read')],
+  ['replication', 'risky', 'risky', 'yes', (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget)],
+  ['replication', 'yes', 'yes', 'yes', replicaInSync],
+  ['local disks', 'yes', 'yes', 'no', noReplica],
+  ['replica', 'yes', 'yes', 'unknown', unknownReplica],
+  ['replica', 'yes', 'yes', 'risky', staleReplica],
+];
+
+/** A run holds the guest's migration lock, whichever node it copies to. */
+function longRun({ replicas, model }: ParsedGuest): string | undefined {
+  const now = model.facts.inventory.readAt;
+  const running = replicas.find((replica) => isInLongRun(replica, now));
+  if (running === undefined) return undefined;
+  return `replication job ${running.job.id} has been running for ${formatDuration(runningFor(running, now) ?? 0)}, and must end first`;
+}
+
+/** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
+const SNAPSHOT_SHARE = 0.05;
+
+function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
+  const { parsed } = onTarget;
+  const source = replicaOnTarget(onTarget)?.job.source;
+  if (source === undefined || parsed.config.type !== 'qemu') return undefined;
+  for (const { storage = '', size = 0, storageFacts } of copiedVolumes(parsed).filter(isReplicable)) {
+    const free = parsed.model.facts.freeSpace?.get(source)?.get(storage);
+    if (storageFacts?.sparse !== true && free !== undefined && free < size * SNAPSHOT_SHARE)
+      return `a migration first takes a snapshot, but ${storage} on ${source} has only ${formatBytes(free)} free`;
+  }
+  return undefined;
+}
+
+function replicaOnTarget({ parsed, host }: GuestOnTarget): Replica | undefined {
+  return parsed.replicas.find(({ job }) => job.target === host.node);
+}
+
+/** Applies if a VM has replication jobs, even disabled ones, but none to the target. */
+function notReplicationTarget(onTarget: GuestOnTarget): string | undefined {
+  const { config, replicas } = onTarget.parsed;
+  const isRefused = config.type === 'qemu' && replicas.length > 0 && replicaOnTarget(onTarget) === undefined;
+  return isRefused ? 'a replicated VM migrates live only to a replication target' : undefined;
+}
+
+function snapshotsNeedReplica(onTarget: GuestOnTarget): string | undefined {
+  const isRefused = notReplicationTarget(onTarget) !== undefined && onTarget.parsed.volumes.some(hasSnapshots);
+  return isRefused ? 'its snapshots migrate live only by replication' : undefined;
+}
+
+/** Proxmox VE refuses this only for a VM. */
+function jobBeingRemoved(onTarget: GuestOnTarget): string | undefined {
+  const job = replicaOnTarget(onTarget)?.job;
+  const isRefused = job?.isBeingRemoved === true && onTarget.parsed.config.type === 'qemu';
+  return isRefused ? `replication job ${job.id} is being removed, which must end first` : undefined;
+}
+
+/** A migration ends if the job fails again. A disabled job isn't retried, so its failure may be long past, and is only a risk. */
+function failingJob(onTarget: GuestOnTarget, wantedFailure: 'lasting' | 'new'): string | undefined {
+  const replica = replicaOnTarget(onTarget);
+  if (replica?.state === undefined || replica.job.isBeingRemoved) return undefined;
+  if (!hasLastRunFailed(replica.state) || failedInTargetsReboot(replica)) return undefined;
+  const { id, disabled } = replica.job;
+  const { failCount, error = 'no reason given' } = replica.state;
+  const failure = failCount >= LASTING_FAILURES && !disabled ? 'lasting' : 'new';
+  if (failure !== wantedFailure) return undefined;
+  const fails = disabled ? 'failed before it was disabled' : 'fails';
+  return `a migration first runs replication job ${id}, which ${fails}: ${shortenError(error, 80)}`;
+}
+
+function newerDataOnTarget(onTarget: GuestOnTarget): string | undefined {
+  const replica = replicaOnTarget(onTarget);
+  if (replica === undefined || !overwritesNewerData(replica)) return undefined;
+  return `it runs from its replica, and a migration to ${onTarget.host.node} overwrites what it wrote there after the last sync`;
+}
+
+/** Applies to an HA guest's first sync without a known recovery, depending on whether the tasks that show one were read. */
+function possiblyNewerData(onTarget: GuestOnTarget, wantedTasks: 'read' | 'unread'): string | undefined {
+  const replica = replicaOnTarget(onTarget);
+  if (replica === undefined || !mayOverwriteNewerData(replica)) return undefined;
+  const tasks = replica.isRecoveryUnknown === true ? 'unread' : 'read';
+  if (tasks !== wantedTasks) return undefined;
+  return `if HA has recovered it from ${onTarget.host.node}, a migration there overwrites its newest data, as job ${replica.job.id} has yet to sync`;
+}
+
+function replicaInSync(onTarget: GuestOnTarget): string | undefined {
+  return isInSync(replicaOnTarget(onTarget)) ? 'replicated there: only changes are copied' : undefined;
+}
+
+function isInSync(replica: Replica | undefined): boolean {
+  return replica?.state?.lastSync !== undefined && (replica.status === 'ok' || replica.status === 'running');
+}
+
+function noReplica(onTarget: GuestOnTarget): string | undefined {
+  if (!onTarget.parsed.startsFromReplica) return undefined;
+  const { node } = onTarget.host;
+  const replica = replicaOnTarget(onTarget);
+  if (replica === undefined) return `${node} has no replica of its disks`;
+  if (replica.job.isBeingRemoved) return `its replication to ${node} is being removed`;
+  // After a recovery, the job's present node doesn't know of its earlier syncs.
+  const mayHaveSynced = !neverSynced(replica.state) || replica.recovery !== undefined || replica.isRecoveryUnknown === true;
+  return mayHaveSynced ? undefined : `replication to ${node} has never succeeded`;
+}
+
+function unknownReplica(onTarget: GuestOnTarget): string | undefined {
+  const replica = onTarget.parsed.startsFromReplica ? replicaOnTarget(onTarget) : undefined;
+  if (replica === undefined || replica.recovery !== undefined) return undefined;
+  const isUnknown = replica.state === undefined || replica.isRecoveryUnknown === true;
+  return isUnknown ? `the state of replication job ${replica.job.id} is unknown` : undefined;
+}
+
+/**
+ * Returns the target's replica, which a migration only has to update, with the time of its data. After a recovery, that time
+ * is unknown, but no later than the recovery's.
+ */
+export function findCopyOnTarget(onTarget: GuestOnTarget): (Replica & { readonly asOf: number }) | undefined {
+  const replica = replicaOnTarget(onTarget);
+  if (replica === undefined || replica.job.isBeingRemoved) return undefined;
+  const asOf = replica.state?.lastSync ?? replica.recovery?.time;
+  return asOf === undefined ? undefined : { ...replica, asOf };
+}
+
+/** The replica that the guest would start from, with its age in seconds; undefined if it wouldn't start from one. */
+export function replicaUsed(onTarget: GuestOnTarget): (Replica & { readonly age: number }) | undefined {
+  const replica = onTarget.parsed.startsFromReplica ? findCopyOnTarget(onTarget) : undefined;
+  return replica && { ...replica, age: Math.max(0, onTarget.parsed.model.facts.inventory.readAt - replica.asOf) };
+}
+
+function staleReplica(onTarget: GuestOnTarget): string | undefined {
+  const replica = replicaUsed(onTarget);
+  if (replica === undefined || isInSync(replica) || replica.hasJustFailed === true) return undefined;
+  const age = `${replica.recovery === undefined ? '' : 'at least '}${formatDuration(replica.age)}`;
+  return `its replica on ${onTarget.host.node} is ${age} old, and replication is ${replica.status}`;
+}
