@@ -22,6 +22,8 @@ const ACTIONS = {
   suspend: { types: ['qmsuspend', 'vzsuspend'], name: 'hibernation', stopsGuest: true, locks: ['suspending'] },
   resume: { types: ['qmresume', 'vzresume'], name: 'resume' },
   migrate: { types: ['qmigrate', 'vzmigrate'], name: 'migration', stopsGuest: true, movesData: true, locks: ['migrate'] },
+  // The receiving end of a migration from another cluster.
+  'remote-migration': { types: ['qmtunnel', 'vzmtunnel'], name: 'incoming migration' },
   backup: { types: ['vzdump'], name: 'backup', movesData: true, locks: ['backup'] },
   restore: { types: ['qmrestore', 'vzrestore'], name: 'restore', stopsGuest: true, movesData: true, locks: ['create'] },
   clone: { types: ['qmclone', 'vzclone'], name: 'clone', movesData: true, locks: ['clone', 'create'] },
