@@ -1,8 +1,10 @@
 /** Finds the guests that use a storage, a pool or a disk, in the fact `storageMap`. */
 
 import type { FindingTarget } from '../../findings/finding.ts';
+import { guestsReplicatedTo, isCopiedByReplication } from '../../models/placement/volume-use.ts';
 import { describeLoad } from '../../models/storage-map/map-text.ts';
 import { type GuestUse, guestsOnStorages, type Load } from '../../models/storage-map/storage-map.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { FactData } from '../all-facts.ts';
 
 export interface StorageUsers {
@@ -24,6 +26,31 @@ export function usersOf(storage: string, nodes: readonly string[], { storageMap,
     known: guestsOnStorages(storageMap, [storage]).filter(({ guest }) => nodes.includes(guest.node)),
     isWhole: allGuests?.every(({ template, node, vmid }) => template || !nodes.includes(node) || readVmids.has(vmid)) === true,
   };
+}
+
+/** The replicas that a ZFS storage holds for the guests of other nodes. */
+export interface Replicas extends StorageUsers {
+  /** The guests that have a replica there, and those that may have, because their configurations weren't read. */
+  readonly vmids: readonly number[];
+}
+
+interface ReplicaFacts extends Pick<UserFacts, 'storageMap'> {
+  readonly replicationJobs: FactData['replicationJobs'] | undefined;
+  readonly replicaConfigs: FactData['replicaConfigs'] | undefined;
+}
+
+export function replicasOn({ storage, plugin, nodes: [node = ''] }: Storage, facts: ReplicaFacts): Replicas {
+  const { storageMap, replicationJobs, replicaConfigs = [] } = facts;
+  if (plugin !== 'zfspool') return { known: [], isWhole: true, vmids: [] };
+  if (storageMap === undefined || replicationJobs === undefined) return { known: [], isWhole: false, vmids: [] };
+  const configByVmid = new Map([...storageMap.configs, ...replicaConfigs].map((entry) => [entry.guest.vmid, entry]));
+  const replicatedVmids = guestsReplicatedTo(node, replicationJobs, storageMap.inventory.guests).map(({ vmid }) => vmid);
+  const configs = replicatedVmids.flatMap((vmid) => configByVmid.get(vmid) ?? []);
+  const known = guestsOnStorages({ ...storageMap, configs }, [storage])
+    .map((use) => ({ ...use, disks: use.disks.filter(isCopiedByReplication) }))
+    .filter(({ disks }) => disks.length > 0);
+  const unreadVmids = replicatedVmids.filter((vmid) => !configByVmid.has(vmid));
+  return { known, isWhole: unreadVmids.length === 0, vmids: [...known.map(({ guest }) => guest.vmid), ...unreadVmids] };
 }
 
 /**

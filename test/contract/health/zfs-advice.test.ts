@@ -75,7 +75,7 @@ describe('a full storage', () => {
   const container = detail(guest(200, { type: 'lxc', disk: 8 * GIB }), { rootfs: 's:subvol-200-disk-0,size=90G' });
   function found(written: number, user, part = {}, job = undefined) {
     const storages = [storage('s', { plugin: 'zfspool', place: 'tank', shared: false, used: 99 * GIB, ...part })];
-    const replicationJobs = job && [replication('100-0', job).job];
+    const replicationJobs = job ? [replication('100-0', job).job] : [];
     return findingsOf('S03', {
       storages,
       nodes: [],
