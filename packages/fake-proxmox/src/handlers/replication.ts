@@ -1,37 +1,42 @@
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { ReplicationJob, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
+import { localOffset } from '../world/nights.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { directory, forbidden, logPage, missingLog, nodeOf, parameter, requirePrivilege, seconds } from './answers.ts';
+import { nextEvents } from './calendar-event.ts';
+import { currentJobs, isTargetOnline } from './replication-jobs.ts';
 
 /** How long the API waits for a cluster file system lock. */
 const LOCK_WAIT_MS = 9_900;
 
 /** Handlers for the configuration and status of replication jobs. */
 export function replicationHandlers(world: DemoWorld): HandlerTable {
-  const { jobs } = world.areas.replication;
   const jobOf = (request: HandlerRequest): ReplicationJob => {
     const id = parameter(request, 'id');
-    const found = jobs.find((job) => job.id === id);
+    const found = currentJobs(world).find((job) => job.id === id);
     if (found === undefined) throw new DemoHttpError(500, `no such job '${id}'`);
     return found;
   };
   return {
-    '/cluster/replication': (request) => jobs.filter((job) => request.may(`/vms/${job.guest}`, 'VM.Audit')).map(configured),
+    '/cluster/replication': (request) =>
+      currentJobs(world)
+        .filter((job) => request.may(`/vms/${job.guest}`, 'VM.Audit'))
+        .map(configured),
     '/cluster/replication/{id}': (request) => {
       const [vmid] = parameter(request, 'id').split('-');
       requirePrivilege(request, `/vms/${vmid}`, 'VM.Audit');
-      return { ...configured(jobOf(request)), digest: digestOf(jobs) };
+      return { ...configured(jobOf(request)), digest: digestOf(currentJobs(world)) };
     },
     '/nodes/{node}/replication': (request) => {
       const { node } = nodeOf(world, request);
       if (world.quorumLostAt !== undefined)
         throw new DemoHttpError(500, "cfs-lock 'file-replication_cfg' error: no quorum!", undefined, LOCK_WAIT_MS);
-      return jobs
+      return currentJobs(world)
         .filter((job) => job.source === node && request.may(`/vms/${job.guest}`, 'VM.Audit'))
         .filter((job) => request.query.guest === undefined || String(job.guest) === request.query.guest)
         .map((job) => {
-          const row = status(job, request);
+          const row = status(job, request, world);
           // API quirk: the comment is percent-encoded in the job list, but decoded when a single job is requested.
           return typeof row.comment === 'string' ? { ...row, comment: percentEncoded(row.comment) } : row;
         });
@@ -40,7 +45,7 @@ export function replicationHandlers(world: DemoWorld): HandlerTable {
     '/nodes/{node}/replication/{id}/status': (request) => {
       const job = jobOf(request);
       requirePrivilege(request, `/vms/${job.guest}`, 'VM.Audit');
-      return status(job, request);
+      return status(job, request, world);
     },
     '/nodes/{node}/replication/{id}/log': (request) => {
       const job = jobOf(request);
@@ -63,7 +68,7 @@ function percentEncoded(text: string): string {
 }
 
 function configured(job: ReplicationJob): Row {
-  const { id, guest, source, target, schedule, rate, comment, disable } = job;
+  const { id, guest, source, target, schedule, rate, comment, disable, removeJob } = job;
   return {
     ...(comment === undefined ? {} : { comment }),
     ...(disable === undefined ? {} : { disable }),
@@ -71,6 +76,7 @@ function configured(job: ReplicationJob): Row {
     id,
     jobnum: Number(id.split('-')[1]),
     ...(rate === undefined ? {} : { rate }),
+    ...(removeJob === undefined ? {} : { remove_job: removeJob }),
     ...(schedule === undefined ? {} : { schedule }),
     source,
     target,
@@ -79,19 +85,22 @@ function configured(job: ReplicationJob): Row {
 }
 
 /** Returns a job's sync times in epoch seconds. Unspecified times are derived from its schedule. */
-function syncTimes(job: ReplicationJob, request: HandlerRequest): { lastSync: number; lastTry: number; nextSync: number } {
-  const period = job.every * 60;
+function syncTimes(job: ReplicationJob, request: HandlerRequest): { lastSync: number; lastTry: number } {
   const now = seconds(request);
-  const slot = now - (now % period);
-  const lastSync = job.lastSync ?? Math.min(slot + 2, now);
-  const lastTry = job.lastTry ?? Math.min(slot + 2, now);
-  // A failing job is retried with an increasing delay rather than at the next scheduled slot.
-  const nextSync = job.failCount > 0 ? lastTry + 300 * job.failCount : slot + period;
-  return { lastSync, lastTry, nextSync };
+  const lastRun = Math.min(now - (now % (job.every * 60)) + 2, now);
+  return { lastSync: job.lastSync ?? lastRun, lastTry: job.lastTry ?? lastRun };
 }
 
-function status(job: ReplicationJob, request: HandlerRequest): Row {
-  const { lastSync, lastTry, nextSync } = syncTimes(job, request);
+/** Counts from the last try, so the result lies in the past while a job waits, and in 1970 if there was none. */
+function nextSyncOf(job: ReplicationJob, lastTry: number, world: DemoWorld): number {
+  if (job.removeJob !== undefined) return 1;
+  if (job.failCount === 0) return nextEvents(job.schedule ?? '*/15', lastTry, 1, localOffset)?.[0] ?? 0;
+  // A failed job is retried with an increasing delay rather than on its schedule, and only while its target is online.
+  return isTargetOnline(job, world) ? lastTry + 60 * (job.failCount <= 3 ? 5 * job.failCount : 30) : 0;
+}
+
+function status(job: ReplicationJob, request: HandlerRequest, world: DemoWorld): Row {
+  const { lastSync, lastTry } = syncTimes(job, request);
   return {
     ...configured(job),
     ...(job.duration === undefined ? {} : { duration: job.duration }),
@@ -99,7 +108,8 @@ function status(job: ReplicationJob, request: HandlerRequest): Row {
     fail_count: job.failCount,
     last_sync: lastSync,
     last_try: lastTry,
-    next_sync: nextSync,
+    next_sync: nextSyncOf(job, lastTry, world),
+    ...(job.pid === undefined ? {} : { pid: job.pid }),
     vmtype: job.vmtype,
   };
 }

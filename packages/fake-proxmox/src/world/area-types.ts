@@ -150,14 +150,19 @@ export interface ReplicationJob {
   readonly id: string;
   readonly guest: number;
   readonly vmtype: 'qemu' | 'lxc';
+  /** The node that has the job's state. If the guest is on another, it got there without a migration, as in a recovery by HA. */
   readonly source: string;
   readonly target: string;
   readonly schedule?: string;
-  /** Minutes between scheduled runs. */
+  /** Minutes between the runs whose times aren't given. */
   readonly every: number;
   readonly rate?: number;
   readonly comment?: string;
   readonly disable?: 1;
+  /** Set while the job is being removed: `full` also deletes the disks on the target. */
+  readonly removeJob?: 'full' | 'local';
+  /** Set while a run is in progress, which began at `lastTry`. */
+  readonly pid?: number;
   /** Duration of the last run in seconds; undefined if the job has never run. */
   readonly duration?: number;
   readonly failCount: number;
