@@ -1,0 +1,197 @@
+/** What the tools say while a guest runs from its replica, and its former node still holds newer data. */
+import { describe, expect, test } from 'vitest';
+import { DAY } from '../../support/home-lab.ts';
+import { ReplicatedLab } from '../../support/replicated-lab.ts';
+import { nodeRule } from '../../support/small-cluster.ts';
+
+const THREE_NODES = ['pve1', 'pve2', 'pve3'];
+const NEVER_SYNCED = { last_sync: 0, last_try: 0 };
+const NO_COPY = /never (?:succeeded|run|ran)|no replica|no copy/i;
+
+const labWith = (guest = {}, nodes = undefined) => new ReplicatedLab(nodes).addReplicated(100, guest);
+
+async function alarmsOf(lab, args = { area: ['replication', 'ha'] }) {
+  const { findings = [] } = (await lab.call('check_health', args)).structured;
+  return findings.filter(({ severity }) => severity !== 'info').map(({ id }) => id.slice(4));
+}
+
+async function findingOf(lab, check) {
+  return (await lab.call('check_health', { check })).structured.findings[0];
+}
+
+const planOf = async (lab, node) => (await lab.call('get_node_status', { node, sections: 'reboot' })).structured;
+
+describe.each([
+  ['an enabled job, and the node off', () => labWith().failOver()],
+  ['a disabled job, and the node off', () => labWith({ job: { disable: 1 } }).failOver()],
+  ['an enabled job, and the node back', () => labWith().failOver().boot('pve2')],
+  [
+    "a container's disabled job, a month later",
+    () =>
+      labWith({ type: 'lxc', job: { disable: 1 } })
+        .failOver()
+        .boot('pve2')
+        .pass(30 * DAY),
+  ],
+  [
+    'a job that has yet to be tried',
+    () =>
+      labWith({ job: { disable: 1 } })
+        .failOver()
+        .boot('pve2')
+        .reenable(),
+  ],
+])('with %s', (_, open) => {
+  test('R06 is the only alarm', async () => expect(await alarmsOf(open())).toEqual(['R06']));
+
+  test.each([
+    ['check_health', {}],
+    ['list_replication', {}],
+    ['list_replication', { job: '100-0' }],
+    ['get_guest', { vmid: 100 }],
+    ['get_guest', { vmid: 100, sections: 'replication' }],
+    ['get_ha_status', {}],
+    ['get_node_status', { node: 'pve1', sections: 'reboot' }],
+    ['get_node_status', { node: 'pve2', sections: 'reboot' }],
+    ['search_inventory', { depends_on: 'node:pve2' }],
+  ])('%s %o warns, and never denies the replica', async (tool, args) => {
+    const { text } = await open().call(tool, args);
+    expect(text).toMatch(/overwrites/);
+    expect(text).not.toMatch(NO_COPY);
+  });
+
+  test("the timeline and a node's dependents don't deny it either", async () => {
+    expect((await open().call('get_incident_timeline', { vmid: 100 })).text).not.toMatch(NO_COPY);
+    expect((await open().call('search_inventory', { depends_on: 'node:pve1' })).text).not.toMatch(NO_COPY);
+  });
+});
+
+describe('once the node is back', () => {
+  const open = () =>
+    labWith({ job: { disable: 1 } })
+      .failOver()
+      .boot('pve2');
+
+  test('a migration there is risky, and no reboot of the two nodes is safe', async () => {
+    const lab = open();
+    const { targets } = (await lab.call('get_guest', { vmid: 100, sections: 'migration' })).structured;
+    expect(targets).toMatchObject([{ live_migration: 'risky', offline_migration: 'risky', ha_recovery: 'risky' }]);
+    const plan = await planOf(lab, 'pve1');
+    expect([plan.reboot.safe, plan.reboot_guests[0].action]).toEqual(['unknown', 'shut down']);
+    expect(plan.reboot_guests[0].why).toMatch(/overwrites/);
+    expect((await planOf(lab, 'pve2')).reboot.safe).toBe('unknown');
+  });
+
+  test('a reboot that makes HA migrate it is not safe', async () => {
+    const plan = await planOf(Object.assign(open(), { shutdownPolicy: 'migrate' }), 'pve1');
+    expect([plan.reboot.safe, plan.reboot_guests[0].action]).toEqual(['no', 'stop it first']);
+  });
+
+  test('the advice to migrate it to its preferred node carries the warning', async () => {
+    const lab = Object.assign(open(), { rules: [nodeRule('vm:100', 'pve2:2,pve1:1')], failback: 0 });
+    expect((await findingOf(lab, 'H17')).remark).toMatch(/overwrites.*migrate/);
+    expect((await findingOf(lab.sync(), 'H17')).remark).not.toMatch(/overwrites/);
+  });
+
+  test('the first sync ends every warning', async () => {
+    const lab = open().sync();
+    expect(await alarmsOf(lab)).toEqual([]);
+    expect((await lab.call('get_guest', { vmid: 100 })).text).not.toMatch(/overwrites/);
+    expect((await planOf(lab, 'pve1')).reboot.safe).toBe('yes');
+  });
+
+  test('R06 holds after the guest has left HA', async () => {
+    const lab = open();
+    lab.guest(100).row.hastate = undefined;
+    expect(await alarmsOf(lab)).toEqual(['R06']);
+  });
+});
+
+test('the step that disables the job is offered only while that helps', async () => {
+  const lab = labWith().failOver();
+  expect((await findingOf(lab, 'R06')).change).toMatch(/`ssh pve1 pvesr disable 100-0`/);
+  lab.job().remove_job = 'full';
+  const finding = await findingOf(lab, 'R06');
+  expect([finding.change, finding.remark]).toEqual([undefined, expect.stringContaining('pvesr delete --force')]);
+});
+
+describe('with three nodes', () => {
+  const open = () => labWith({}, THREE_NODES).failOver().boot('pve2');
+
+  test("only the job to the former node is R06, and the other hasn't lost its replica", async () => {
+    const lab = open();
+    const { jobs } = (await lab.call('list_replication', { job: '100-1' })).structured;
+    expect(jobs).toMatchObject([{ target: 'pve3', state: 'not synced since recovery' }]);
+    expect((await lab.call('check_health', { check: 'R06' })).structured.findings).toHaveLength(1);
+    expect(await alarmsOf(lab)).toEqual(['R06', 'R03']);
+    expect((await lab.call('check_health', { check: 'R03' })).text).not.toMatch(NO_COPY);
+  });
+
+  test('R06 follows the guest to the third, whose own reboot was safe until then', async () => {
+    const lab = open().sync('100-1');
+    expect((await planOf(lab, 'pve3')).reboot.safe).toBe('yes');
+    lab.migrate(100, 'pve3');
+    expect(await alarmsOf(lab)).toEqual(['R06']);
+  });
+});
+
+describe('a job that has never synced', () => {
+  test('is no R06 after a migration, or after a start that somebody asked HA for', async () => {
+    const migrated = labWith({ job: NEVER_SYNCED });
+    migrated.migrate(100, 'pve1');
+    const movedByHand = labWith().failOver().boot('pve2');
+    movedByHand.addTaskOn('pve1', 'hastart', 100, 1810);
+    expect(await alarmsOf(migrated, { check: 'R06' })).toEqual([]);
+    expect(await alarmsOf(movedByHand, { check: 'R06' })).toEqual([]);
+  });
+
+  test('is no R06 if the guest has run on the former node since its recovery', async () => {
+    const lab = labWith().failOver().boot('pve2').sync().pass(DAY);
+    lab.migrate(100, 'pve2', 7200);
+    lab.migrate(100, 'pve1');
+    Object.assign(lab.job(), NEVER_SYNCED);
+    expect(await alarmsOf(lab, { check: 'R06' })).toEqual([]);
+  });
+
+  test("names the risk in every advice to sync, if it is an HA guest's", async () => {
+    const lab = labWith({ job: NEVER_SYNCED });
+    const { remark, change } = await findingOf(lab, 'R03');
+    const plan = await planOf(lab, 'pve2');
+    expect([plan.reboot.safe, plan.reboot_guests[0].action]).toEqual(['yes', 'migrate live']);
+    const advice = [remark, change, plan.reboot_guests[0].why, (await findingOf(lab, 'G18')).remark];
+    advice.push((await lab.call('list_replication')).text);
+    advice.push((await planOf(Object.assign(lab, { shutdownPolicy: 'migrate' }), 'pve2')).reboot_guests[0].why);
+    lab.failOnce(lab.job(), 60);
+    lab.offlineNodes = ['pve2'];
+    lab.moveJobs(lab.guest(100), 'pve2', 'pve1');
+    lab.guest(100).row.node = 'pve1';
+    advice.push((await findingOf(lab, 'R01')).remark, (await findingOf(lab, 'R04')).remark);
+    for (const words of advice) expect(words).toMatch(/overwrites/);
+  });
+
+  test('is plainly new for any other guest', async () => {
+    const lab = labWith({ job: NEVER_SYNCED, isHa: false });
+    for (const { text } of [await lab.call('check_health', { check: 'R03' }), await lab.call('list_replication')]) {
+      expect(text).toMatch(NO_COPY);
+      expect(text).not.toMatch(/overwrites/);
+    }
+  });
+
+  test("gets no all-clear, and no migration, while the tasks can't be read", async () => {
+    const lab = labWith({ job: { disable: 1 } })
+      .failOver()
+      .boot('pve2');
+    lab.fails = ({ path }) => (path === '/nodes/pve2/tasks' ? { status: 500, reason: 'broken' } : undefined);
+    expect((await lab.call('check_health', { check: 'R06' })).structured.coverage).toBe('partial');
+    expect(await alarmsOf(lab)).toEqual([]);
+    const plan = await planOf(lab, 'pve1');
+    expect([plan.reboot.safe, plan.reboot_guests[0].action]).toEqual(['unknown', "can't tell"]);
+  });
+});
+
+test('a health check reads each list of tasks once, and list_replication none while all jobs have synced', async () => {
+  const listsIn = ({ sent }) =>
+    sent.filter(({ template, query }) => template === '/nodes/{node}/tasks' && query.limit === '5000');
+  expect(listsIn(await labWith().failOver().boot('pve2').call('check_health'))).toHaveLength(2);
+  expect(listsIn(await labWith().call('list_replication'))).toEqual([]);
+});
