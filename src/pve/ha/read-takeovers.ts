@@ -36,7 +36,7 @@ export async function readTakeovers(
     .filter(({ time, startTask }) => time >= since && mayBeRunByHa(startTask))
     .sort((a, b) => b.time - a.time);
   // One task log for each batch shows whether HA started its guests.
-  const batches = groupLeavingTogether(takeovers);
+  const batches = groupLeavingTogether(takeovers, inventory);
   const wasRunByHa = await readRunByHa(
     call,
     batches.slice(0, MAX_TASK_LOGS).map(([{ startTask }]) => startTask),
@@ -50,10 +50,16 @@ export async function readTakeovers(
   );
 }
 
-/** Groups the takeovers from one node at about one time, under the newest of them. */
-function groupLeavingTogether(newestFirst: readonly Takeover[]) {
-  const newestOfBatch = ({ from, time }: Takeover) =>
-    newestFirst.find((other) => other.from === from && other.time - time < MAX_FENCING_SECONDS);
+/**
+ * Groups the takeovers from one node at about one time, under the newest of them. Guests outside HA are grouped apart, because
+ * their owner may start them by hand in the same minutes.
+ */
+function groupLeavingTogether(newestFirst: readonly Takeover[], { guests }: Inventory) {
+  const haVmids = new Set(guests.filter(({ haState }) => haState !== undefined).map(({ vmid }) => vmid));
+  const newestOfBatch = ({ vmid, from, time }: Takeover) =>
+    newestFirst.find(
+      (other) => other.from === from && other.time - time < MAX_FENCING_SECONDS && haVmids.has(other.vmid) === haVmids.has(vmid),
+    );
   return [...groupBy(newestFirst, newestOfBatch).values()];
 }
 
@@ -86,7 +92,8 @@ function findTakeoversAfter(lostNode: string, heartbeat: number, tasks: readonly
     ({ start = 0 }) => heartbeat + FENCE_DELAY_SECONDS < start && start - heartbeat < MAX_FENCING_SECONDS,
   );
   return [...groupBy(afterLoss, taskVmid)].flatMap(([vmid, guestTasks]) => {
-    const firstTask = guestTasks.at(-1);
+    // A console's task runs on the node that the user is logged in to, wherever the guest is.
+    const firstTask = guestTasks.findLast((task) => !isTaskType(task, 'console'));
     if (vmid === undefined || firstTask === undefined) return [];
     if (!isTaskType(firstTask, 'start') || migrationBehind(firstTask, tasks) !== undefined) return [];
     const olderTasks = tasks.slice(tasks.indexOf(firstTask) + 1);

@@ -115,6 +115,22 @@ test('the step that disables the job is offered only while that helps', async ()
   expect([finding.change, finding.remark]).toEqual([undefined, expect.stringContaining('pvesr delete --force')]);
 });
 
+describe('a recovery is found', () => {
+  test('if somebody started another guest from its replica minutes later', async () => {
+    const lab = labWith().addReplicated(101, { isHa: false }).failOver();
+    lab.tasks = lab.tasks.filter(({ id, node }) => id !== '101' || node !== 'pve1');
+    lab.addTaskOn('pve1', 'qmstart', 101, 1500);
+    expect((await findingOf(lab, 'R06'))?.on).toEqual(['100-0 g100']);
+  });
+
+  test("if somebody opened its console during the outage, and the lost node's tasks are gone", async () => {
+    const lab = labWith().failOver();
+    lab.tasks = lab.tasks.filter(({ node }) => node !== 'pve2');
+    lab.addTaskOn('pve1', 'vncproxy', 100, 1850);
+    expect(await alarmsOf(lab)).toEqual(['R06']);
+  });
+});
+
 describe('with three nodes', () => {
   const open = () => labWith({}, THREE_NODES).failOver().boot('pve2');
 
