@@ -91,14 +91,22 @@ export function withRecoveries(jobs: readonly Replication[], recoveries: readonl
   });
 }
 
-/** Returns the same jobs, with their recoveries. */
+/**
+ * Returns the wanted jobs, with their recoveries.
+ *
+ * @param jobs must include their guests' other jobs, because a recovery may show only in one of those, or on its node
+ */
 export async function readWithRecoveries(
   call: Call,
   inventory: Inventory,
   jobs: readonly Replication[],
+  isWanted: (replication: Replication) => boolean = () => true,
 ): Promise<Reading<readonly Replication[]>> {
-  const recoveries = await readUnsyncedRecoveries(call, inventory, jobs);
-  return withGaps(withRecoveries(jobs, recoveries.data), recoveries);
+  const wantedJobs = jobs.filter(isWanted);
+  const vmids = new Set(wantedJobs.filter(({ state }) => neverSynced(state)).map(({ job }) => job.vmid));
+  const jobsOfGuests = jobs.filter(({ job }) => vmids.has(job.vmid));
+  const recoveries = await readUnsyncedRecoveries(call, inventory, jobsOfGuests);
+  return withGaps(withRecoveries(wantedJobs, recoveries.data), recoveries);
 }
 
 /** Reads the jobs from or to a node that would overwrite newer data. Takes one request for each online source of its jobs. */
@@ -107,7 +115,7 @@ export async function readReversedJobs(call: Call, inventory: Inventory, node: s
   const sources = configuredJobs.flatMap(({ source = '', target }) => (source === node || target === node ? source : []));
   const onlineSources = unique(sources).filter((source) => isOnline(inventory.nodes, source));
   const readings = await Promise.all(onlineSources.map((source) => readReplication(call, inventory, source)));
-  const jobs = readings.flatMap(({ data }) => data.jobs).filter(({ job }) => job.source === node || job.target === node);
-  const recovered = await readWithRecoveries(call, inventory, jobs);
+  const jobs = readings.flatMap(({ data }) => data.jobs);
+  const recovered = await readWithRecoveries(call, inventory, jobs, ({ job }) => job.source === node || job.target === node);
   return withGaps(recovered.data.filter(overwritesNewerData), jobGaps, ...readings, recovered);
 }

@@ -139,8 +139,21 @@ describe('with three nodes', () => {
     const { jobs } = (await lab.call('list_replication', { job: '100-1' })).structured;
     expect(jobs).toMatchObject([{ target: 'pve3', state: 'not synced since recovery' }]);
     expect((await lab.call('check_health', { check: 'R06' })).structured.findings).toHaveLength(1);
-    expect(await alarmsOf(lab)).toEqual(['R06', 'R03']);
-    expect((await lab.call('check_health', { check: 'R03' })).text).not.toMatch(NO_COPY);
+    expect(await alarmsOf(lab)).toEqual(['R06', 'R02']);
+    expect(JSON.stringify((await lab.call('check_health')).structured)).not.toMatch(NO_COPY);
+  });
+
+  test("the third one's dependents don't deny its replica", async () => {
+    expect((await open().call('search_inventory', { depends_on: 'node:pve3' })).text).not.toMatch(NO_COPY);
+  });
+
+  test('the former node still warns once the guest has migrated to the third', async () => {
+    const lab = open().sync('100-1');
+    lab.migrate(100, 'pve3');
+    // A live migration starts the VM on its target by itself, without HA.
+    lab.tasks[0].log = [];
+    expect((await planOf(lab, 'pve2')).reboot.safe).toBe('unknown');
+    expect((await lab.call('search_inventory', { depends_on: 'node:pve2' })).text).toMatch(/overwrites/);
   });
 
   test('R06 follows the guest to the third, whose own reboot was safe until then', async () => {
