@@ -46,6 +46,7 @@ describe.each([
 
   test.each([
     ['check_health', {}],
+    ['check_health', { node: 'pve2' }],
     ['list_replication', {}],
     ['list_replication', { job: '100-0' }],
     ['get_guest', { vmid: 100 }],
