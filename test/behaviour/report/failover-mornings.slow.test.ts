@@ -101,6 +101,17 @@ describe('a failover', () => {
     expect(await morning(lab, () => Object.assign(lab, { fails }))).toContain('no_longer_listed H14 100');
   });
 
+  test.each([
+    ['off', (lab) => lab],
+    ['back', (lab) => lab.boot('pve2')],
+  ])("that the tasks don't show never resolves the stale replica, with the node %s", async (_, change) => {
+    const lab = await openLab();
+    await morning(lab, disableJob);
+    const missedFailover = () => Object.assign(change(lab.failOver()), { tasks: [] });
+    const changes = [await morning(lab, missedFailover), await morning(lab, () => lab.boot('pve2').sync())];
+    expect(changes.flat().filter((line) => line.includes('H14'))).toEqual(['no_longer_listed H14 100']);
+  });
+
   test('is no longer listed once its job is removed', async () => {
     const lab = await openLab();
     await morning(lab, () => lab.failOver().boot('pve2'));
@@ -112,6 +123,23 @@ test('a stale replica is resolved by a sync, and by a migration, which is no rec
   const lab = await openLab();
   await morning(lab, disableJob);
   expect(await morning(lab, () => lab.sync().migrate(100, 'pve1'))).toEqual(['resolved H14 100']);
+});
+
+test('a new job resolves the alarms about local disks, although a report saw it before its first sync', async () => {
+  const lab = new ReplicatedLab().addReplicated(100, { job: { last_sync: 0, last_try: 0 } });
+  const job = lab.replication.pop();
+  await lab.report();
+  const changes = [await morning(lab, () => lab.replication.push(job)), await morning(lab, () => lab.sync())].flat();
+  expect(changes).toContain('resolved G18 100');
+  expect(changes).not.toContain('no_longer_listed G18 100');
+});
+
+test("a stale replica isn't resolved by switching off the node that holds it", async () => {
+  const lab = await openLab(undefined, { node: 'pve1' });
+  await morning(lab, disableJob);
+  expect(await morning(lab, () => Object.assign(lab, { offlineNodes: ['pve2'] }))).toEqual(NODE_LOST);
+  expect(await morning(lab, () => lab.boot('pve2'))).toEqual(NODE_BACK);
+  expect(await morning(lab, () => lab.sync())).toEqual(['resolved H14 100']);
 });
 
 test.each([
