@@ -10,6 +10,9 @@ import { readReplicationJobs } from '../../pve/ha/read-replication.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageVolumes } from './read-volumes.ts';
 
+/** With more replicated guests than this, the balance says that the rest of the space may hold replicas. */
+const MAX_CONFIGS = 200;
+
 export interface ReplicaDisks {
   readonly disks: readonly GuestDisk[];
   /** False if there may be others, because the jobs or some guests' configurations weren't read. */
@@ -27,7 +30,7 @@ export async function readReplicaDisks(
   const jobs = await attempt({}, () => readReplicationJobs(call, inventory));
   const guests = guestsReplicatedTo(node, jobs.data ?? [], inventory.guests);
   const readableGuests = guests.filter((guest) => call.guestSettings && isOnline(inventory.nodes, guest.node));
-  const configs = await readCurrentConfigs(call, readableGuests);
+  const configs = await readCurrentConfigs(call, readableGuests.slice(0, MAX_CONFIGS));
   const listed = new Set(volumes.map(({ volid }) => volid));
   const disks = configs.data
     .flatMap(({ config }) => config.disks)

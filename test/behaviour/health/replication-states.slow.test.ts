@@ -109,3 +109,11 @@ describe.each([{}, { node: 'pve2' }])('on a full target, asked with %o', (scope)
     expect(await evidenceOf(lab)).toMatch(/; it may hold replicas of 100/);
   });
 });
+
+test("a full target's balance reads the configurations of only so many replicated guests", async () => {
+  const lab = new ReplicatedLab();
+  for (let vmid = 100; vmid < 400; vmid++) lab.addReplicated(vmid, { node: 'pve1', isHa: false });
+  lab.storages[1].used = 870 * GIB;
+  const { sent } = await lab.call('list_storage_content', { storage: 'tank', node: 'pve2' });
+  expect(sent.filter(({ template }) => template.endsWith('/config'))).toHaveLength(200);
+});
