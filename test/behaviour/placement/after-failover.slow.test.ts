@@ -111,12 +111,39 @@ describe('once the node is back', () => {
 test('the step that disables the job is offered only while that helps', async () => {
   const lab = labWith().failOver();
   expect((await findingOf(lab, 'R06')).change).toMatch(/`ssh pve1 pvesr disable 100-0`/);
+  lab.job().disable = 1;
+  expect((await findingOf(lab, 'R06')).change).toBeUndefined();
   lab.job().remove_job = 'full';
   const finding = await findingOf(lab, 'R06');
   expect([finding.change, finding.remark]).toEqual([undefined, expect.stringContaining('pvesr delete --force')]);
 });
 
+test("the advice doesn't wait for a node that is back", async () => {
+  const lab = labWith().failOver();
+  expect((await findingOf(lab, 'R06')).remark).toMatch(/returns/);
+  expect((await findingOf(lab.boot('pve2'), 'R06')).remark).not.toMatch(/returns/);
+});
+
 describe('a recovery is found', () => {
+  test("back on the guest's first node, by the lost node's last tasks", async () => {
+    const lab = labWith({ node: 'pve1' }).failOver('pve1', 'pve2').boot('pve1').sync().pass(DAY).failOver();
+    expect(await alarmsOf(lab)).toEqual(['R06']);
+  });
+
+  test('for each of two nodes that were lost in turn', async () => {
+    const lab = labWith({}, THREE_NODES).failOver().boot('pve2').pass(DAY).failOver('pve1', 'pve3').boot('pve1');
+    const { jobs } = (await lab.call('list_replication')).structured;
+    const { findings } = (await lab.call('check_health', { check: 'R06' })).structured;
+    expect([jobs.length, findings.flatMap(({ on }) => on).length]).toEqual([2, 2]);
+  });
+
+  test('although a start on the former node has since failed', async () => {
+    const lab = labWith().failOver().boot('pve2');
+    lab.addTaskOn('pve2', 'qmstart', 100, 60);
+    lab.tasks[0].status = 'start failed';
+    expect(await alarmsOf(lab)).toEqual(['R06']);
+  });
+
   test('if somebody started another guest from its replica minutes later', async () => {
     const lab = labWith().addReplicated(101, { isHa: false }).failOver();
     lab.tasks = lab.tasks.filter(({ id, node }) => id !== '101' || node !== 'pve1');
@@ -181,6 +208,19 @@ describe('a job that has never synced', () => {
     lab.migrate(100, 'pve1');
     Object.assign(lab.job(), NEVER_SYNCED);
     expect(await alarmsOf(lab, { check: 'R06' })).toEqual([]);
+  });
+
+  test('is no R06 for a new guest with the VMID of a recovered one', async () => {
+    const lab = labWith({ job: { disable: 1 } })
+      .failOver()
+      .boot('pve2');
+    lab.addTaskOn('pve1', 'qmdestroy', 100, 300);
+    expect(await alarmsOf(lab, { check: 'R06' })).toEqual([]);
+  });
+
+  test('has never run if the recovery before it is over', async () => {
+    const { jobs } = (await labWith({}, THREE_NODES).failOver().boot('pve2').sync().call('list_replication')).structured;
+    expect(jobs.map(({ state }) => state)).toEqual(['never ran', 'ok']);
   });
 
   test("names the risk in every advice to sync, if it is an HA guest's", async () => {

@@ -64,6 +64,16 @@ describe('a running task', () => {
     expect(await safeDuring('pve2', 'qmrestore')).toBe('yes');
   });
 
+  test("doesn't count if it is only still listed, because it has ended or its node is off", async () => {
+    const lab = labOf(4);
+    lab.addTaskOn('pve1', 'qmmove', 300, 120, { isRunning: true });
+    lab.responses['/nodes/{node}/tasks/{upid}/status'] = { status: 'stopped', exitstatus: 'OK' };
+    expect((await planOf(lab)).safe).toBe('yes');
+    const withLostNode = Object.assign(labOf(5), { offlineNodes: ['pve5'] });
+    withLostNode.addTaskOn('pve5', 'qmigrate', 300, DAY, { isRunning: true });
+    expect((await planOf(withLostNode)).safe).toBe('yes');
+  });
+
   test("can't be ruled out if the tasks can't be read", async () => {
     const lab = Object.assign(labOf(3), {
       fails: ({ path }) => (path === '/cluster/tasks' ? { status: 500, reason: 'broken' } : undefined),
@@ -95,6 +105,7 @@ describe('a job that failed around the boot of its target, 10 minutes ago', () =
     ['without ever having synced', () => ({ last_sync: 0 })],
     ['for a reason of its own', () => ({ error: 'No common base snapshot on volume(s) tank:vm-100-disk-0' })],
     ['for such a reason, and was then disabled', () => ({ error: 'No common base snapshot', fail_count: 9, disable: 1 })],
+    ['because the login failed', () => ({ error: `Host key verification failed. ${SSH_FAILED}`, log: [] })],
     ['for a reason that only its log gives', () => ({ error: SSH_FAILED, log: ['Host key verification failed.'] })],
   ])('%s stays one', async (_, change) => expect(await actionAfter(change)).toBe('shut down'));
 });
@@ -109,6 +120,12 @@ describe('a run in progress', () => {
   test('keeps its guest from migrating to any node once it is long', async () => {
     expect((await planOf(runningFor(30))).action).toBe('migrate live');
     expect(await planOf(runningFor(2 * DAY))).toMatchObject({ action: 'shut down', why: expect.stringContaining('100-0') });
+  });
+
+  test("doesn't hold up the advice for another node's job", async () => {
+    const lab = runningFor(30, 2);
+    lab.addReplicated(101, { isHa: false, job: { last_sync: lab.now - DAY } });
+    expect((await lab.call('check_health', { check: 'R02' })).structured.findings[0].change).toMatch(/schedule-now 101-0/);
   });
 
   test('that hangs is announced at once, and neither it nor a job behind it is told to sync now', async () => {
@@ -129,4 +146,18 @@ test("a job that is being removed blocks a VM's migration to its target, but not
   const job = { remove_job: 'full', fail_count: 5, error: SSH_FAILED };
   expect((await planOf(labOf(2, { job }))).action).toBe('shut down');
   expect((await planOf(labOf(2, { job, type: 'lxc' }))).action).toBe('migrate offline');
+});
+
+describe("a guest's target", () => {
+  const targetWith = async (job) =>
+    (await labOf(2, { job, isHa: true }).call('get_guest', { vmid: 100, sections: 'migration' })).structured.targets[0];
+
+  test("can't recover it from a replica that is being removed", async () =>
+    expect((await targetWith({ remove_job: 'full' })).ha_recovery).toBe('no'));
+
+  test('is only a risk if the job kept failing before it was disabled', async () => {
+    const job = { fail_count: 9, error: 'out of space' };
+    expect((await targetWith(job)).live_migration).toBe('no');
+    expect((await targetWith({ ...job, disable: 1 })).live_migration).toBe('risky');
+  });
 });

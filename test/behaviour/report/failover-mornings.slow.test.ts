@@ -78,6 +78,8 @@ describe('a failover', () => {
         .sync()
         .pass(8 * DAY),
     );
+    // A short uptime makes the report read the guest's tasks.
+    lab.runGuest(lab.guest(100), 'pve1', 600);
     expect(await morning(lab, disableJob)).toEqual(['new H14 100']);
     expect(await morning(lab, () => lab.sync())).toEqual(['resolved H14 100']);
   });
