@@ -54,7 +54,9 @@ test('a token for two guests learns of their failing replication, and of how lit
   const { structured } = await narrow.call('check_health', {}, { form: 'structured' });
   expect(structured).toMatchObject({
     coverage: 'partial',
-    summary: expect.stringMatching(/This token has a limited view of guests, storages, node network configuration/),
+    summary: expect.stringContaining('This token sees only guests 502, 503.'),
+    verdict: { all_clear: false },
+    unexpected_gaps: expect.arrayContaining(['the rest of the cluster']),
   });
   expect(structured?.['findings']).toContainEqual(expect.objectContaining({ id: 'PVE-R01', severity: 'critical' }));
   await narrow.close();
