@@ -26,17 +26,14 @@ async function coverage(h: Harness, args: Record<string, unknown>) {
   );
 }
 
-test('if the snapshots are too many for one answer, the pages read them in turn and skip no guest', async () => {
+test('one answer reads tens of thousands of snapshots, if the server is fast enough', async () => {
   const h = await openHarness({ backupServer: { history: 1_200 } });
-  const pages = [await coverage(h, {})];
-  for (let cursor = pages[0]?.cursor; cursor !== undefined; cursor = pages.at(-1)?.cursor)
-    pages.push(await coverage(h, { cursor }));
-  const rows = pages.flatMap(({ guests }) => guests);
+  const page = await coverage(h, {});
   const all = await coverage(h, { fields: ['vmid', 'state', 'today', 'copy_verified'] });
   await h.close();
-  expect(pages.length).toBeGreaterThan(1);
-  expect(rows.map(({ vmid }) => vmid).sort()).toEqual(all.guests.map(({ vmid }) => vmid).sort());
-  expect([...rows, ...all.guests].filter(({ copy_verified }) => copy_verified === 'unseen')).toEqual([]);
+  expect(page.cursor).toBeUndefined();
+  expect(page.guests.map(({ vmid }) => vmid).sort()).toEqual(all.guests.map(({ vmid }) => vmid).sort());
+  expect([...page.guests, ...all.guests].filter(({ copy_verified }) => copy_verified === 'unseen')).toEqual([]);
 });
 
 test('a datastore that hangs costs only the copies on it', async () => {
