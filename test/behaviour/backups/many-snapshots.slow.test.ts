@@ -1,0 +1,110 @@
+/** A backup server with more snapshots than one answer can read, for lack of time or of memory. */
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { exportJson } from '../../../src/cli/shell/export-json.ts';
+import { exportTable } from '../../../src/cli/shell/export-table.ts';
+import { MAX_HELD_SNAPSHOTS } from '../../../src/pbs/snapshots/held-snapshots.ts';
+import { checkBackupCoverage } from '../../../src/tools/backups/check-backup-coverage.ts';
+import { openHarness } from '../../support/harness.ts';
+import { dataOf } from '../../support/reports.ts';
+
+const UNREAD = /, but (\d+) guests weren't read/;
+const WHOLE = { form: 'structured', maxChars: 2 ** 28, budgetMs: 600_000 };
+
+async function open(options) {
+  const h = await openHarness(options);
+  onTestFinished(() => h.close());
+  const groups = h.backupServer().world.datastores.flatMap(({ namespaces }) => [...namespaces.values()].flat());
+  const listsRead = () => snapshotLists(h.backupServer());
+  return { h, groups, listsRead };
+}
+
+function snapshotLists({ requests }) {
+  return requests.map(({ target }) => target).filter((target) => target.includes('/snapshots'));
+}
+
+describe('a slow server', { timeout: 120_000 }, () => {
+  const SLOW = { guests: 75, backupServer: { history: 20, snapshotMs: 25 } };
+  const pagesOf = (h, args, options) => (cursor) =>
+    h.call('check_backup_coverage', { ...args, cursor }, { ...WHOLE, budgetMs: 6_000, ...options });
+
+  test.each([[{}], [{ state: 'doubtful' }], [{ state: 'covered' }]])(
+    'the first sentences of %j count the unread guests',
+    async (args) => {
+      const { h } = await open(SLOW);
+      const { structured } = await pagesOf(h, args)(undefined);
+      expect(structured).toMatchObject({ summary: expect.stringMatching(UNREAD), coverage: 'partial' });
+      expect(structured.unexpected_gaps).not.toEqual([]);
+    },
+  );
+
+  test("the unread guests aren't among those that it can't tell about", async () => {
+    const { h } = await open(SLOW);
+    const first = (await pagesOf(h, {})(undefined)).structured;
+    const whole = (await h.call('check_backup_coverage', {}, WHOLE)).structured;
+    const [undecided, allUndecided] = [first, whole].map(({ summary }) => /Can't tell for [^.]*/.exec(summary)[0]);
+    expect(undecided).toBe(allUndecided);
+    const [fresh, allFresh] = [first, whole].map(({ summary }) => Number(/In all, (\d+) of/.exec(summary)[1]));
+    expect(fresh + Number(UNREAD.exec(first.summary)[1])).toBe(allFresh);
+  });
+
+  test.each([[{}], [{ state: 'covered' }]])('an export of %j counts as one long call would', async (args) => {
+    const { h } = await open(SLOW);
+    const readPage = pagesOf(h, args, { tables: true });
+    expect((await readPage(undefined)).structured.cursor).toBeDefined();
+    const joined = (await exportJson(checkBackupCoverage.output, readPage)).structured;
+    const whole = (await h.call('check_backup_coverage', args, { ...WHOLE, tables: true })).structured;
+    expect(whole.cursor).toBeUndefined();
+    const countsIn = ({ summary }) => summary.match(/\d+ of \d+ guests[^.]*/g);
+    expect(countsIn(whole)).toHaveLength(1);
+    expect(countsIn(joined)).toEqual(countsIn(whole));
+    expect(joined.summary).toMatch(/nas-backup is full.*Some data is missing/);
+    expect(joined).toMatchObject({ coverage_why: whole.coverage_why, unexpected_gaps: whole.unexpected_gaps });
+  });
+
+  test("a CSV file that ends early doesn't count its rows as all guests", async () => {
+    const { h } = await open(SLOW);
+    const ask = pagesOf(h, {}, { tables: true });
+    const { remarks } = await exportTable({ tool: 'check_backup_coverage', table: undefined, limit: 2, ask });
+    expect(remarks[0]).toMatch(UNREAD);
+  });
+});
+
+describe('more snapshots than an answer holds', { timeout: 600_000 }, () => {
+  const HISTORY = 3_800;
+  const HUGE = { guests: 80, backupServer: { history: HISTORY, snapshotMs: 0 } };
+
+  async function readAllPages(tool, args) {
+    const { h, groups, listsRead } = await open(HUGE);
+    expect(groups.reduce((count, { snapshots }) => count + snapshots.length, 0)).toBeGreaterThan(MAX_HELD_SNAPSHOTS);
+    const damaged = groups.filter(({ type }) => type === 'vm').sort((a, b) => b.id - a.id)[0];
+    damaged.snapshots[0].verification = { state: 'failed', upid: h.backupServer().world.tasks[0].upid };
+    const first = (await h.call(tool, args, WHOLE)).structured;
+    // The lists that are under way when the limit is reached still arrive.
+    expect(listsRead().length * HISTORY).toBeGreaterThanOrEqual(MAX_HELD_SNAPSHOTS);
+    expect(listsRead().length).toBeLessThan(groups.length);
+    expect(first.unexpected_gaps).not.toEqual([]);
+    const second = (await h.call(tool, { cursor: first.cursor }, WHOLE)).structured;
+    expect(second.cursor).toBeUndefined();
+    return { pages: [first, second], groups, damaged };
+  }
+
+  test('coverage reads them in turn, and skips no guest', async () => {
+    const { pages, groups } = await readAllPages('check_backup_coverage', {});
+    const rows = pages.flatMap(({ guests }) => guests).filter(({ backup_storage }) => backup_storage === 'pbs-bulk');
+    expect(rows.map(({ vmid }) => String(vmid)).sort()).toEqual(groups.map(({ id }) => id).sort());
+    expect(rows.filter(({ copy_verified }) => copy_verified === 'unseen')).toEqual([]);
+  });
+
+  test('the health check finds the damage in the last group', async () => {
+    const { pages, damaged } = await readAllPages('check_health', { area: ['backups'] });
+    expect(pages[1].findings).toContainEqual(expect.objectContaining({ id: 'PBS-V01', on: [`pbs bulk vm/${damaged.id}`] }));
+  });
+});
+
+test('a report lists the snapshots of each group once', async () => {
+  const servers = [];
+  await dataOf({ guests: 75, backupServer: { history: 20 } }, (h) => servers.push(h.backupServer()));
+  const lists = servers.flatMap(snapshotLists);
+  expect(lists.length).toBeGreaterThan(10);
+  expect(lists).toEqual([...new Set(lists)]);
+});
