@@ -3,10 +3,14 @@
  * them all.
  */
 
+import { parseUpid } from '../../pbs/api/upid.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, planSnapshotRequests, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
-import { readReasons } from '../../pbs/tasks/read-task-log.ts';
+import { readLogs, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
+import { failedSnapshotsIn } from '../../pbs/tasks/reasons.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { syncSourceOf } from './copy-routes.ts';
 import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
@@ -31,7 +35,11 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   const { groups, routes, now } = survey;
   if (fitsSample(groups)) return groups;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
-  const failedNames = new Set((await Promise.all([...survey.servers.values()].map(readFailedGroupNames))).flat());
+  const failures = await Promise.all([...survey.servers.values()].map(readFailedGroups));
+  const listedNames = new Set(failures.flatMap(({ listed }) => listed));
+  const failedNames = new Set(failures.flatMap(({ mentioned }) => mentioned));
+  const hasFailedVerification = (group: ServerGroup): boolean =>
+    listedNames.has(`${group.server} ${placeText(group)} ${groupName(group)}`);
   const hasFailedTask = (group: ServerGroup): boolean =>
     failedNames.has(`${group.server} ${group.datastore} ${groupName(group)}`);
   const originals = groups.filter((group) => routes.every((route) => syncSourceOf(route, group) === undefined));
@@ -43,6 +51,7 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   // A group can be in several of these lists. The set keeps it at its first position.
   return [
     ...new Set([
+      ...groups.filter(hasFailedVerification),
       ...groups.filter(hasFailedTask),
       ...stopped.slice(0, SAMPLE_LIMITS.groups / 4),
       ...preferred.flatMap((key) => byKey.get(key) ?? []),
@@ -62,21 +71,39 @@ function fitsSample(groups: readonly ServerGroup[]): boolean {
   return countOf(groups) <= SAMPLE_LIMITS.snapshots && planSnapshotRequests(groups, groups).length <= SAMPLE_LIMITS.groups;
 }
 
-/**
- * Returns the groups that failed tasks name, such as `pbs main vm/100`: a task names no namespace. A verify job names groups
- * only in its log.
- */
-async function readFailedGroupNames({ server, call, rights, problemTasks }: ServerSurvey): Promise<readonly string[]> {
+/** The groups that a server's failed tasks name. */
+interface FailedGroups {
+  /** Those on a verification's closing list, which has their namespaces: `pbs main/office vm/100`. */
+  readonly listed: readonly string[];
+  /** Those in a task's id or in a verification's errors, which have none: `pbs main vm/100`. */
+  readonly mentioned: readonly string[];
+}
+
+async function readFailedGroups({ server, call, rights, problemTasks, verifyJobs = [] }: ServerSurvey): Promise<FailedGroups> {
   const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
-  const verifications = seesAllTasks(rights) ? failed.filter(({ type }) => type.startsWith('verif')) : [];
+  const verifications = failed.filter(({ type }) => type.startsWith('verif')).map(({ upid }) => upid);
+  // A monthly job's last run can be older than the tasks that were listed.
+  const failedJobRuns = verifyJobs.flatMap(({ last }) => (outcomeOf(last?.status) === 'failed' ? (last?.upid ?? []) : []));
+  const upids = seesAllTasks(rights) ? unique([...verifications, ...failedJobRuns]) : [];
   // A log that can't be read changes only the order, and the answer says which groups it left.
-  const { data: logs } = await readReasons(
-    call,
-    verifications.slice(0, MAX_LOGS).map(({ upid }) => upid),
-  );
-  const inLogs = [...logs.values()].flat().flatMap((line) => {
+  const { data: logs } = await readLogs(call, upids.slice(0, MAX_LOGS));
+  const inErrors = [...logs.values()].flatMap(reasonsOf).flatMap((line) => {
     const [, datastore, group] = VERIFY_LINE.exec(line) ?? [];
     return group === undefined ? [] : [`${datastore} ${group}`];
   });
-  return [...failed.map((task) => `${datastoreOf(task)} ${groupOf(task)}`), ...inLogs].map((name) => `${server} ${name}`);
+  const inTaskIds = failed.map((task) => `${datastoreOf(task)} ${groupOf(task)}`);
+  const withServer = (name: string): string => `${server} ${name}`;
+  return {
+    listed: [...logs].flatMap(([upid, log]) => listFailedGroups(upid, log)).map(withServer),
+    mentioned: [...inTaskIds, ...inErrors].map(withServer),
+  };
+}
+
+/** Names the groups on a verification's closing list, such as `main/office vm/100`. */
+function listFailedGroups(upid: string, { lines }: TaskLog): readonly string[] {
+  const task = parseUpid(upid);
+  const datastore = task && datastoreOf(task);
+  if (datastore === undefined) return [];
+  const snapshots = failedSnapshotsIn(lines.map(({ text }) => text));
+  return snapshots.map(({ namespace, group }) => `${placeText({ datastore, namespace })} ${group}`);
 }
