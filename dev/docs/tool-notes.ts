@@ -8,6 +8,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     "| a job's state | meaning |",
     '| --- | --- |',
     '| `cannot-start` | It is overdue, or its datastore blocks it. |',
+    '| `no-disk` | Its last attempt found a removable datastore unplugged. Its last run is the newest that found the disk, if one is known. |',
     '| `misleading-ok` | A verify job ended with OK only because it skipped a snapshot that had already failed. |',
     "| `unconfirmed-ok` | A verify job ended with OK, but some of its snapshots weren't read. |",
     '| `idle` | A prune job has no keep options, so it removes nothing. |',

@@ -5,8 +5,9 @@
 
 import { shareOf } from '../../answer/units.ts';
 import type { ObjectValues } from '../../findings/fact-values.ts';
-import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
 import { usableSizeOf } from '../../pbs/host/read-host.ts';
+import { foundNoDisk } from '../../pbs/jobs/job.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import { isCopy } from './backups.ts';
 import { findingName } from './check.ts';
@@ -24,7 +25,7 @@ export function hostValues({ survey: { server }, host }: ServerReport): readonly
 export function datastoreValues({ survey, datastores }: ServerReport): readonly ObjectValues[] {
   return datastores.map(({ datastore, state, namespaces, space, garbageCollection }) => ({
     name: findingName(survey.server, datastore),
-    state,
+    state: state === 'unplugged' ? undefined : state,
     health: namespaces !== undefined,
     // A pause in its growth doesn't resolve the alarm that it is filling up.
     space: space !== undefined && !space.isStillFilling,
@@ -32,20 +33,27 @@ export function datastoreValues({ survey, datastores }: ServerReport): readonly 
   }));
 }
 
-/**
- * Lists the jobs. One that is running or can't start counts as having no result. The server forgets a job's last result when
- * it starts the next run, and keeps an old one while the job can't start.
- */
 export function jobValues(report: ServerReport): readonly ObjectValues[] {
   const { server } = report.survey;
   return [
     ...listUnreadCollections(report).map((job) => ({ name: findingName(server, jobName(job)), state: undefined })),
-    ...allJobs(report).map(({ job, state }) => ({
-      name: findingName(server, jobName(job)),
-      state,
-      result: state === 'running' || state === 'cannot-start' ? false : job.last,
+    ...allJobs(report).map((verdict) => ({
+      name: findingName(server, jobName(verdict.job)),
+      state: verdict.state,
+      // Without its disk, nothing shows whether it could start.
+      health: verdict.absence === undefined,
+      result: hasResult(verdict),
     })),
   ];
+}
+
+/**
+ * Whether a job's last run shows how it is doing. The server forgets a result when it starts the next run, and keeps an old one
+ * while the job can't start. For a removable disk that is away, the last run that found it counts.
+ */
+function hasResult({ job: { last }, state, absence }: JobVerdict): boolean {
+  if (last === undefined || state === 'running' || foundNoDisk(last)) return false;
+  return state !== 'cannot-start' || absence !== undefined;
 }
 
 export function groupValues({ survey, groups }: ServerReport): readonly ObjectValues[] {

@@ -6,7 +6,7 @@
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
-import { isScheduled, type SyncJob, type TapeJob } from '../../pbs/jobs/job.ts';
+import { foundNoDisk, isScheduled, type SyncJob, type TapeJob } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -261,6 +261,8 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
 
 function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
   if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
+  // A disk that has just come back is behind until the job's next run. An absence that lasts is the job's own finding.
+  if (foundNoDisk(job.last)) return false;
   const { status, start = now } = job.last;
   const hasRunEnded = status !== undefined;
   if (hasRunEnded) return true;
