@@ -181,10 +181,10 @@ describe('the daily report', () => {
       previous = report.saved;
       reports.push(report);
     }
-    const isOfAlarm = ({ kind, finding }) => kind !== 'unchecked' && finding.severity !== 'info';
+    const isTelling = ({ kind, finding }) => kind === 'resolved' || (kind !== 'unchecked' && finding.severity !== 'info');
     return reports.slice(1).map(({ comparison }) => ({
       isNews: comparison !== undefined && hasChanged(comparison),
-      changes: comparison?.changes.filter(isOfAlarm).map(({ kind, finding }) => `${kind} ${finding.check}`),
+      changes: comparison?.changes.filter(isTelling).map(({ kind, finding }) => `${kind} ${finding.check}`),
     }));
   }
 
