@@ -11,11 +11,9 @@ import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
-import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
-import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
+import { readClusterIdentity } from '../../pve/maintenance/read-cluster-identity.ts';
 
-const CA_FINGERPRINT_DIGITS = 16;
 const MAX_CONFIGS_READ = 3;
 
 /**
@@ -37,28 +35,17 @@ export async function readClusterMarks(
 
 /** Returns the beginning of the fingerprint of the cluster's certificate authority. */
 export async function readAuthority(call: Call): Promise<string | undefined> {
-  const { identity } = await readIdentityAndAddresses(call, await readInventory(call));
+  const { identity } = await readClusterIdentity(call, await readInventory(call));
   return identity.ca;
 }
 
-async function readIdentityAndAddresses(call: Call, { nodes }: Inventory): Promise<Omit<ClusterFeatures, 'guests'>> {
-  const { data: status } = await attempt({}, async () => parseClusterStatus((await call.get('/cluster/status', {})).data));
-  const members = status?.members ?? [];
-  // The node that takes our requests is the one that is known to answer.
-  const node = (members.find(({ local }) => local) ?? nodes.find(({ status }) => status === 'online'))?.node;
-  const { data: certificates = [] } = await attempt({ node }, async () =>
-    node === undefined ? [] : readCertificates(call, node),
-  );
-  const ca = certificates
-    .find(({ use }) => use === 'ca')
-    ?.fingerprint?.replaceAll(':', '')
-    .slice(0, CA_FINGERPRINT_DIGITS);
-  const certificateNames = certificates.flatMap(({ san }) => san);
+async function readIdentityAndAddresses(call: Call, inventory: Inventory): Promise<Omit<ClusterFeatures, 'guests'>> {
+  const { identity, members, node, certificateNames } = await readClusterIdentity(call, inventory);
   // If this node is `pve1.example.com`, the others are taken to be in `.example.com` too.
   const domains = certificateNames.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
-  const hostNames = nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
+  const hostNames = inventory.nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
   const addresses = [...certificateNames, ...hostNames, ...members.flatMap(({ ip }) => ip ?? [])];
-  return { identity: { name: status?.name, ca }, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
+  return { identity, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
 }
 
 /**
