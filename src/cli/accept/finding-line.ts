@@ -3,6 +3,7 @@ import { type ClusterObjects, guestOf } from '../../findings/accepting.ts';
 import { type CheckFinding, shortId } from '../../findings/check.ts';
 import { evidenceWithDoubt } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
+import { whatHappened } from '../../findings/titles.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 
 /** Returns the finding's name as `accept` takes it, e.g. `502:scsi1`. */
@@ -21,5 +22,5 @@ export function findingLine(checkFinding: CheckFinding, clusterObjects: ClusterO
   const description = guestOf(object, clusterObjects)?.name ?? distinctTitle;
   const quotedName = ownWord(acceptNameOf(checkFinding));
   const label = [quotedName, description].filter(Boolean).join(' ');
-  return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${evidenceWithDoubt(finding)})`;
+  return `${severity}  ${shortId(check)}  ${whatHappened(checkFinding)}: ${label} (${evidenceWithDoubt(finding)})`;
 }

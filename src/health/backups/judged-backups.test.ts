@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { job } from '../../../test/support/health-facts.ts';
 import { titleOf } from '../../findings/finding.ts';
-import { onJob } from './judged-backups.ts';
+import { haveRecentBackups, onJob } from './judged-backups.ts';
 
 const DIGEST = '0123456789abcdef0123456789abcdef01234567';
 
@@ -17,4 +17,16 @@ test('a comment changes what a job is called, and not what its findings are know
   const id = 'backup-0a1b2c3d-4e5f';
   const on = onJob({ ...job(id), comment: 'Databases' });
   expect([titleOf(on), on.name, on.object]).toEqual(['"Databases"', id, id]);
+});
+
+test.each([
+  [undefined, true],
+  [['south'], false],
+])('a backup besides a storage counts only if it is not shared: %j', (sharedWith, counts) => {
+  const usableCopies = [
+    { storage: 'nas', time: 90 },
+    { storage: 'pbs', time: 90, sharedWith },
+  ];
+  const coverage = new Map([[100, { state: 'covered', isRecent: true, allowed: 50, usableCopies }]]);
+  expect(haveRecentBackups([100], coverage, { storage: 'nas', now: 100 })).toBe(counts);
 });

@@ -2,6 +2,7 @@
 
 import type { CheckContext } from '../../findings/check.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
+import { isShared } from '../../models/backups/copy.ts';
 import { createBackupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
 import { withoutAwaited } from '../../models/backups/job-targets.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -76,7 +77,7 @@ export function haveRecentBackups(
 ): boolean {
   const hasCopyElsewhere = ({ usableCopies, allowed = 0 }: GuestCoverage): boolean =>
     besides === undefined ||
-    usableCopies.some(({ storage, time = 0 }) => storage !== besides.storage && besides.now - time <= allowed);
+    usableCopies.some((copy) => copy.storage !== besides.storage && !isShared(copy) && besides.now - (copy.time ?? 0) <= allowed);
   const guests = vmids.map((vmid) => coverage.get(vmid)).filter((guestCoverage) => guestCoverage?.state !== 'template');
   return (
     guests.length > 0 && guests.every((guestCoverage) => guestCoverage?.isRecent === true && hasCopyElsewhere(guestCoverage))

@@ -10,7 +10,7 @@ import type { ServerPlace } from '../backup-server/copy-routes.ts';
 import { filterVerdicts } from '../backup-server/group-filter.ts';
 import type { ServerGroup } from '../backup-server/read-servers.ts';
 import { type BackupCopy, type CreationTimes, type GuestId, isCopyOf } from './copy.ts';
-import { groupNameFor, groupToCopies, otherOwnerOf, type ServerListing } from './servers/listing.ts';
+import { groupNameFor, groupToCopies, otherClaimsOn, type ServerListing } from './servers/listing.ts';
 import { emptyGroupAt, listSyncedCopies } from './servers/mirrors.ts';
 
 /** The target of one sync job, and what it holds of one guest. */
@@ -80,7 +80,7 @@ function toMirror(guest: GuestId, original: ServerGroup, sync: SyncedCopy, { lis
   const { job, server } = sync.route;
   const label = nameTarget(sync);
   const backupsAtTarget =
-    sync.group === undefined ? [] : groupToCopies(listing, sync.group, label, otherOwnerOf(listing, original));
+    sync.group === undefined ? [] : groupToCopies(listing, sync.group, label, otherClaimsOn(listing, original));
   return {
     job: job.id,
     jobTitle: serverJobTitle(job),

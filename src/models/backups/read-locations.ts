@@ -11,6 +11,7 @@ import type { BackupCopy, GuestId } from './copy.ts';
 import { markUnfinishedSnapshots } from './mark-unfinished.ts';
 import type { ServerListing } from './servers/listing.ts';
 import { readServerListing } from './servers/read-listing.ts';
+import { readGroupSharing } from './servers/read-shared-groups.ts';
 
 export type ListedCopies = Reading<readonly BackupCopy[]> & Pick<BackupList, 'isRefused'>;
 
@@ -37,7 +38,7 @@ export async function readLocations(
     return readLocation(call, place, guest);
   };
   const [{ data: listing, ...gaps }, clusterLists] = await Promise.all([
-    pendingListing,
+    pendingListing.then((reading) => addGroupSharing(call, reading)),
     fanOut(call, places, ({ node, storage }) => ({ node, storage }), readUnlessServerLists),
   ]);
   const readingByPlace = new Map(clusterLists.results.map(({ item, data }) => [item, data]));
@@ -49,6 +50,15 @@ export async function readLocations(
     unreachable: unreachable.filter(({ where }) => !isListedByServer(listing, where.storage)),
   };
   return withGaps(searched, gaps, clusterLists.gaps);
+}
+
+async function addGroupSharing(
+  call: Call,
+  reading: Reading<ServerListing | undefined>,
+): Promise<Reading<ServerListing | undefined>> {
+  const { data: listing } = reading;
+  if (listing === undefined) return reading;
+  return withGaps({ ...listing, sharing: await readGroupSharing(call, listing) }, reading);
 }
 
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {

@@ -10,6 +10,6 @@ test.each([
   ["the storage of a sync job's target", [joinedAt('main', 'main'), joinedAt('copy', 'second')], 'second on pbs', 'copy'],
   ['no storage', [joinedAt('main', 'main')], 'second on pbs', undefined],
 ])('a backup that is reached through %s', (_, joined, label, storage) => {
-  const [copy] = groupToCopies({ joined, snapshots: new Map() }, group, label, undefined);
+  const [copy] = groupToCopies({ joined, snapshots: new Map() }, group, label, {});
   expect(copy.volid).toBe(storage && `${storage}:backup/ct/101/2026-11-29T02:00:05Z`);
 });

@@ -1,0 +1,96 @@
+/**
+ * Finds the groups that this cluster *shares*: another cluster has a guest of the same type and VMID, enabled jobs of both
+ * write to the same namespace, and the group's owner lets both. The server takes the two guests for one, so pruning keeps
+ * either's backups, and nothing says whose a backup is.
+ */
+
+import { groupName } from '../../../pbs/snapshots/read-groups.ts';
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
+import type { IdentityDetails } from '../../../pve/maintenance/read-cluster-identity.ts';
+import { groupKey, type ServerGroup } from '../../backup-server/read-survey.ts';
+import { canWrite, type GroupSharing } from './listing.ts';
+import { placeKey } from './mirrors.ts';
+import type { ClaimedGuest, ClusterClaims, Target } from './ownership.ts';
+
+/** A cluster that may back up to the same namespaces as another. */
+export interface Writer extends ClusterClaims, Pick<IdentityDetails, 'identity' | 'members'> {
+  /** Undefined if they couldn't be read. */
+  readonly jobs: readonly BackupJob[] | undefined;
+}
+
+/** Undefined if it is unknown. */
+type Truth = boolean | undefined;
+
+/** @param groups those on the storages of `own` */
+export function findSharedGroups(
+  groups: readonly ServerGroup[],
+  own: Writer,
+  others: readonly Writer[],
+): Omit<GroupSharing, 'areAllRead'> {
+  const sharedWith = new Map<string, readonly string[]>();
+  const undecided = new Set<string>();
+  for (const group of groups) {
+    const isWrittenByOwn = writesTo(own, group);
+    const sharesWith = (other: Writer): Truth =>
+      allOf([isWrittenByOwn, writesTo(other, group), isOtherCluster(own, other, group)]);
+    const sharers = others.filter((other) => sharesWith(other) === true).map(({ cluster }) => cluster);
+    if (sharers.length > 0) sharedWith.set(groupKey(group), sharers.toSorted());
+    if (others.some((other) => sharesWith(other) === undefined)) undecided.add(groupName(group));
+  }
+  return { sharedWith, undecided };
+}
+
+/** Whether an enabled job of the cluster adds backups to the group. */
+function writesTo({ guests, seesAllGuests, targets, seesAllStorages, jobs }: Writer, group: ServerGroup): Truth {
+  const guest = guests.get(groupName(group));
+  if (guest === undefined && seesAllGuests) return false;
+  const ownedTargets = targets.filter(({ place, username }) => placeKey(place) === placeKey(group) && canWrite(username, group));
+  if (ownedTargets.length === 0) return seesAllStorages ? false : undefined;
+  if (guest === undefined || jobs === undefined) return undefined;
+  return anyOf(jobs.flatMap((job) => ownedTargets.map((target) => savesTo(job, guest, target))));
+}
+
+/** Whether a job backs the guest up to the target. */
+function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }: Target): Truth {
+  if (!job.enabled || job.directory !== undefined) return false;
+  // A hook script can enable the storage for the time of the job.
+  if (!definition.enabled && !job.hasHook) return false;
+  if (definition.nodes.length > 0 && !definition.nodes.includes(guest.node)) return false;
+  const storage = targetStorageOn(job, guest.node);
+  const usesStorage = storage === undefined ? undefined : storage === definition.storage;
+  const isOnServer = isCertain ? true : undefined;
+  return allOf([jobSelects(job, guest), usesStorage, isOnServer]);
+}
+
+/**
+ * False for one cluster that is configured twice. No single value decides: many nodes are called `pve`, and a cloned node has
+ * the certificate authority of its original.
+ */
+function isOtherCluster(one: Writer, other: Writer, group: ServerGroup): Truth {
+  const guestNameIn = ({ guests }: Writer): string | undefined => guests.get(groupName(group))?.name;
+  if (differ(guestNameIn(one), guestNameIn(other))) return true;
+  if (haveOtherNodes(one, other)) return true;
+  if (one.identity.ca === undefined || other.identity.ca === undefined) return undefined;
+  return one.identity.ca !== other.identity.ca;
+}
+
+/** Whether no node of one cluster has the name and address of a node of the other. */
+function haveOtherNodes({ members }: Writer, { members: otherMembers }: Writer): boolean {
+  if (members.length === 0 || otherMembers.length === 0) return false;
+  return members.every(({ node, ip }) => otherMembers.every((other) => other.node !== node || differ(other.ip, ip)));
+}
+
+function differ(one: string | undefined, other: string | undefined): boolean {
+  return one !== undefined && other !== undefined && one !== other;
+}
+
+function allOf(truths: readonly Truth[]): Truth {
+  if (truths.includes(false)) return false;
+  return truths.includes(undefined) ? undefined : true;
+}
+
+function anyOf(truths: readonly Truth[]): Truth {
+  if (truths.includes(true)) return true;
+  return truths.includes(undefined) ? undefined : false;
+}
