@@ -2,12 +2,14 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { exportJson } from '../../../src/cli/shell/export-json.ts';
 import { exportTable } from '../../../src/cli/shell/export-table.ts';
-import { MAX_HELD_SNAPSHOTS } from '../../../src/pbs/snapshots/held-snapshots.ts';
+import { createHeldLists, MAX_HELD_SNAPSHOTS } from '../../../src/pbs/snapshots/held-snapshots.ts';
 import { checkBackupCoverage } from '../../../src/tools/backups/check-backup-coverage.ts';
+import { derive } from '../../../src/util/collections/derive.ts';
 import { openHarness } from '../../support/harness.ts';
 import { dataOf } from '../../support/reports.ts';
 
 const UNREAD = /, but (\d+) guests weren't read/;
+const GROUP_LIST = /\/snapshots\?.*backup-id=\d/;
 const WHOLE = { form: 'structured', maxChars: 2 ** 28, budgetMs: 600_000 };
 
 async function open(options) {
@@ -20,6 +22,16 @@ async function open(options) {
 
 function snapshotLists({ requests }) {
   return requests.map(({ target }) => target).filter((target) => target.includes('/snapshots'));
+}
+
+/** Makes the server refuse the first request for a group's snapshots. */
+function failFirstList(server) {
+  const { get } = server;
+  server.get = (target, ...rest) => {
+    if (!GROUP_LIST.test(target)) return get(target, ...rest);
+    server.get = get;
+    return get(`${target}&unknown=1`, ...rest);
+  };
 }
 
 describe('a slow server', { timeout: 120_000 }, () => {
@@ -61,11 +73,81 @@ describe('a slow server', { timeout: 120_000 }, () => {
     expect(joined).toMatchObject({ coverage_why: whole.coverage_why, unexpected_gaps: whole.unexpected_gaps });
   });
 
+  test('a list that fails, too, leaves the count of unread guests in place', async () => {
+    const { h } = await open(SLOW);
+    failFirstList(h.backupServer());
+    const { structured } = await pagesOf(h, {})(undefined);
+    expect(structured.problems).toContainEqual(expect.objectContaining({ message: expect.stringContaining('unknown') }));
+    expect(structured.summary).toMatch(UNREAD);
+  });
+
+  test("a guest whose list fails isn't called unread if nothing stopped early", async () => {
+    const { h } = await open(SLOW);
+    failFirstList(h.backupServer());
+    const { structured } = await h.call('check_backup_coverage', {}, WHOLE);
+    expect(structured.summary).not.toMatch(/n't read\./);
+    expect(structured.cursor).toBeUndefined();
+  });
+
+  test('a later page says that its count leaves out the guests of other pages', async () => {
+    const { h } = await open(SLOW);
+    const readPage = pagesOf(h, {});
+    const first = (await readPage(undefined)).structured;
+    const second = (await readPage(first.cursor)).structured;
+    expect(first.summary).not.toContain('for this page');
+    expect(second.summary).toContain("weren't read for this page");
+    for (const { coverage_why } of [first, second]) expect(coverage_why).toContain('verification was read for');
+  });
+
   test("a CSV file that ends early doesn't count its rows as all guests", async () => {
     const { h } = await open(SLOW);
     const ask = pagesOf(h, {}, { tables: true });
     const { remarks } = await exportTable({ tool: 'check_backup_coverage', table: undefined, limit: 2, ask });
     expect(remarks[0]).toMatch(UNREAD);
+  });
+});
+
+describe('a report that has room for few more snapshots', () => {
+  const SMALL = { guests: 75, backupServer: { history: 20, snapshotMs: 0 } };
+
+  function withRoomFor(count, earlier = {}) {
+    const backlog = { earlier, today: {} };
+    derive(backlog, createHeldLists).hold('others', () => new Array(MAX_HELD_SNAPSHOTS - count));
+    return { ...WHOLE, backlog, withReportData: true };
+  }
+
+  test("has gaps that can't be compared, so that no unread damage counts as resolved", async () => {
+    const { h } = await open(SMALL);
+    const { reportData } = await h.call('check_health', { area: ['backups'] }, withRoomFor(100));
+    for (const check of ['PVE-B11', 'PBS-V01', 'PBS-V02'])
+      expect(reportData.mainDataGaps).toContainEqual({ check, nodes: [], reasons: [] });
+  });
+
+  test.each([
+    ['check_health', { area: ['backups'] }],
+    ['check_backup_coverage', { fields: ['vmid', 'today'] }],
+  ])('leaves the other groups to the next, whose %s begins with them', async (tool, args) => {
+    const { h, groups, listsRead } = await open(SMALL);
+    const first = withRoomFor(100);
+    await h.call('check_health', { area: ['backups'] }, first);
+    const firstLists = listsRead().filter((list) => GROUP_LIST.test(list));
+    expect(first.backlog.today.groups).toHaveLength(groups.length - firstLists.length);
+    await h.call(tool, args, withRoomFor(100, first.backlog.today));
+    const secondLists = listsRead()
+      .filter((list) => GROUP_LIST.test(list))
+      .slice(firstLists.length);
+    expect(secondLists).not.toEqual([]);
+    expect(secondLists.filter((list) => firstLists.includes(list))).toEqual([]);
+  });
+
+  test('judges the guests whose snapshots came with their whole namespace', async () => {
+    const { h } = await open({ guests: 75, backupServer: { history: 5, snapshotMs: 0 } });
+    const options = withRoomFor(1);
+    const { structured } = await h.call('check_backup_coverage', {}, options);
+    expect(structured.summary).not.toMatch(UNREAD);
+    const { vmid } = structured.guests.find(({ backup_storage }) => backup_storage === 'pbs-bulk');
+    const narrower = await h.call('check_backup_coverage', { vmid }, options);
+    expect(narrower.structured.guests).toMatchObject([{ copy_verified: 'no' }]);
   });
 });
 
