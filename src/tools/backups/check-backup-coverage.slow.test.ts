@@ -96,6 +96,11 @@ describe('check_backup_coverage', () => {
     expect(auditor.text).toMatch(/^Not checked\b.*backup size.*verification/m);
   });
 
+  test("tag= lists no orphans, because they don't have tags", async () => {
+    expect((await as('full')).text).toContain('## orphans');
+    expect((await as('full', { tag: 'prod' })).text).not.toContain('## orphans');
+  });
+
   test('orphans on the backup server are only found with the backup privileges', async () => {
     const of = (text: string) => tableOf(text, 'orphans').map((r) => `${r['vmid']} ${r['guest']}`);
     // Container 204 was created a week ago, after its VMID's oldest backup.

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { coverageSentences, createTally } from './coverage-counts.ts';
+import { backup, D, judge } from '../../../test/support/backup-facts.ts';
+import { coverageSentences, createTally, toCountedGuest } from './coverage-counts.ts';
 
 const WORDS = { noun: 'guest', scope: ' tagged prod' };
 const fresh = (vmid) => ({ vmid, state: 'covered', today: 'fresh' });
@@ -31,4 +32,8 @@ test.each([
   [[], 'There are no guests tagged prod to check'],
 ])('the sentences about %j name the filter', (guests, sentence) => {
   expect(coverageSentences(guests, WORDS, undefined).join()).toContain(sentence);
+});
+
+test("a guest that has a verdict without its snapshots isn't counted as unread too", () => {
+  expect(toCountedGuest(judge({ backups: [backup(9 * D)] }), true)).toMatchObject({ state: 'stale', isUnread: false });
 });

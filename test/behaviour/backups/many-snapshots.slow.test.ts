@@ -24,14 +24,11 @@ function snapshotLists({ requests }) {
   return requests.map(({ target }) => target).filter((target) => target.includes('/snapshots'));
 }
 
-/** Makes the server refuse the first request for a group's snapshots. */
-function failFirstList(server) {
+/** Makes the server refuse the first requests for a group's snapshots. */
+function failLists(server, count) {
   const { get } = server;
-  server.get = (target, ...rest) => {
-    if (!GROUP_LIST.test(target)) return get(target, ...rest);
-    server.get = get;
-    return get(`${target}&unknown=1`, ...rest);
-  };
+  let left = count;
+  server.get = (target, ...rest) => get(GROUP_LIST.test(target) && left-- > 0 ? `${target}&unknown=1` : target, ...rest);
 }
 
 describe('a slow server', { timeout: 120_000 }, () => {
@@ -75,17 +72,17 @@ describe('a slow server', { timeout: 120_000 }, () => {
 
   test('a list that fails, too, leaves the count of unread guests in place', async () => {
     const { h } = await open(SLOW);
-    failFirstList(h.backupServer());
+    failLists(h.backupServer(), 1);
     const { structured } = await pagesOf(h, {})(undefined);
     expect(structured.problems).toContainEqual(expect.objectContaining({ message: expect.stringContaining('unknown') }));
     expect(structured.summary).toMatch(UNREAD);
   });
 
-  test("a guest whose list fails isn't called unread if nothing stopped early", async () => {
+  test("guests whose lists fail aren't called unread if nothing stopped early", async () => {
     const { h } = await open(SLOW);
-    failFirstList(h.backupServer());
+    failLists(h.backupServer(), Number.POSITIVE_INFINITY);
     const { structured } = await h.call('check_backup_coverage', {}, WHOLE);
-    expect(structured.summary).not.toMatch(/n't read\./);
+    expect(structured.summary).not.toMatch(UNREAD);
     expect(structured.cursor).toBeUndefined();
   });
 
