@@ -114,6 +114,15 @@ describe('with a second server that pulls', () => {
     ]);
   });
 
+  test("its snapshots aren't taken for the first's, although their places have the same name", async () => {
+    for (const { snapshots } of groupsOn(addOffsite())) for (const snapshot of snapshots) snapshot.verification = undefined;
+    const { backups } = await ask('get_guest', { vmid: 120, sections: ['backups'] });
+    expect(backups[0]).toMatchObject({ storage: 'pbs-main', verified: 'ok' });
+    expect(backups[1]).toMatchObject({ storage: 'main/prod/pve on far' });
+    expect(backups[1].verified).not.toBe('ok');
+    expect(backups[1].verified_elsewhere).not.toBe(true);
+  });
+
   test("as a storage of the cluster too, its copies are the guest's own", async () => {
     addOffsite();
     setStorage('pbs-offsite', { server: 'far.demo.example', datastore: 'main', namespace: NAMESPACE, username: 'restore@pbs' });
