@@ -1,14 +1,12 @@
 /** Words what standard output lacks, for standard error. A filter such as grep drops the answer's own lines about that. */
 
-import { oneLine } from '../../redact/plain-text.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
-
-const MAX_GAPS_CHARS = 200;
 
 const ONE_PAGE_OF_JSON = 'this is only one page of the answer; its "cursor" or "next" leads to the rest';
 const ONE_PAGE_OF_ROWS = 'this is only one page, and more rows follow; --output csv writes them all';
 const SOME_FINDINGS = 'there are more findings than the text shows; --output csv --table findings writes them all';
 const PARTS_CUT = 'some of the answer was cut to fit; its last line has the call that shows more';
+const INCOMPLETE = 'some data is missing';
 const PART_OF_LOG = 'this may be only a part of the log; --lines shows more';
 
 type Arguments = Readonly<Record<string, unknown>>;
@@ -41,7 +39,7 @@ function describeCutLog({ omits }: ToolOutcome, args: Arguments): readonly strin
   return omits === 'log lines' && args['lines'] === undefined ? [PART_OF_LOG] : [];
 }
 
+/** The answer itself names the data, and an agent reads both streams, so this doesn't repeat it. */
 function describeGaps({ unexpectedGaps = [] }: ToolOutcome): readonly string[] {
-  if (unexpectedGaps.length === 0) return [];
-  return [`missing from this answer: ${oneLine(unexpectedGaps.join('; '), MAX_GAPS_CHARS)}`];
+  return unexpectedGaps.length === 0 ? [] : [INCOMPLETE];
 }
