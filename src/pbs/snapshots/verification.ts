@@ -3,6 +3,7 @@
 import { attemptReading } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
 import { textOf } from '../../api/lenient.ts';
+import { areKnownToDiffer } from '../../util/known-to-differ.ts';
 import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { readSyncJobs } from '../jobs/read-jobs.ts';
@@ -37,10 +38,6 @@ export function parseVerification(
   const isElsewhere =
     task?.type.startsWith('verif') && (areKnownToDiffer(datastore, location.datastore) || areKnownToDiffer(node, location.node));
   return { state: state === 'failed' && isElsewhere ? 'failed-elsewhere' : state, time: task?.start, node, datastore };
-}
-
-function areKnownToDiffer(a: string | undefined, b: string | undefined): boolean {
-  return a !== undefined && b !== undefined && a !== b;
 }
 
 /** The server's host name, which only task ids show. Undefined if the token sees none. */

@@ -117,3 +117,8 @@ function findRestoredBackupTime(
   if (hadOtherName) return undefined;
   return archive?.time ?? backupTimes.find((time) => time < start) ?? 0;
 }
+
+/** Returns the task that last removed a guest with this VMID. */
+export function findLastRemoval({ tasksByGuest }: BackupHistory, vmid: number): Task | undefined {
+  return tasksByGuest.get(vmid)?.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task));
+}

@@ -21,7 +21,7 @@ import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
 import { awaitsFirstRun, isExcludedBy } from './first-run.ts';
 import { type BackupHistory, hostNodesOf, ownRunsOf } from './history.ts';
-import { guestExistsSince } from './lineage.ts';
+import { findLastRemoval, guestExistsSince } from './lineage.ts';
 import { endedBefore, endedSince, PATTERN_RUNS, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
 import { type GuestGroup, lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
 
@@ -76,7 +76,7 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0)
       return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, SPOT_CHECK_RUNS));
-    const removedAt = tasks.find((task) => isTaskType(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
+    const removedAt = findLastRemoval(history, vmid)?.start ?? history.now;
     const hostNodes = hostNodesOf(history, vmid, undefined);
     const runsBeforeRemoval = tasksOf(history.runs).filter(
       (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,

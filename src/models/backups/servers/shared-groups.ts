@@ -8,6 +8,7 @@ import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
 import type { IdentityDetails } from '../../../pve/maintenance/read-cluster-identity.ts';
+import { areKnownToDiffer } from '../../../util/known-to-differ.ts';
 import { groupKey, type ServerGroup } from '../../backup-server/read-survey.ts';
 import { canWrite, type GroupSharing } from './listing.ts';
 import { placeKey } from './mirrors.ts';
@@ -69,7 +70,7 @@ function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }:
  */
 function isOtherCluster(one: Writer, other: Writer, group: ServerGroup): Truth {
   const guestNameIn = ({ guests }: Writer): string | undefined => guests.get(groupName(group))?.name;
-  if (differ(guestNameIn(one), guestNameIn(other))) return true;
+  if (areKnownToDiffer(guestNameIn(one), guestNameIn(other))) return true;
   if (haveOtherNodes(one, other)) return true;
   if (one.identity.ca === undefined || other.identity.ca === undefined) return undefined;
   return one.identity.ca !== other.identity.ca;
@@ -78,11 +79,7 @@ function isOtherCluster(one: Writer, other: Writer, group: ServerGroup): Truth {
 /** Whether no node of one cluster has the name and address of a node of the other. */
 function haveOtherNodes({ members }: Writer, { members: otherMembers }: Writer): boolean {
   if (members.length === 0 || otherMembers.length === 0) return false;
-  return members.every(({ node, ip }) => otherMembers.every((other) => other.node !== node || differ(other.ip, ip)));
-}
-
-function differ(one: string | undefined, other: string | undefined): boolean {
-  return one !== undefined && other !== undefined && one !== other;
+  return members.every(({ node, ip }) => otherMembers.every((other) => other.node !== node || areKnownToDiffer(other.ip, ip)));
 }
 
 function allOf(truths: readonly Truth[]): Truth {
