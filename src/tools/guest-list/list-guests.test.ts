@@ -192,9 +192,8 @@ describe('list_guests', () => {
   });
 
   test("guests on an offline node are mentioned if a filter can't be evaluated for them", async () => {
-    expect((await h.call('list_guests', { status: 'running' })).text).toContain(
-      'The state of 3 more guests is currently unknown',
-    );
+    const { structured } = await h.call('list_guests', { status: 'running' }, { form: 'structured' });
+    expect(structured).toMatchObject({ coverage: 'partial', unknown: [{ field: 'status', vmids: ['130', '131', '230'] }] });
     expect(
       linesOf((await h.call('list_guests', { fields: ['vmid', 'status'], status: 'running', node: 'pve1' })).text, 'Note'),
     ).toMatchInlineSnapshot(`[]`);

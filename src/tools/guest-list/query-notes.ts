@@ -1,46 +1,79 @@
-/** Says what a reader must know to trust the answer to `where=` or `by=`. */
+/** Says what a reader must know to trust the rows or groups of list_guests. */
 
 import type { Row } from '../../answer/sections.ts';
 import { counted, inSentence, shortList, sum } from '../../answer/units.ts';
-import { ApiError } from '../../api/errors.ts';
 import { nearest } from '../../config/suggest.ts';
 import { hostMemoryNotes, listedMemoryNotes } from '../../models/guests/guest-memory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { namelessNote } from '../../pve/inventory/resolve.ts';
 import { oneLine } from '../../redact/plain-text.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Condition, NONE } from './conditions.ts';
-import { PATTERN_SYNTAX } from './guest-filters.ts';
+import type { Outcome, Population } from './find-matches.ts';
+import { STATUSES } from './guest-filters.ts';
 import type { Grouping } from './guest-groups.ts';
-import { COUNTERS_SINCE, isCounter } from './guest-table.ts';
 import { type GuestValue, NOT_SET, UNKNOWN } from './guest-value.ts';
-import type { Examined } from './sift-guests.ts';
+import { type Examined, valuesIn } from './sift-guests.ts';
 
 const MAX_VALUES = 8;
 const VALUE_CHARS = 40;
+/** Characters that suggest that a text was meant as a pattern or a list. */
+const PATTERN_SYNTAX = /[*?|^$[,]/;
 const KEYWORDS: ReadonlySet<string> = new Set([NONE, NOT_SET, UNKNOWN]);
 
-/** @param names the columns that the answer compares or shows */
 export function queryNotes(
+  { inventory, filters }: Population,
   conditions: readonly Condition[],
-  examined: readonly Examined[],
-  matches: readonly Examined[],
-  names: readonly string[],
+  { examined }: Outcome,
 ): readonly string[] {
-  const guests = matches.map(({ guest }) => guest);
-  const templateCount = guests.filter(({ template }) => template).length;
-  const hasSomeTemplates = templateCount > 0 && templateCount < guests.length;
   return [
-    ...conditions.flatMap((condition) => unseenValueNotes(condition, valuesIn(examined, condition))),
-    ...(hasSomeTemplates ? [`This includes ${counted(templateCount, 'template')}; template=false leaves templates out.`] : []),
-    ...(names.includes('mem') || names.includes('mem_used') ? hostMemoryNotes(guests) : []),
+    ...conditions.flatMap((condition) => unseenValueNotes(condition, valuesIn(examined, condition), inventory)),
+    ...(filters.query === undefined ? [] : textFilterNotes(filters.query, inventory)),
+  ];
+}
+
+export function templateNotes(guests: readonly Guest[]): readonly string[] {
+  const templateCount = guests.filter(({ template }) => template).length;
+  if (templateCount === 0 || templateCount === guests.length) return [];
+  return [`This includes ${counted(templateCount, 'template')}; template=false leaves templates out.`];
+}
+
+/** Says what `query=` can't find. */
+function textFilterNotes(query: string, inventory: Inventory): readonly string[] {
+  const literalNote = PATTERN_SYNTAX.test(query)
+    ? 'query= is literal text: a part of one name, vmid or tag, without wildcards.'
+    : undefined;
+  return [literalNote, namelessNote(inventory)].filter((note) => note !== undefined);
+}
+
+/** @param names the columns that the answer compares or shows */
+export function usageNotes(names: readonly string[], guests: readonly Guest[]): readonly string[] {
+  return [
+    ...(names.some((name) => ['mem', 'mem_used', 'mem_used_30d'].includes(name)) ? hostMemoryNotes(guests) : []),
     ...(names.includes('mem') ? listedMemoryNotes(guests) : []),
-    ...(names.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
+  ];
+}
+
+/** @param names the columns that the answer compares or shows */
+export function unconfirmedNotes(names: readonly string[], guests: readonly Guest[]): readonly string[] {
+  if (!names.some((name) => ['status', 'disk_read', 'disk_written'].includes(name))) return [];
+  const vmids = guests.filter(({ isGuessed, status }) => isGuessed && status === 'running').map(({ vmid }) => vmid);
+  if (vmids.length === 0) return [];
+  return [
+    `QEMU gives no figures for ${shortList(vmids, MAX_VALUES)}, so "running" is unconfirmed, unless the VM boots without a virtual disk.`,
   ];
 }
 
 /** Lists the values that occur if a condition names one that doesn't, in case it was only spelt differently. */
-function unseenValueNotes({ column, alternatives }: Condition, values: readonly GuestValue[]): readonly string[] {
+function unseenValueNotes(
+  { column, alternatives }: Condition,
+  values: readonly GuestValue[],
+  inventory: Inventory,
+): readonly string[] {
   if (column.scale !== 'text' && column.scale !== 'setting') return [];
-  const unseen = alternatives.filter(({ text, matches }) => !KEYWORDS.has(text) && !values.some((value) => matches(value)));
+  const doubtful = alternatives.filter(({ text }) => !KEYWORDS.has(text) && !isValidValue(column.name, text, inventory));
+  const unseen = doubtful.filter(({ matches }) => !values.some((value) => matches(value)));
   if (unseen.length === 0) return [];
   const items = unique(values.flatMap((value) => value.items)).map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));
   if (items.length === 0) return [];
@@ -56,27 +89,15 @@ function unseenValueNotes({ column, alternatives }: Condition, values: readonly 
   ];
 }
 
-/** Refuses `<` or `>` on a setting that turned out to hold text, since no guest could ever match. */
-export function requireNumbers(conditions: readonly Condition[], examined: readonly Examined[]): void {
-  for (const condition of conditions) {
-    const { column, limit, text } = condition;
-    if (limit === undefined || column.scale !== 'setting') continue;
-    const items = valuesIn(examined, condition).flatMap((value) => value.items);
-    const other = items.find((item) => item !== undefined && limit.measure(item) === undefined);
-    if (other === undefined) continue;
-    const example = JSON.stringify(oneLine(String(other), VALUE_CHARS));
-    throw new ApiError(
-      'bad-argument',
-      `where: ${JSON.stringify(text)} can't be compared, because ${column.name} has values such as ${example}.`,
-      {
-        hint: `Use =, !=, ~ or !~. by=${column.name} lists its values.`,
-      },
-    );
-  }
-}
-
-function valuesIn(examined: readonly Examined[], { column }: Condition): readonly GuestValue[] {
-  return examined.flatMap(({ values }) => values.get(column.name) ?? []);
+/** Whether the text is known to be spelt rightly, even if no guest has that value. */
+function isValidValue(name: string, text: string, { nodes }: Inventory): boolean {
+  const validValues = new Map([
+    ['node', nodes.map(({ node }) => node.toLowerCase())],
+    ['type', ['qemu', 'lxc']],
+    ['status', STATUSES],
+    ['template', ['true', 'false']],
+  ]);
+  return resolveValue(text, validValues.get(name) ?? []) !== undefined;
 }
 
 export function groupNotes(

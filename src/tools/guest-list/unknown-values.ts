@@ -9,7 +9,7 @@ import type { Examined } from './sift-guests.ts';
 const unknownColumns = { field: text(), reason: text(), guests: int(), vmids: list() };
 
 export const unknownTable = listingGaps(
-  table(unknownColumns, 'with where= or by=: the guests whose value is unknown, each in one row'),
+  table(unknownColumns, 'the guests whose value in a filter, a condition or by= is unknown, each in one row'),
 );
 
 export interface UnknownValue {

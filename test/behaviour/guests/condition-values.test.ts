@@ -98,11 +98,15 @@ test("what couldn't be read about a guest that is ruled out is no problem", asyn
 });
 
 test.each([
-  [{ where: ['net_in>1G'] }, [expect.stringContaining('Counters')]],
+  [{ where: ['net_in>1G'], by: 'node' }, [expect.stringContaining('Counters')]],
   [{ where: ['name=none'] }, undefined],
   [{ where: ['cpus>0'], query: 'g*' }, [expect.stringContaining('literal text')]],
 ])('the notes of %j', async (args, notes) => {
   expect((await askAbout({}, args)).structured.notes).toEqual(notes);
+});
+
+test('a condition on a counter says since when it counts', async () => {
+  expect((await askAbout({}, { where: ['net_in>1G'] })).structured.summary).toContain('Counters');
 });
 
 test('a query= that finds a guest is answered, even if it looks like a condition', async () => {

@@ -1,0 +1,99 @@
+/** Finds the guests that a call's filters and conditions select, for a list or for groups. */
+
+import { ApiError } from '../../api/errors.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Outage, outagesBehind } from '../../api/outage.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/inventory.ts';
+import { poolCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
+import { membershipOutages } from '../../pve/inventory/outage.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+import { compareColumn, costOf } from './compared-columns.ts';
+import type { Condition } from './conditions.ts';
+import type { Filters } from './guest-filters.ts';
+import type { Listed, Sort } from './guest-order.ts';
+import { type Examined, isRuledOut, type Question, type Sifting, siftGuests, valuesIn } from './sift-guests.ts';
+import { findUndecided, type UnknownValue } from './unknown-values.ts';
+
+/** The guests that the filters select. */
+export interface Population {
+  readonly inventory: Inventory;
+  /** Whether the token sees all guests. */
+  readonly coverage: Gaps;
+  /** What is missing because a node is out of the cluster. */
+  readonly membershipGaps: Gaps;
+  readonly filters: Filters;
+  sortedBy(sort: Sort): readonly Listed[];
+}
+
+export interface Outcome extends Sifting {
+  /** The guests that are known to meet all conditions. */
+  readonly matches: readonly Examined[];
+  readonly undecided: readonly UnknownValue[];
+  /** The nodes whose guests the question is about. */
+  readonly nodes: ReadonlySet<string>;
+}
+
+/** The columns that don't depend on a node's reports. A node that is down doesn't matter if they rule out all its guests. */
+const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['node', 'type', 'pool', 'tags']);
+
+const EXAMPLE_CHARS = 40;
+
+/** @param furtherNames the columns that are wanted of all matching guests */
+export function askFor(conditions: readonly Condition[], furtherNames: readonly string[]): Question {
+  const columns = [...conditions.map(({ column }) => column), ...furtherNames.map((name) => compareColumn(name, 'by'))];
+  // If two conditions need different data for one column, the more thorough read serves both.
+  const costliestLast = columns.toSorted((a, b) => costOf(a) - costOf(b));
+  return { conditions, columns: [...new Map(costliestLast.map((column) => [column.name, column])).values()] };
+}
+
+export async function findMatches(
+  call: Call,
+  { inventory, coverage, membershipGaps }: Population,
+  listed: readonly Listed[],
+  question: Question,
+): Promise<Outcome> {
+  const { conditions, columns } = question;
+  const needsPools = columns.some(({ name }) => name === 'pool');
+  const poolGaps = needsPools ? await poolCoverage(call) : NO_GAPS;
+  const sifting = await siftGuests(call, { inventory, seesAllPools: poolGaps.coverage === 'complete' }, listed, question);
+  requireNumbers(conditions, sifting.examined);
+  const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
+  const guestsInScope = sifting.examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
+  const nodes = new Set(guestsInScope.map(({ guest }) => guest.node));
+  return {
+    ...sifting,
+    matches: sifting.remaining.filter((examined) => findUndecided(examined, conditions) === undefined),
+    undecided: sifting.remaining.flatMap((examined) => findUndecided(examined, conditions) ?? []),
+    nodes,
+    gaps: mergeGaps(coverage, membershipGaps, poolGaps, staleInventoryGaps(inventory, nodes), sifting.gaps),
+  };
+}
+
+export function outagesOf({ inventory }: Population, { problems }: Gaps): readonly Outage[] {
+  return [...membershipOutages(inventory), ...outagesBehind(problems)];
+}
+
+export function unknownValueGaps(unknownValues: readonly UnknownValue[]): Gaps {
+  return unreadGaps(unknownValues.length > 0, 'the guests under "unknown" are missing from a count or a total');
+}
+
+/** Refuses `<` or `>` on a setting that turned out to hold text, since no guest could ever match. */
+function requireNumbers(conditions: readonly Condition[], examined: readonly Examined[]): void {
+  for (const condition of conditions) {
+    const { column, limit, text } = condition;
+    if (limit === undefined || column.scale !== 'setting') continue;
+    const items = valuesIn(examined, condition).flatMap((value) => value.items);
+    const other = items.find((item) => item !== undefined && limit.measure(item) === undefined);
+    if (other === undefined) continue;
+    const example = JSON.stringify(oneLine(String(other), EXAMPLE_CHARS));
+    throw new ApiError(
+      'bad-argument',
+      `where: ${JSON.stringify(text)} can't be compared, because ${column.name} has values such as ${example}.`,
+      {
+        hint: `Use =, !=, ~ or !~. by=${column.name} lists its values.`,
+      },
+    );
+  }
+}

@@ -1,0 +1,79 @@
+/** Answers `list_guests by=`. */
+
+import type { Answer } from '../../answer/answer.ts';
+import type { Row } from '../../answer/sections.ts';
+import { counted } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { mergeGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { firstLines } from '../common/first-lines.ts';
+import { type ComparedColumn, compareColumn } from './compared-columns.ts';
+import type { Condition } from './conditions.ts';
+import { askFor, findMatches, outagesOf, type Population, unknownValueGaps } from './find-matches.ts';
+import { GROUP_COLUMNS, groupKeyOf, groupRows, isOnlyConfigured, planGrouping, withExactSizes } from './guest-groups.ts';
+import type { Sort } from './guest-order.ts';
+import { COUNTERS_SINCE, isCounter, withShownColumns } from './guest-table.ts';
+import { countMatches, openingOf, totalsSentence } from './match-sentences.ts';
+import { groupNotes, queryNotes, templateNotes, usageNotes } from './query-notes.ts';
+import { findMissing, unknownRows, unknownTable } from './unknown-values.ts';
+
+/** Answers with a row for each value of a column, among the guests that meet the conditions. */
+export async function listGroups(
+  call: Call,
+  population: Population,
+  { conditions, by, sort }: { readonly conditions: readonly Condition[]; readonly by: string; readonly sort: Sort | 'disk' },
+  page: PageRequest,
+): Promise<Answer> {
+  const grouping = planGrouping(groupColumnOf(by), sort, page.fields);
+  const { name } = grouping.by;
+  const needed = [name, 'status', ...grouping.totals];
+  const outcome = await findMatches(call, population, population.sortedBy('vmid'), askFor(conditions, needed));
+  const { matches, undecided, stop } = outcome;
+
+  const rows = groupRows(matches, grouping);
+  const unknownValues = [...undecided, ...matches.flatMap((match) => findMissing(match, needed) ?? [])];
+  const key = (row: Row) => groupKeyOf(grouping.order, row);
+  const rowsForText = new Map(rows.map((row) => [withExactSizes(row), key(row)]));
+  const lowerBounds = `${stop?.why}, so the counts are lower bounds; node=, pool= or tag= selects fewer guests`;
+  const gaps = mergeGaps(unknownValueGaps(unknownValues), unreadGaps(stop !== undefined, lowerBounds));
+  const configuredCount = matches.filter(({ values }) => isOnlyConfigured(values.get(name))).length;
+  const configuredRemark = configuredCount === 0 ? '' : `; for ${configuredCount}, only the configuration is known`;
+  const countText = `${countMatches(population, outcome, conditions)}, in ${counted(rows.length, 'group')} by ${name}${configuredRemark}`;
+  const guests = matches.map(({ guest }) => guest);
+  const usedNames = [...needed, ...conditions.map(({ column }) => column.name)];
+  const { table } = withShownColumns(grouping.fields, grouping.totals);
+  return {
+    ...firstLines([openingOf(population, countText, unknownValues, stop)], totalsSentence(matches, grouping.totals)),
+    output: { groups: table, unknown: unknownTable },
+    keepsFields: true,
+    leadingFields: unique([...GROUP_COLUMNS, ...grouping.totals]),
+    sections: { groups: { rows, key }, unknown: unknownValues.length === 0 ? undefined : unknownRows(unknownValues) },
+    sectionsForText: { groups: { rows: [...rowsForText.keys()], key: (row: Row) => rowsForText.get(row) ?? [] } },
+    gaps: mergeGaps(outcome.gaps, gaps),
+    gapsToHighlight: mergeGaps(outcome.gaps, gaps),
+    gapsAlreadyInHeadline: gaps,
+    outages: outagesOf(population, outcome.gaps),
+    notes: [
+      ...groupNotes(grouping, conditions, matches, rows),
+      ...queryNotes(population, conditions, outcome),
+      ...templateNotes(guests),
+      ...usageNotes(usedNames, guests),
+      ...(usedNames.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
+    ],
+  };
+}
+
+function groupColumnOf(by: string): ComparedColumn {
+  if (/[,|]/.test(by))
+    throw new ApiError('bad-argument', 'by: give one field.', {
+      hint: 'where= narrows the groups to one value of another field.',
+    });
+  const column = compareColumn(by, 'by');
+  if (column.scale !== 'percent' && column.scale !== 'duration') return column;
+  throw new ApiError('bad-argument', `by: ${column.name} differs for every guest, so it makes no groups.`, {
+    hint: 'where= counts the guests above a limit. by=cpus, by=cpu_type and by=memory group by what is configured.',
+  });
+}

@@ -1,0 +1,146 @@
+/** Answers `list_guests` with a row for each guest that its filters and conditions select. */
+
+import type { Answer } from '../../answer/answer.ts';
+import { priorityOf } from '../../answer/priority.ts';
+import type { Row } from '../../answer/sections.ts';
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import { withTimeout } from '../../api/call.ts';
+import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { HALTED } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
+import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { resolveFields } from '../common/fields.ts';
+import { firstLines } from '../common/first-lines.ts';
+import { noGuestsVisible } from '../common/guest-text.ts';
+import { prepareBareValues } from './bare-values.ts';
+import type { Condition } from './conditions.ts';
+import { askFor, findMatches, outagesOf, type Population, unknownValueGaps } from './find-matches.ts';
+import type { Filters } from './guest-filters.ts';
+import { createGuestSorter, keyOf, type Listed, leaderSentences, type Sort } from './guest-order.ts';
+import {
+  COUNTERS_SINCE,
+  GUEST_FIELDS,
+  guestRows,
+  isCounter,
+  isInInventory,
+  withOnlyInText,
+  withShownColumns,
+} from './guest-table.ts';
+import { countFiltered, countMatches, nameGuests, openingOf, totalsSentence } from './match-sentences.ts';
+import { queryNotes, templateNotes, unconfirmedNotes, usageNotes } from './query-notes.ts';
+import { lockSteps } from './query-steps.ts';
+import type { Examined } from './sift-guests.ts';
+import { unknownRows, unknownTable } from './unknown-values.ts';
+
+export interface MatchQuery {
+  /** Those of `where=`, and the filters that are evaluated as conditions. */
+  readonly conditions: readonly Condition[];
+  /** The filters as they were given. Set only without `where=`, whose answer opens with its conditions and totals instead. */
+  readonly plainFilters: Filters | undefined;
+  readonly sort: Sort;
+}
+
+/** The columns behind the totals of `where=`. */
+const COUNTED_COLUMNS = ['status', 'cpus', 'memory'];
+/** The columns that have a filter, such as `tag=`. A condition on one of them gets the same table as that filter. */
+const FILTER_COLUMNS: ReadonlySet<string> = new Set(['node', 'type', 'status', 'pool', 'tags', 'template']);
+/** With any other condition, the text shows only these and the compared columns, so that more rows fit. */
+const BRIEF_COLUMNS = ['vmid', 'type', 'name', 'node', 'status'];
+/** Those of the usual columns that notes and steps are about. */
+const EXPLAINED_COLUMNS = ['status', 'lock', 'mem'];
+/** The share of the call's time for finding the guests, if `fields=` needs further reads afterwards. */
+const SIFTING_SHARE = 2 / 3;
+/**
+ * Sorts after any cluster's name. A position that ends with it lies behind the guests of all clusters that have the same key,
+ * so the next page skips none of them.
+ */
+const AFTER_ALL_CLUSTERS = '\uffff';
+
+export async function listMatches(call: Call, population: Population, query: MatchQuery, page: PageRequest): Promise<Answer> {
+  const { inventory, coverage } = population;
+  const { conditions, plainFilters, sort } = query;
+  const hasWhere = plainFilters === undefined;
+  const compared = unique(conditions.map(({ column }) => column.name));
+  const isBrief = compared.some((name) => !FILTER_COLUMNS.has(name));
+  const askedFields = resolveFields(GUEST_FIELDS, page.fields);
+  const fields = withShownColumns(isBrief ? withOnlyInText(askedFields, BRIEF_COLUMNS) : askedFields, [...compared, sort]);
+  const key = (row: Listed['row']) => keyOf(sort, row);
+  const { after } = page;
+  // A later page reads only the guests after the cursor, so that paging gets on even if time runs out on every page.
+  const isContinued = after !== undefined && conditions.some(({ column }) => column.needs.length > 0);
+  const listed = population.sortedBy(sort).filter(({ row }) => !isContinued || compareSortKeys(key(row), after) > 0);
+  const readsFurtherColumns = fields.names.some((name) => !isInInventory(name) && !compared.includes(name));
+  const siftingCall = readsFurtherColumns ? withTimeout(call, call.remaining() * SIFTING_SHARE) : call;
+  const outcome = await findMatches(siftingCall, population, listed, askFor(conditions, hasWhere ? COUNTED_COLUMNS : []));
+  const { matches, undecided, stop, nodes } = outcome;
+
+  const unfinished = stop && { after: [...key(stop.after.row), AFTER_ALL_CLUSTERS], why: stop.why };
+  const bareValuesOf = await prepareBareValues(call, inventory, fields, page, compared);
+  const plan = { key, fields, bareValuesOf, sifted: hasWhere ? { compared, unfinished } : undefined };
+  const tableAnswer = await guestRows(call, inventory, withReadCells(matches, compared), plan, page);
+
+  const guests = matches.map(({ guest }) => guest);
+  const usualNames = isBrief ? [...BRIEF_COLUMNS, ...compared, sort] : [...EXPLAINED_COLUMNS, sort];
+  const shownNames = fields.names.length > 0 ? fields.names : usualNames;
+  const seesAllMatches = !isContinued && stop === undefined;
+  const sortMatches = (order: Sort) => (order === sort ? matches : createGuestSorter(matches)(order));
+  const ranking = seesAllMatches ? leaderSentences(sort, sortMatches) : [];
+  const isRanking = ranking.length > 0;
+  const showsState = shownNames.includes('status') || shownNames.includes('lock');
+  const stuckGuest = showsState && !isRanking && !isBrief ? findHaltedOrLocked(guests) : undefined;
+  const isSelection = conditions.length > 0 || Object.keys(population.filters).length > 0;
+  const countText = hasWhere
+    ? countMatches(population, outcome, conditions, isContinued)
+    : countFiltered(population, outcome, plainFilters);
+  const opening = openingOf(population, countText, undecided, stop);
+  const counterRemark = [sort, ...compared, ...fields.names].some(isCounter) && COUNTERS_SINCE;
+  const names = isBrief || isRanking ? [] : nameGuests(guests, stuckGuest, isSelection);
+  const totals = hasWhere && totalsSentence(matches);
+  const lines =
+    isRanking && !hasWhere
+      ? firstLines(ranking, counterRemark, opening)
+      : firstLines([opening, ...ranking, ...names], counterRemark, totals);
+
+  const unknownGaps = unknownValueGaps(undecided);
+  const gaps = mergeGaps(outcome.gaps, unknownGaps, tableAnswer.gaps);
+  const hiddenInHeadline = noGuestsVisible(inventory, coverage) === undefined ? [] : coverage.hidden;
+  const askedGaps = isBrief ? mergeGaps(outcome.gaps, unknownGaps) : unknownGaps;
+  const outages = outagesOf(population, gaps);
+  const hasOutage = outages.some(({ isLag }) => !isLag) || gaps.problems.some(({ isOffline }) => isOffline);
+  // Among several clusters, a match or a ranking's leader comes before another cluster's outage.
+  const isOverview = !isSelection && !isRanking;
+  return {
+    ...tableAnswer,
+    ...lines,
+    output: { ...tableAnswer.output, unknown: unknownTable },
+    sections: { ...tableAnswer.sections, unknown: undecided.length === 0 ? undefined : unknownRows(undecided) },
+    gaps,
+    gapsToHighlight: mergeGaps(askedGaps, tableAnswer.gapsToHighlight ?? NO_GAPS),
+    gapsAlreadyInHeadline: { ...unknownGaps, hidden: hiddenInHeadline },
+    outages,
+    priority: priorityOf({ critical: [isOverview && hasOutage], warning: [stuckGuest !== undefined] }),
+    notes: [
+      ...(tableAnswer.notes ?? []),
+      ...queryNotes(population, conditions, outcome),
+      ...(isSelection ? templateNotes(guests) : []),
+      ...usageNotes([...shownNames, ...compared, sort], guests),
+      ...unconfirmedNotes(shownNames, guests),
+    ],
+    next: [...lockSteps(conditions, guests, stuckGuest), ...stepToAbsentNode(inventory, nodes)],
+  };
+}
+
+/** Adds to each row the cells that its conditions have read. Those of the inventory are in the row already. */
+function withReadCells(matches: readonly Examined[], compared: readonly string[]): readonly Examined[] {
+  const readNames = compared.filter((name) => !isInInventory(name));
+  if (readNames.length === 0) return matches;
+  const cellsOf = ({ values }: Examined): Row => Object.fromEntries(readNames.map((name) => [name, values.get(name)?.cell]));
+  return matches.map((match) => ({ ...match, row: { ...match.row, ...cellsOf(match) } }));
+}
+
+function findHaltedOrLocked(guests: readonly Guest[]): Guest | undefined {
+  return guests.find(({ status }) => HALTED.has(status)) ?? guests.find(({ lock }) => lock !== undefined);
+}
