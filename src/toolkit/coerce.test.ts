@@ -55,7 +55,7 @@ test.each<[Record<string, unknown>, Record<string, unknown>]>([
   ],
   [{ user: "'a'@pve" }, { user: "'a'@pve" }],
   [{ where: "'memory>=16G',tag=db,'os~a|b'" }, { where: ['memory>=16G', 'tag=db', 'os~a|b'] }],
-  [{ where: "'memory>=16G,tag=db'" }, { where: ['memory>=16G', 'tag=db'] }],
+  [{ where: "'memory>=16G,tag=db'" }, { where: ['memory>=16G,tag=db'] }],
   [{ where: "'name~db[12]'" }, { where: ['name~db[12]'] }],
   [{ where: ["'memory>=16G'", "'os~a|b'"] }, { where: ['memory>=16G', 'os~a|b'] }],
   [

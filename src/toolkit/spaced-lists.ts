@@ -1,4 +1,4 @@
-/** Reads lists whose items are separated by spaces. PowerShell hands a bare `a,b` to npm's launcher as `a b`. */
+/** Reads lists whose items are separated by commas or spaces. PowerShell hands a bare `a,b` to npm's launcher as `a b`. */
 
 import { resolveValue, VALUE_SYNONYMS } from './synonyms.ts';
 
@@ -7,6 +7,14 @@ export type FieldTest = (text: string) => boolean;
 
 /** Matches `100`, `qemu/100` or `ct:101`. */
 const GUEST_ID = /^(?:(?:qemu|lxc|vm|ct)[/:])?\d+$/i;
+
+/** Matches a comma beside a quote, another comma or an end of the text. */
+const COMMA_OUTSIDE_CONDITIONS = /(?<=^|['",]),|,(?= ?(?:$|['",]))/;
+
+/** `where=` keeps most commas, since only its own syntax can tell whether `net0~bridge=vmbr0,tag=20` is one condition or two. */
+export function splitAtCommas(parameter: string, text: string): readonly string[] {
+  return text.split(parameter === 'where' ? COMMA_OUTSIDE_CONDITIONS : ',').map((item) => item.trim());
+}
 
 export function splitAtSpaces(text: string): readonly string[] {
   return text.trim().split(/\s+/);

@@ -2,10 +2,12 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { isInsidePart } from '../../pve/guests/read-inside.ts';
+import type { Family } from '../../pve/inventory/ip-ranges.ts';
 import { suggestCall } from '../../util/words/phrase.ts';
 import { findField, resolveFields } from '../common/fields.ts';
 import { isRawSetting, type Need, readColumnOf } from './guest-cells.ts';
 import { GUEST_FIELDS, isInInventory, TIME_COLUMNS } from './guest-table.ts';
+import type { GuestValue } from './guest-value.ts';
 
 /** A `setting` is Proxmox's own text, which may be a number, a size or a list of options. */
 export type Scale = 'text' | 'setting' | 'number' | 'bytes' | 'percent' | 'duration' | 'time';
@@ -15,6 +17,29 @@ export interface ComparedColumn {
   readonly scale: Scale;
   /** What must be read about each guest; nothing for a column of the inventory. */
   readonly needs: readonly Need[];
+  /** Set for `ipv4` and `ipv6`, which are shown as `ip`. */
+  readonly family?: Family;
+}
+
+const FAMILIES: ReadonlyMap<string, Family> = new Map([
+  ['ipv4', 4],
+  ['ipv6', 6],
+  ['ip6', 6],
+]);
+
+/** Words that mean yes, no or "not set" in other columns, but that Proxmox has as values of these. */
+const PROXMOX_WORDS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['ha', ['enabled', 'disabled']],
+  ['vga', ['none']],
+]);
+
+export function isProxmoxWord(word: string, { name }: ComparedColumn): boolean {
+  return PROXMOX_WORDS.get(name)?.includes(word) === true;
+}
+
+/** Returns the part of a guest's value that the column means. */
+export function narrowValue(value: GuestValue, { family }: ComparedColumn): GuestValue {
+  return family === undefined ? value : (value.inFamily?.(family) ?? value);
 }
 
 /** Columns that hold numbers as text, because they can also say "not set". */
@@ -55,7 +80,7 @@ export function compareColumn(field: string, argument: 'where' | 'by'): Compared
         hint: `fields=${name} shows it, and mem_used and cpus_used are the figures of now.`,
       },
     );
-  return { name, scale: scaleOf(name), needs };
+  return { name, scale: scaleOf(name), needs, family: FAMILIES.get(field.toLowerCase().replace(/s$/, '')) };
 }
 
 function scaleOf(name: string): Scale {

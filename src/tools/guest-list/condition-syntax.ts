@@ -16,18 +16,25 @@ const QUOTED = /^"([^"]*)"$|^'([^']*)'$/;
 const QUOTE_OR_SEPARATOR = /"[^"]*"|'[^']*'|(\s+and\s+|\s*(?:[,;]|&&?)\s*|\s+)(?=([a-z][\w.-]*)\s*(?:!=|!~|[=~<>]))/gi;
 
 /**
- * Splits a text at each `and`, comma or space that another condition follows. A bare comma splits only before a column,
- * since a setting's value has options too: `startup=order=1,up=30`.
+ * Splits a text at each `and`, comma or space that another condition follows.
+ *
+ * @param continuesValue decides at a bare comma, since a value can have options too. It gets the field of the condition before
+ * the comma, the field after it, and all the text after it.
  */
-export function splitConditions(text: string, isColumn: (field: string) => boolean): readonly string[] {
+export function splitConditions(
+  text: string,
+  continuesValue: (field: string, nextField: string, rest: string) => boolean,
+): readonly string[] {
   const whole = text.trim().replace(QUOTED, '$1$2');
   const parts: string[] = [];
   let start = 0;
   for (const { 0: found, 1: separator, 2: nextField = '', index } of whole.matchAll(QUOTE_OR_SEPARATOR)) {
-    const isOption = separator === ',' && !isColumn(nextField);
-    if (separator === undefined || isOption) continue;
-    parts.push(whole.slice(start, index));
-    start = index + found.length;
+    if (separator === undefined) continue;
+    const part = whole.slice(start, index);
+    const end = index + found.length;
+    if (separator === ',' && continuesValue(readCondition(part)?.field ?? '', nextField, whole.slice(end))) continue;
+    parts.push(part);
+    start = end;
   }
   return [...parts, whole.slice(start)];
 }
@@ -44,7 +51,7 @@ export function writeCondition({ field, operator, value }: WrittenCondition): st
   return `${field}${operator}${value}`;
 }
 
-/** Splits a value at each `|`, and removes the quotes. One may be missing, since a list given as one string loses its last. */
+/** Splits a value at each `|`, and removes the quotes. */
 export function alternativesIn(value: string): readonly string[] {
   return value.split('|').map((part) => part.trim().replace(/^["']|["']$/g, ''));
 }

@@ -1,10 +1,11 @@
-/** Turns the texts of `where=` into tests. A test holds, fails, or is unknown. It compares literal text, never a pattern. */
+/** Turns the texts of `where=` into tests, or refuses them with the spelling that works. A test holds, fails, or is unknown. */
 
 import { ApiError } from '../../api/errors.ts';
-import { REDACTED } from '../../redact/marker.ts';
-import { booleanToDigit, hasValue, withoutWildcards } from '../common/match-settings.ts';
+import type { Words } from '../../util/words/phrase.ts';
+import { booleanToDigit, isSizeWithUnit } from '../common/match-settings.ts';
 import { AMOUNT_FORMS, type Amount, parseAmount } from './amounts.ts';
-import { type ComparedColumn, compareColumn, isColumn } from './compared-columns.ts';
+import { hasAmount, hasText, isKeyword, meetsKeyword } from './compare-values.ts';
+import { type ComparedColumn, compareColumn, isColumn, narrowValue } from './compared-columns.ts';
 import {
   alternativesIn,
   isPlainValue,
@@ -12,8 +13,11 @@ import {
   readCondition,
   splitConditions,
   type WrittenCondition,
+  writeCondition,
 } from './condition-syntax.ts';
-import { type GuestValue, type Item, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
+import { DEVICE_NOUNS, deviceListOf, suggestDeviceList } from './device-fields.ts';
+import { type GuestValue, NONE, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
+import { canHold, continuesValue, respell } from './value-forms.ts';
 
 export interface Condition {
   readonly column: ComparedColumn;
@@ -21,6 +25,8 @@ export interface Condition {
   readonly text: string;
   /** The texts that it looks for, so that an answer can point out one that no guest has. */
   readonly alternatives: readonly Alternative[];
+  /** True for `!=` and `!~`. */
+  readonly isNegated: boolean;
   /** Set for `<` and `>`. */
   readonly limit?: Amount;
   holds(value: GuestValue): Verdict;
@@ -31,7 +37,8 @@ interface Alternative {
   matches(value: GuestValue): Verdict;
 }
 
-export const NONE = 'none';
+/** Each guest is compared with every alternative, so their number is bounded. */
+export const MAX_CONDITION_CHARS = 2_400;
 
 const COMPARISONS: Partial<Record<Operator, (own: number, limit: number) => boolean>> = {
   '<': (own, limit) => own < limit,
@@ -43,38 +50,66 @@ const COMPARISONS: Partial<Record<Operator, (own: number, limit: number) => bool
 export const SYNTAX_HINT =
   "Write a field, one of = != < <= > >= ~ !~, and a value; | parts alternatives. For example: memory>=16G, ha=none, os~centos|rocky. A shell needs quotes: where='cpus>8'.";
 
+const LITERAL_TEXT_HINT =
+  'A value is literal text: ~ finds a part, | parts alternatives, and * may stand at either end. To require two values, give two conditions.';
+
 /**
  * @param now seconds since the epoch
  * @throws ApiError `bad-argument` for a condition that can't be evaluated
  */
 export function parseConditions(texts: readonly string[], now: number): readonly Condition[] {
-  return texts.flatMap((text) => splitConditions(text, isColumn)).map((text) => parseCondition(text, now));
+  if (texts.join('').length > MAX_CONDITION_CHARS)
+    throw new ApiError('bad-argument', `where: the conditions have more than ${MAX_CONDITION_CHARS} characters.`);
+  return separateConditions(texts).map((text) => parseCondition(text, now));
 }
 
-function refusal(text: string, reason: string, hint?: string): ApiError {
+export function separateConditions(texts: readonly string[]): readonly string[] {
+  return texts.flatMap((text) => splitConditions(text, continuesValue));
+}
+
+export function canEvaluate(texts: readonly string[]): boolean {
+  try {
+    // The time only affects which guests match.
+    parseConditions(texts, 0);
+    return true;
+  } catch (thrown) {
+    if (thrown instanceof ApiError) return false;
+    throw thrown;
+  }
+}
+
+function refusal(text: string, reason: string, hint?: Words): ApiError {
   return new ApiError('bad-argument', `where: ${JSON.stringify(text.slice(0, 80))} ${reason}.`, { hint });
 }
 
 function parseCondition(text: string, now: number): Condition {
-  const written = readCondition(text);
-  if (written === undefined || !isPlainValue(written.value, isColumn)) throw refusal(text, 'is not a condition', SYNTAX_HINT);
-  const typedValue = alternativesIn(written.value).join('|');
-  const value = typedValue.toLowerCase();
+  const read = readCondition(text);
+  if (read === undefined || !isPlainValue(read.value, isColumn)) throw refusal(text, 'is not a condition', SYNTAX_HINT);
+  const written = { ...read, value: alternativesIn(read.value).join('|') };
+  const { operator } = written;
+  const value = written.value.toLowerCase();
+  refuseDeviceOption(text, written);
   const column = columnOf(written, value);
+  if (column.name === 'mem') refuseMemorySize(text, written);
   const lacksPercentSign = column.scale === 'percent' && /\d$/.test(value);
-  const understood = `${column.name}${written.operator}${typedValue}${lacksPercentSign ? '%' : ''}`;
-  const compare = COMPARISONS[written.operator];
+  const field = column.family === undefined ? column.name : `ipv${column.family}`;
+  const understood = `${field}${operator}${written.value}${lacksPercentSign ? '%' : ''}`;
+  const isNegated = operator.startsWith('!');
+  const compare = COMPARISONS[operator];
   if (compare !== undefined) {
     const limit = requireAmount(text, value, column, now);
-    return { column, text: understood, alternatives: [], limit, holds: (own) => hasAmount(own, limit, compare) };
+    return { column, text: understood, alternatives: [], isNegated, limit, holds: (own) => hasAmount(own, limit, compare) };
   }
-  const isPart = written.operator.endsWith('~');
-  const alternatives = value.split('|').map((part) => parseAlternative(text, { wanted: part, isPart }, column, now));
-  const isNegated = written.operator.startsWith('!');
+  requirePossibleValue(text, written, column);
+  const isPart = operator.endsWith('~');
+  // Windows and switches write a MAC address with hyphens.
+  const wantedTexts = (column.name === 'mac' ? value.replaceAll('-', ':') : value).split('|');
+  const alternatives = wantedTexts.map((wanted) => parseAlternative(text, { wanted, isPart }, column, now));
   return {
     column,
     text: understood,
     alternatives,
+    isNegated,
     holds(own) {
       const verdicts = alternatives.map(({ matches }) => matches(own));
       if (verdicts.includes(true)) return !isNegated;
@@ -83,6 +118,33 @@ function parseCondition(text: string, now: number): Condition {
       return isNegated && (own.items.length > 0 || own.whyUnknown !== undefined);
     },
   };
+}
+
+/** Refuses `discard=on`, which is about a disk and not a guest. So is `backup=0`, although `backup` is also a guest's column. */
+function refuseDeviceOption(text: string, { field, value }: WrittenCondition): void {
+  const isBackupFlag = field.toLowerCase() === 'backup' && /^[01]$/.test(booleanToDigit(value.toLowerCase()));
+  const list = isColumn(field) && !isBackupFlag ? undefined : deviceListOf(field);
+  if (list !== undefined) throw refusal(text, `is about a ${DEVICE_NOUNS[list]}, not a guest`, suggestDeviceList(list, [field]));
+}
+
+/** Refuses `mem>=4096` and `mem>4G`: a share never exceeds 100%. */
+function refuseMemorySize(text: string, { operator, value }: WrittenCondition): void {
+  const isInMiB = Number(value) > 100;
+  if (!isInMiB && !isSizeWithUnit(value.toLowerCase())) return;
+  const comparison = `${operator}${value}${isInMiB ? 'M' : ''}`;
+  const hint = `Write memory${comparison} for the size, or mem_used${comparison} for what is in use.`;
+  throw refusal(text, "can't be compared, because mem is the share in use, such as 60%", hint);
+}
+
+/** Refuses a pattern or a list that no guest could match, and that every guest would match once it is negated. */
+function requirePossibleValue(text: string, written: WrittenCondition, { name }: ComparedColumn): void {
+  const isPossible = (condition: WrittenCondition): boolean =>
+    canHold(name, { ...condition, value: condition.value.toLowerCase() });
+  if (isPossible(written)) return;
+  const respelt = respell(name, written);
+  const spelling = writeCondition(respelt);
+  const advice = isPossible(respelt) && canEvaluate([spelling]) ? `Write ${spelling} instead. ` : '';
+  throw refusal(text, `can't be compared, because ${name} never has such a value`, `${advice}${LITERAL_TEXT_HINT}`);
 }
 
 function columnOf({ field, operator }: WrittenCondition, value: string): ComparedColumn {
@@ -109,8 +171,7 @@ function requireAmount(text: string, wanted: string, column: ComparedColumn, now
     );
   const amount = parseAmount(wanted, column, now);
   if (amount !== undefined) return amount;
-  const hint = name === 'mem' ? 'mem is the share in use; memory is the size, and mem_used what is in use.' : undefined;
-  throw refusal(text, `can't be compared, because ${name} takes ${AMOUNT_FORMS[scale]}`, hint);
+  throw refusal(text, `can't be compared, because ${name} takes ${AMOUNT_FORMS[scale]}`);
 }
 
 function parseAlternative(
@@ -120,55 +181,14 @@ function parseAlternative(
   now: number,
 ): Alternative {
   const { name, scale } = column;
-  const alternative = (matches: Alternative['matches']): Alternative => ({ text: wanted, matches });
-  if (!isPart && wanted === UNKNOWN) return alternative(({ whyUnknown }) => whyUnknown !== undefined);
-  if (!isPart && (wanted === NONE || wanted === NOT_SET)) return alternative(isUnset);
+  const alternative = (matches: Alternative['matches']): Alternative => ({
+    text: wanted,
+    matches: (own) => matches(narrowValue(own, column)),
+  });
+  if (!isPart && isKeyword(wanted, column)) return alternative((own) => meetsKeyword(own, wanted, column));
   if (scale === 'text' || scale === 'setting') return alternative((own) => hasText(own, wanted, isPart, column));
   const isExact = scale === 'number' || scale === 'bytes' || /^0%?$/.test(wanted);
   if (isPart || !isExact) throw refusal(text, `can't be compared, because ${name} needs ${isExact ? '=, < or >' : '< or >'}`);
   const amount = requireAmount(text, wanted, column, now);
   return alternative((own) => hasAmount(own, amount, (a, b) => a === b));
-}
-
-function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
-  // Some settings, such as `vga`, have a value `none` of their own.
-  if ([...items, ...synonyms].some((item) => item === undefined || item === NONE)) return true;
-  if (mayBeUnset) return undefined;
-  return items.length > 0 ? false : falseUnless(whyUnknown);
-}
-
-function hasAmount({ items, whyUnknown }: GuestValue, limit: Amount, compare: (own: number, limit: number) => boolean): Verdict {
-  const amounts = items.flatMap((item) => (item === undefined ? [] : (limit.measure(item) ?? [])));
-  return amounts.some((own) => compare(own, limit.amount)) || falseUnless(whyUnknown);
-}
-
-function hasText(own: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
-  const texts = textsOf([...(own.certainItems ?? own.items), ...(own.synonyms ?? [])]);
-  // The marker of a secret is no part of the value, so `notes~red` doesn't find it.
-  const hasPart = (text: string): boolean => text.split(REDACTED).some((piece) => piece.includes(withoutWildcards(wanted)));
-  const isWanted = (text: string): boolean => (isPart ? hasPart(text) : isSameText(text, wanted, column));
-  if (texts.some(isWanted)) return true;
-  if (own.matches !== undefined) return own.matches(wanted);
-  return isRedacted(own) ? undefined : falseUnless(own.whyUnknown);
-}
-
-/** Our own columns are compared whole, so that `responding` doesn't find "not responding". A `*` at either end stands for any text. */
-function isSameText(text: string, wanted: string, { name, scale }: ComparedColumn): boolean {
-  if (scale === 'setting') return hasValue(text, { name, value: wanted });
-  const core = withoutWildcards(wanted);
-  if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
-  return wanted.endsWith('*') ? text.startsWith(core) : booleanToDigit(text) === booleanToDigit(wanted);
-}
-
-function textsOf(items: readonly Item[]): readonly string[] {
-  return items.flatMap((item) => (item === undefined ? [] : String(item).toLowerCase()));
-}
-
-/** Whether a secret was taken out of the value. A condition never sees it, and so can't rule it out. */
-function isRedacted({ items, synonyms = [] }: GuestValue): boolean {
-  return textsOf([...items, ...synonyms]).some((text) => text.includes(REDACTED));
-}
-
-function falseUnless(whyUnknown: string | undefined): Verdict {
-  return whyUnknown === undefined ? false : undefined;
 }

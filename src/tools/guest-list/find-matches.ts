@@ -31,12 +31,14 @@ export interface Outcome extends Sifting {
   /** The guests that are known to meet all conditions. */
   readonly matches: readonly Examined[];
   readonly undecided: readonly UnknownValue[];
+  /** True if nothing matches, and every guest that could have matched is undecided. */
+  readonly isAllUnknown: boolean;
   /** The nodes whose guests the question is about. */
   readonly nodes: ReadonlySet<string>;
 }
 
 /** The columns that don't depend on a node's reports. A node that is down doesn't matter if they rule out all its guests. */
-const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['node', 'type', 'pool', 'tags']);
+const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['vmid', 'node', 'type', 'pool', 'tags']);
 
 const EXAMPLE_CHARS = 40;
 
@@ -62,13 +64,34 @@ export async function findMatches(
   const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
   const guestsInScope = sifting.examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
   const nodes = new Set(guestsInScope.map(({ guest }) => guest.node));
+  const matches = sifting.remaining.filter((examined) => findUndecided(examined, conditions) === undefined);
+  const undecided = sifting.remaining.flatMap((examined) => findUndecided(examined, conditions) ?? []);
   return {
     ...sifting,
-    matches: sifting.remaining.filter((examined) => findUndecided(examined, conditions) === undefined),
-    undecided: sifting.remaining.flatMap((examined) => findUndecided(examined, conditions) ?? []),
+    matches,
+    undecided,
+    isAllUnknown: matches.length === 0 && undecided.length > 0 && !hasDecidedCandidate(sifting.examined, undecided, conditions),
     nodes,
     gaps: mergeGaps(coverage, membershipGaps, poolGaps, staleInventoryGaps(inventory, nodes), sifting.gaps),
   };
+}
+
+/**
+ * Whether a condition that is unknown for some guests has ruled out another by its value. Guests that it doesn't apply to, or
+ * that other conditions rule out, don't count: a running guest says nothing about `stopped_since`.
+ */
+function hasDecidedCandidate(
+  examined: readonly Examined[],
+  undecided: readonly UnknownValue[],
+  conditions: readonly Condition[],
+): boolean {
+  const unknownFields = new Set(undecided.map(({ field }) => field));
+  const openConditions = conditions.filter(({ column }) => unknownFields.has(column.name));
+  const otherConditions = conditions.filter(({ column }) => !unknownFields.has(column.name));
+  const candidates = examined.filter(({ values }) => !isRuledOut(values, otherConditions));
+  return openConditions.some((condition) =>
+    valuesIn(candidates, condition).some((value) => value.items.length > 0 && condition.holds(value) === false),
+  );
 }
 
 export function outagesOf({ inventory }: Population, { problems }: Gaps): readonly Outage[] {

@@ -1,5 +1,6 @@
 /** The values that a running guest reports about itself. If it doesn't, its configuration may give a part of them. */
 
+import { isIP } from 'node:net';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { certainNameOf, confirms, guestOs, rulesOut } from '../../pve/guests/guest-os.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -7,9 +8,10 @@ import {
   assembleNetwork,
   hasOnlyInternalAddresses,
   hasUnknownAddresses,
+  ipOf,
   isIsolated,
 } from '../../pve/guests/read-guest-network.ts';
-import { isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
+import { type Family, isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type GuestFacts, type GuestValue, known, NOT_SET, UNKNOWN, UNSET, unknown, unread } from './guest-value.ts';
 
 /** The value of a guest that didn't report it. */
@@ -45,24 +47,33 @@ export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly strin
   return [config !== undefined && isIsolated(config) ? NOT_SET : String(unreported(facts).cell)];
 }
 
-/** A condition can name one of the guest's addresses, or a subnet. */
-export function addressesOf(facts: GuestFacts): GuestValue {
+/**
+ * A condition can name one of the guest's addresses, or a subnet.
+ *
+ * @param family only the addresses of this family
+ */
+export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   const { config, selfReport } = facts;
   const network = assembleNetwork(config?.nics, selfReport?.live);
-  const { addresses, nics } = network;
+  const isOfFamily = (address: string): boolean => family === undefined || isIP(ipOf(address)) === family;
+  const addresses = network.addresses.filter(({ address }) => isOfFamily(address));
   const ips = addresses.map(({ address }) => withoutPrefixLength(address));
-  const areAllConfigured = config !== undefined && (ips.length > 0 ? !hasUnknownAddresses(config) : isIsolated(config));
-  const areAllKnown = selfReport?.live !== undefined || areAllConfigured;
-  const usesDhcp = nics.some(({ ip }) => ip === 'dhcp');
+  const hasAddresses = network.addresses.length > 0;
+  const areAllConfigured = config !== undefined && (hasAddresses ? !hasUnknownAddresses(config) : isIsolated(config));
+  const methods = network.nics.map(({ ip, ip6 }) => (family === 6 ? ip6 : ip)).filter((ip) => ip === 'dhcp' || ip === 'auto');
+  // A card with a static IPv4 address may still get an IPv6 address from the network.
+  const isAssigned = family !== undefined && methods.length > 0;
+  const areAllKnown = selfReport?.live !== undefined || (areAllConfigured && !isAssigned);
   return {
     cell: addressCellOf(facts),
     items: ips.length === 0 && areAllKnown ? UNSET.items : ips,
-    synonyms: [...(usesDhcp ? ['dhcp'] : []), ...(hasOnlyInternalAddresses(network) ? UNSET.items : [])],
+    synonyms: [...methods, ...(hasOnlyInternalAddresses({ ...network, addresses }) ? UNSET.items : [])],
     whyUnknown: areAllKnown ? undefined : unreported(facts).whyUnknown,
     matches(wanted) {
       if (ips.some((ip) => isWithin(ip, [wanted]))) return true;
       return areAllKnown ? false : undefined;
     },
+    inFamily: (wantedFamily) => addressesOf(facts, wantedFamily),
   };
 }
 
@@ -100,11 +111,10 @@ export function hostNameOf(config: GuestConfig, facts: GuestFacts): GuestValue {
 
 export function agentOf({ values }: GuestConfig, facts: GuestFacts): GuestValue {
   const { guest, selfReport } = facts;
-  if (!values.has('agent')) return { ...UNSET, synonyms: ['disabled'] };
-  if (!agentEnabled(values.get('agent'))) return known('disabled');
-  if (selfReport?.responds !== undefined)
-    return { ...known(selfReport.responds ? 'responding' : 'not responding'), synonyms: ['enabled'] };
-  const enabled = { cell: `enabled (${selfReport?.why ?? 'state unknown'})`, items: ['enabled'] };
+  if (!values.has('agent')) return { ...UNSET, isOn: false };
+  if (!agentEnabled(values.get('agent'))) return { ...known('disabled'), isOn: false };
+  if (selfReport?.responds !== undefined) return { ...known(selfReport.responds ? 'responding' : 'not responding'), isOn: true };
+  const enabled = { cell: `enabled (${selfReport?.why ?? 'state unknown'})`, items: ['enabled'], isOn: true };
   const mayRespond = guest.status === 'running' || guest.status === 'unknown';
   if (!mayRespond) return enabled;
   return {

@@ -17,7 +17,8 @@ import { GROUP_COLUMNS, groupKeyOf, groupRows, isOnlyConfigured, planGrouping, w
 import type { Sort } from './guest-order.ts';
 import { COUNTERS_SINCE, isCounter, withShownColumns } from './guest-table.ts';
 import { countMatches, openingOf, totalsSentence } from './match-sentences.ts';
-import { groupNotes, queryNotes, templateNotes, usageNotes } from './query-notes.ts';
+import { groupNotes, pendingNotes, queryNotes, templateNotes, usageNotes } from './query-notes.ts';
+import { storageSteps } from './query-steps.ts';
 import { findMissing, unknownRows, unknownTable } from './unknown-values.ts';
 
 /** Answers with a row for each value of a column, among the guests that meet the conditions. */
@@ -41,7 +42,8 @@ export async function listGroups(
   const gaps = mergeGaps(unknownValueGaps(unknownValues), unreadGaps(stop !== undefined, lowerBounds));
   const configuredCount = matches.filter(({ values }) => isOnlyConfigured(values.get(name))).length;
   const configuredRemark = configuredCount === 0 ? '' : `; for ${configuredCount}, only the configuration is known`;
-  const countText = `${countMatches(population, outcome, conditions)}, in ${counted(rows.length, 'group')} by ${name}${configuredRemark}`;
+  const groupsText = rows.length === 0 ? '' : `, in ${counted(rows.length, 'group')} by ${name}${configuredRemark}`;
+  const countText = `${countMatches(population, outcome, conditions)}${groupsText}`;
   const guests = matches.map(({ guest }) => guest);
   const usedNames = [...needed, ...conditions.map(({ column }) => column.name)];
   const { table } = withShownColumns(grouping.fields, grouping.totals);
@@ -59,10 +61,12 @@ export async function listGroups(
     notes: [
       ...groupNotes(grouping, conditions, matches, rows),
       ...queryNotes(population, conditions, outcome),
+      ...pendingNotes([grouping.by, ...conditions.map(({ column }) => column)]),
       ...templateNotes(guests),
       ...usageNotes(usedNames, guests),
       ...(usedNames.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
     ],
+    next: storageSteps(conditions, population.inventory),
   };
 }
 

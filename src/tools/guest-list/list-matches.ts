@@ -30,8 +30,8 @@ import {
   withShownColumns,
 } from './guest-table.ts';
 import { countFiltered, countMatches, nameGuests, openingOf, totalsSentence } from './match-sentences.ts';
-import { queryNotes, templateNotes, unconfirmedNotes, usageNotes } from './query-notes.ts';
-import { lockSteps } from './query-steps.ts';
+import { pendingNotes, queryNotes, templateNotes, unconfirmedNotes, usageNotes } from './query-notes.ts';
+import { lockSteps, storageSteps } from './query-steps.ts';
 import type { Examined } from './sift-guests.ts';
 import { unknownRows, unknownTable } from './unknown-values.ts';
 
@@ -92,9 +92,10 @@ export async function listMatches(call: Call, population: Population, query: Mat
   const showsState = shownNames.includes('status') || shownNames.includes('lock');
   const stuckGuest = showsState && !isRanking && !isBrief ? findHaltedOrLocked(guests) : undefined;
   const isSelection = conditions.length > 0 || Object.keys(population.filters).length > 0;
-  const countText = hasWhere
-    ? countMatches(population, outcome, conditions, isContinued)
-    : countFiltered(population, outcome, plainFilters);
+  const countText =
+    hasWhere || outcome.isAllUnknown
+      ? countMatches(population, outcome, conditions, isContinued)
+      : countFiltered(population, outcome, plainFilters);
   const opening = openingOf(population, countText, undecided, stop);
   const counterRemark = [sort, ...compared, ...fields.names].some(isCounter) && COUNTERS_SINCE;
   const names = isBrief || isRanking ? [] : nameGuests(guests, stuckGuest, isSelection);
@@ -125,11 +126,16 @@ export async function listMatches(call: Call, population: Population, query: Mat
     notes: [
       ...(tableAnswer.notes ?? []),
       ...queryNotes(population, conditions, outcome),
+      ...pendingNotes(conditions.map(({ column }) => column)),
       ...(isSelection ? templateNotes(guests) : []),
       ...usageNotes([...shownNames, ...compared, sort], guests),
       ...unconfirmedNotes(shownNames, guests),
     ],
-    next: [...lockSteps(conditions, guests, stuckGuest), ...stepToAbsentNode(inventory, nodes)],
+    next: [
+      ...lockSteps(conditions, guests, stuckGuest),
+      ...storageSteps(conditions, inventory),
+      ...stepToAbsentNode(inventory, nodes),
+    ],
   };
 }
 

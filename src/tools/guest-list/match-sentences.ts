@@ -68,7 +68,7 @@ function countAllGuests({ inventory, coverage }: Population): string {
  */
 export function countMatches(
   population: Population,
-  { matches, stop }: Outcome,
+  { matches, stop, isAllUnknown }: Outcome,
   conditions: readonly Condition[],
   isContinued = false,
 ): string {
@@ -76,7 +76,8 @@ export function countMatches(
   const allGuests = countAllGuests(population);
   if (isContinued) return `${counted(matches.length, 'further guest')} ${matchText(matches, conditions, filters)}`;
   if (conditions.length === 0 && matches.length === inventory.guests.length) return `Found ${allGuests}`;
-  if (conditions.length === 0) return `Counted ${matches.length} of ${allGuests}`;
+  if (conditions.length === 0 && Object.keys(filters).length === 0) return `Counted ${matches.length} of ${allGuests}`;
+  if (isAllUnknown) return `Can't tell which guests ${matchText(matches, conditions, filters)}`;
   return `${stop === undefined ? '' : 'At least '}${matches.length} of ${allGuests} ${matchText(matches, conditions, filters)}`;
 }
 

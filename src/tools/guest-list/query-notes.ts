@@ -4,23 +4,31 @@ import type { Row } from '../../answer/sections.ts';
 import { counted, inSentence, shortList, sum } from '../../answer/units.ts';
 import { nearest } from '../../config/suggest.ts';
 import { hostMemoryNotes, listedMemoryNotes } from '../../models/guests/guest-memory.ts';
+import { isInsidePart } from '../../pve/guests/read-inside.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { namelessNote } from '../../pve/inventory/resolve.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { type Condition, NONE } from './conditions.ts';
+import { isKeyword } from './compare-values.ts';
+import type { ComparedColumn } from './compared-columns.ts';
+import type { Condition } from './conditions.ts';
 import type { Outcome, Population } from './find-matches.ts';
 import { STATUSES } from './guest-filters.ts';
 import type { Grouping } from './guest-groups.ts';
-import { type GuestValue, NOT_SET, UNKNOWN } from './guest-value.ts';
-import { type Examined, valuesIn } from './sift-guests.ts';
+import { type GuestValue, known, NONE } from './guest-value.ts';
+import { type Examined, isRuledOut, valuesIn } from './sift-guests.ts';
 
 const MAX_VALUES = 8;
 const VALUE_CHARS = 40;
 /** Characters that suggest that a text was meant as a pattern or a list. */
 const PATTERN_SYNTAX = /[*?|^$[,]/;
-const KEYWORDS: ReadonlySet<string> = new Set([NONE, NOT_SET, UNKNOWN]);
+const MAX_MIXED_NAMED = 20;
+/** The columns that have an item for each disk or network card. */
+const DISK_COLUMN = /^(?:storages|disks|ide|sata|scsi|virtio|mp)$/;
+const CARD_COLUMN = /^(?:bridge|vlan|nic_model|net)$/;
+/** The columns from the configuration that never wait for a restart. */
+const NEVER_PENDING: ReadonlySet<string> = new Set(['notes', 'created', 'onboot', 'startup', 'protection']);
 
 export function queryNotes(
   { inventory, filters }: Population,
@@ -29,8 +37,46 @@ export function queryNotes(
 ): readonly string[] {
   return [
     ...conditions.flatMap((condition) => unseenValueNotes(condition, valuesIn(examined, condition), inventory)),
+    ...conditions.flatMap((condition) => mixedDeviceNotes(condition, conditions, examined)),
     ...(filters.query === undefined ? [] : textFilterNotes(filters.query, inventory)),
   ];
+}
+
+/** Names the guests that `storages!=X` leaves out although they also have a disk elsewhere, and likewise for cards. */
+function mixedDeviceNotes(
+  condition: Condition,
+  conditions: readonly Condition[],
+  examined: readonly Examined[],
+): readonly string[] {
+  const { column, isNegated, text, holds } = condition;
+  const isAboutDisks = DISK_COLUMN.test(column.name);
+  if (!isNegated || (!isAboutDisks && !CARD_COLUMN.test(column.name))) return [];
+  const others = conditions.filter((other) => other !== condition);
+  const mixed = examined.filter(({ values }) => {
+    const value = values.get(column.name);
+    if (value === undefined || holds(value) !== false || isRuledOut(values, others)) return false;
+    return devicesIn(value).some((device) => holds(device));
+  });
+  if (mixed.length === 0) return [];
+  const vmids = shortList(
+    mixed.map(({ guest }) => guest.vmid),
+    MAX_MIXED_NAMED,
+  );
+  const [devices, list] = isAboutDisks ? ['disks', 'disks'] : ['cards', 'nics'];
+  return [`Left out, because only some of their ${devices} meet ${text}: ${vmids}. Without where=, list=${list} shows each.`];
+}
+
+/** Returns each device's own value. Empty if there is only one. */
+function devicesIn({ items, lines = [] }: GuestValue): readonly GuestValue[] {
+  if (items.length < 2) return [];
+  return items.map((item, at) => ({ ...known(item), lines: lines.slice(at, at + 1) }));
+}
+
+/** @param columns those that the answer compares or groups by */
+export function pendingNotes(columns: readonly ComparedColumn[]): readonly string[] {
+  const mayBePending = ({ name, needs }: ComparedColumn): boolean =>
+    needs.includes('config') && !needs.some(isInsidePart) && !NEVER_PENDING.has(name);
+  return columns.some(mayBePending) ? ['Settings include pending changes.'] : [];
 }
 
 export function templateNotes(guests: readonly Guest[]): readonly string[] {
@@ -72,7 +118,7 @@ function unseenValueNotes(
   inventory: Inventory,
 ): readonly string[] {
   if (column.scale !== 'text' && column.scale !== 'setting') return [];
-  const doubtful = alternatives.filter(({ text }) => !KEYWORDS.has(text) && !isValidValue(column.name, text, inventory));
+  const doubtful = alternatives.filter(({ text }) => !isKeyword(text, column) && !isValidValue(column.name, text, inventory));
   const unseen = doubtful.filter(({ matches }) => !values.some((value) => matches(value)));
   if (unseen.length === 0) return [];
   const items = unique(values.flatMap((value) => value.items)).map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));
@@ -84,8 +130,13 @@ function unseenValueNotes(
     'or',
   );
   const remark = texts.some((text) => PATTERN_SYNTAX.test(text)) ? ', which is taken as literal text' : '';
+  // `bridge=vmbr0,tag=20` compares the guest's tags.
+  const vlanRemark =
+    column.name === 'tags' && texts.every((text) => /^\d+$/.test(text))
+      ? ` For a card's tag, write vlan=${texts.join('|')}.`
+      : '';
   return [
-    `No guest that was compared is known to have the ${column.name} ${wanted}${remark}. The values are ${shortList(likeliestFirst, MAX_VALUES)}.`,
+    `No guest that was compared is known to have the ${column.name} ${wanted}${remark}. The values are ${shortList(likeliestFirst, MAX_VALUES)}.${vlanRemark}`,
   ];
 }
 

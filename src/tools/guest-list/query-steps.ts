@@ -3,9 +3,11 @@
 import { onlyCheck } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { suggestCall, type Words } from '../../util/words/phrase.ts';
 import type { Condition } from './conditions.ts';
+import { known } from './guest-value.ts';
 
 /** @param stuckGuest a halted or locked guest that the first lines name */
 export function lockSteps(
@@ -19,4 +21,18 @@ export function lockSteps(
   if (stuckGuest === undefined) return [];
   const state = HALTED.has(stuckGuest.status) ? 'paused' : 'locked';
   return [suggestCall('get_guest', { vmid: stuckGuest.vmid }, `shows why it is ${state}`)];
+}
+
+const MAX_STORAGE_STEPS = 2;
+
+/** Leads from a storage that conditions look for to all that uses it, since the column `storages` has only those of disks. */
+export function storageSteps(conditions: readonly Condition[], { storages }: Inventory): readonly Words[] {
+  const storageConditions = conditions.filter(({ column, isNegated }) => column.name === 'storages' && !isNegated);
+  const names = unique(storages.map(({ storage }) => storage));
+  const wantedNames = names.filter((name) => storageConditions.some(({ holds }) => holds(known(name))));
+  return wantedNames
+    .slice(0, MAX_STORAGE_STEPS)
+    .map((name) =>
+      suggestCall('search_inventory', { depends_on: `storage:${name}` }, 'also finds ISO images and snippets on it.'),
+    );
 }

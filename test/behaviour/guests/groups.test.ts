@@ -62,6 +62,7 @@ test('fields= adds to the usual totals, and a disk without a size is counted apa
 test('notes say that groups overlap, that they count templates, and what disk_size holds', async () => {
   expect((await ask({ by: 'bridge' })).notes).toEqual([
     expect.stringContaining('overlap'),
+    expect.stringContaining('pending'),
     expect.stringContaining('1 template'),
   ]);
   expect((await ask({ by: 'node', template: false })).notes ?? []).toEqual([]);

@@ -153,7 +153,7 @@ function randomComparison(random) {
 }
 
 function randomName(random) {
-  const [part, isNegated] = [random.pick(['web', 'db-', '201', '.*']), random.chance(0.4)];
+  const [part, isNegated] = [random.pick(['web', 'db-', '201', '.']), random.chance(0.4)];
   return conditionOn('name', `name${isNegated ? '!~' : '~'}${part}`, isNegated, (own) => own.includes(part));
 }
 

@@ -1,0 +1,93 @@
+/** Compares a guest's value with what a condition wants. Text is literal, never a pattern, and in lower case. */
+
+import { REDACTED } from '../../redact/marker.ts';
+import { booleanToDigit, hasPart, hasValue, mainValueOf, withoutWildcards } from '../common/match-settings.ts';
+import type { Amount } from './amounts.ts';
+import { type ComparedColumn, isProxmoxWord } from './compared-columns.ts';
+import { type GuestValue, type Item, NONE, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
+import { formOf } from './value-forms.ts';
+
+/** Whether a word stands for a missing value in this column. */
+export function isKeyword(wanted: string, column: ComparedColumn): boolean {
+  return [NONE, NOT_SET, UNKNOWN].includes(wanted) && !isProxmoxWord(wanted, column);
+}
+
+/** A keyword also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
+export function meetsKeyword(own: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
+  const texts = textsOf(own.items).map((text) => (scale === 'setting' ? mainValueOf(text) : text));
+  if (texts.includes(keyword)) return true;
+  return keyword === UNKNOWN ? own.whyUnknown !== undefined : isUnset(own);
+}
+
+function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
+  if ([...items, ...synonyms].includes(undefined)) return true;
+  if (mayBeUnset) return undefined;
+  return items.length > 0 ? false : falseUnless(whyUnknown);
+}
+
+export function hasAmount(own: GuestValue, limit: Amount, compare: (own: number, limit: number) => boolean): Verdict {
+  const amounts = own.items.flatMap((item) => (item === undefined ? [] : (limit.measure(item) ?? [])));
+  const trunkVlans = (own.trunks ?? []).flatMap((range) => decidingVlans(range, limit.amount));
+  return [...amounts, ...trunkVlans].some((amount) => compare(amount, limit.amount)) || falseUnless(own.whyUnknown);
+}
+
+/** Returns the VLANs of a range such as `20-30` that decide any comparison: its ends, and the limit if it lies between them. */
+function decidingVlans(range: string, limit: number): readonly number[] {
+  const [low = Number.NaN, high = low] = range.split('-').map(Number);
+  return low < limit && limit < high ? [low, limit, high] : [low, high];
+}
+
+/** @param isPart true for `~`, and false for `=` */
+export function hasText(own: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
+  const isSame = (text: string): boolean => isSameText(text, wanted, column);
+  const isWanted = isPart ? (text: string) => containsText(text, wanted, column) : isSame;
+  if (textsOf([...(own.certainItems ?? own.items), ...(own.lines ?? [])]).some(isWanted)) return true;
+  if (textsOf(own.synonyms ?? []).some(isSame)) return true;
+  const isSwitchedSo = own.isOn !== undefined && booleanToDigit(wanted) === String(Number(own.isOn));
+  if (isSwitchedSo && !isProxmoxWord(wanted, column)) return true;
+  if (own.matches !== undefined) return own.matches(wanted);
+  return isRedacted(own) ? undefined : falseUnless(own.whyUnknown);
+}
+
+/** A line has its options in any order, and may have others between them: `bridge=vmbr0,firewall=1,tag=20`. */
+function containsText(text: string, wanted: string, { name }: ComparedColumn): boolean {
+  const core = withoutWildcards(wanted);
+  if (formOf(name) !== 'options') return hasPiece(text, core);
+  const options = core.split(',');
+  // Each option keeps the commas that it was typed with, so that `vmbr1,tag=20` doesn't find vmbr10.
+  const withCommas = options.map((option, at) => `${at > 0 ? ',' : ''}${option}${at < options.length - 1 ? ',' : ''}`);
+  const line = options.length > 1 ? `,${text},` : text;
+  return withCommas.every((option) => hasPiece(line, option));
+}
+
+/** The marker of a secret is no part of the value, so `notes~red` doesn't find it. */
+function hasPiece(text: string, wanted: string): boolean {
+  return text.split(REDACTED).some((piece) => piece.includes(wanted));
+}
+
+/** Our own columns are compared whole, so that `responding` doesn't find "not responding". A `*` at either end stands for any text. */
+function isSameText(text: string, wanted: string, column: ComparedColumn): boolean {
+  const { name, scale } = column;
+  const isLine = scale === 'setting' || name === 'disks' || name === 'iso';
+  const core = withoutWildcards(wanted);
+  if (core !== wanted && isLine) return containsText(text, core, column);
+  if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
+  if (wanted.endsWith('*')) return text.startsWith(core);
+  if (!isLine) return text === wanted;
+  const options = formOf(name) === 'options' ? wanted.split(',') : [wanted];
+  if (options.length > 1 || scale !== 'setting') return options.every((option) => hasPart(text, option));
+  return hasValue(text, { name, value: wanted });
+}
+
+function textsOf(items: readonly Item[]): readonly string[] {
+  return items.flatMap((item) => (item === undefined ? [] : String(item).toLowerCase()));
+}
+
+/** Whether a secret was taken out of the value. A condition never sees it, and so can't rule it out. */
+function isRedacted({ items, lines = [] }: GuestValue): boolean {
+  return textsOf([...items, ...lines]).some((text) => text.includes(REDACTED));
+}
+
+function falseUnless(whyUnknown: string | undefined): Verdict {
+  return whyUnknown === undefined ? false : undefined;
+}

@@ -1,0 +1,123 @@
+/** What text a column can hold. A condition with any other text was meant as a pattern or a list, and would mislead. */
+
+import { findField } from '../common/fields.ts';
+import { isSizeWithUnit } from '../common/match-settings.ts';
+import type { WrittenCondition } from './condition-syntax.ts';
+import { isRawSetting } from './guest-cells.ts';
+import { GUEST_FIELDS, isInInventory } from './guest-table.ts';
+import { NOT_SET } from './guest-value.ts';
+
+/**
+ * - `word`: a name, such as `web-01`
+ * - `address`: a word with colons, such as `fd00::1`
+ * - `phrase`: words or an amount, such as `Debian GNU/Linux 12`
+ * - `options`: a line such as `local:vm-100-disk-0,size=8G`
+ * - `free`: any text
+ */
+export type Form = 'word' | 'address' | 'phrase' | 'options' | 'free';
+
+const words = (text: string): readonly string[] => text.trim().split(/\s+/);
+
+const COLUMNS_BY_FORM: readonly (readonly [Form, readonly string[]])[] = [
+  [
+    'word',
+    words(`
+      name hostname node pool tags ha lock template storages bridge nic_model snapshots firewall
+      acpi arch autostart balloon bios bootdisk citype ciupgrade cmode console cpulimit cpuunits hugepages keyboard kvm
+      localtime onboot ostype protection reboot scsihw shares sockets swap tablet timezone tty unprivileged`),
+  ],
+  ['address', words('ip mac gateway')],
+  // `cpu=host,flags=+aes` means `cpu_type`.
+  ['options', words('disks iso cpu cpu_type')],
+  ['free', words('notes args sshkeys entrypoint env ciuser hotplug affinity nameserver searchdomain')],
+];
+
+export function formOf(name: string): Form {
+  const [listedForm] = COLUMNS_BY_FORM.find(([, names]) => names.includes(name)) ?? [];
+  if (listedForm !== undefined) return listedForm;
+  if (name.startsWith('lxc')) return 'free';
+  return !isInInventory(name) && isRawSetting(name) ? 'options' : 'phrase';
+}
+
+const CARD_LINE = /^net\d*$/;
+const DISK_LINE = /^(?:disks|iso|rootfs|(?:ide|sata|scsi|virtio|efidisk|tpmstate|mp|unused)\d*)$/;
+/** The options that have a column's name, but belong to the line before them. */
+const CARD_OPTION = /^tag=\d+(?:$|[\s,;&])/i;
+const DISK_OPTION = /^(?:size|backup)=/i;
+
+/**
+ * Whether what follows a bare comma continues the value of a condition on this field, as in `startup=order=1,up=30`.
+ *
+ * @param rest begins with `nextField`
+ */
+export function continuesValue(field: string, nextField: string, rest: string): boolean {
+  const name = findField(GUEST_FIELDS, field) ?? field;
+  if (CARD_LINE.test(name) && CARD_OPTION.test(rest)) return true;
+  if (DISK_LINE.test(name) && DISK_OPTION.test(rest)) return true;
+  const form = formOf(name);
+  return (form === 'options' || form === 'free') && findField(GUEST_FIELDS, nextField) === undefined;
+}
+
+/** Pieces of regular expressions and shell patterns: `^app`, `app$`, `\d`, `app?`, `a.+`, `a*b`, `[0-9]` and `(a|b)`. */
+const PATTERNS = [/(?:^|\|)\^/, /\$(?:$|\|)/, /\\/, /\?/, /\.\+/, /[^|]\*[^|]/, /\[[^:\]]*\]/, /\([^)]*\|/];
+
+/** For each form, what else it can't hold. */
+const IMPOSSIBLE_TEXT: Readonly<Record<Exclude<Form, 'free'>, RegExp>> = {
+  word: /[\s,;:^$%(){}<>=~!&]|^\//,
+  address: /[\s,;^$%(){}<>=~!&]|^\//,
+  phrase: /[,;]/,
+  // A comma that no option follows, as in `q35,i440fx`.
+  options: /,(?![\w-]+=)/,
+};
+
+/** @param value in lower case, without quotes */
+export function canHold(name: string, { operator, value }: WrittenCondition): boolean {
+  const form = formOf(name);
+  if (form === 'free') return true;
+  if (PATTERNS.some((pattern) => pattern.test(value))) return false;
+  // `~` needs no wildcard, so `name~web.*` is a regular expression. `name=web.*` and `ip~10.0.*` aren't.
+  const mayBeExpression = operator.endsWith('~') && form !== 'address';
+  const isPossible = (text: string): boolean => {
+    if (mayBeExpression && /^(?:[^*]*[^*\d])?\.\*$/.test(text)) return false;
+    return text === NOT_SET || isSizeWithUnit(text) || !IMPOSSIBLE_TEXT[form].test(text);
+  };
+  return value.split('|').every(isPossible);
+}
+
+/**
+ * Rewrites a list or a simple pattern as a condition: `tags!=a,b` as `tags!=a|b`, and `name~^app` as `name=app*`. The result
+ * may still be invalid.
+ */
+export function respell(name: string, { field, operator, value }: WrittenCondition): WrittenCondition {
+  const hasWords = formOf(name) === 'word' || formOf(name) === 'address';
+  const unwrapped = value.replace(/^\/(.*)\/i?$/, '$1').replace(/^[[{(](.*)[\]})]$/, '$1');
+  const texts = spreadGroup(unwrapped).split(hasWords ? /[|,;\s]+/ : /\s*[|,;]\s*/);
+  const patterns = texts.filter((text) => text !== '').map((text) => toWildcards(text, operator.endsWith('~')));
+  const isNegated = operator.startsWith('!');
+  const areAllParts = patterns.every((pattern) => /^\*.+\*$/.test(pattern));
+  // Only a word is compared from its beginning to its end.
+  const needsParts = !hasWords && (operator.endsWith('~') || patterns.some((pattern) => pattern.includes('*')));
+  if (!areAllParts && !needsParts) return { field, operator: isNegated ? '!=' : '=', value: patterns.join('|') };
+  const parts = patterns.map((pattern) => pattern.replace(/^\*|\*$/g, ''));
+  return { field, operator: isNegated ? '!~' : '~', value: parts.join('|') };
+}
+
+/** Turns `^(web|db)-` into `^web-|^db-`. */
+function spreadGroup(value: string): string {
+  const [, before, group, after] = /^([^(|]*)\(([^()]*\|[^()]*)\)([^(|]*)$/.exec(value) ?? [];
+  if (group === undefined) return value;
+  return group
+    .split('|')
+    .map((text) => `${before}${text}${after}`)
+    .join('|');
+}
+
+/** Turns `^app` and `app%` into `app*`. A regular expression is open at each end that has no anchor. */
+function toWildcards(text: string, isPart: boolean): string {
+  const isOpen = isPart || text.startsWith('^') || text.endsWith('$');
+  const opened = isOpen ? `*${text}*`.replace(/^\*\^|\$\*$/g, '') : text;
+  return opened
+    .replace(/(?<!\\)\.[*+]|%/g, '*')
+    .replaceAll('\\.', '.')
+    .replace(/\*+/g, '*');
+}
