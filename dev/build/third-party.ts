@@ -1,7 +1,11 @@
+import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { slashed } from './slashed.ts';
+
+/** A random UUID, which sets this project's serial numbers apart from others'. */
+const UUID_NAMESPACE = Buffer.from('f8ee92cfc5304786902201a41ba4cc1a', 'hex');
 
 interface Package {
   readonly name: string;
@@ -31,7 +35,7 @@ export function thirdParty(): Plugin {
       const distinct = new Map([...folders].map(readPackage).map((each) => [`${each.name} ${each.version}`, each]));
       const packages = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each);
       this.emitFile({ type: 'asset', fileName: 'THIRD-PARTY-LICENSES', source: licences(packages) });
-      this.emitFile({ type: 'asset', fileName: 'sbom.cdx.json', source: sbom(packages) });
+      this.emitFile({ type: 'asset', fileName: 'sbom.cdx.json', source: formatSbom(packages) });
     },
   };
 }
@@ -56,14 +60,26 @@ function licences(packages: readonly Package[]): string {
   return packages.map((p) => `${p.name} ${p.version} (${p.license})\n\n${p.text.trim()}\n`).join(`\n${'-'.repeat(80)}\n\n`);
 }
 
-function sbom(packages: readonly Package[]): string {
+export function formatSbom(packages: readonly Package[]): string {
   const { name, version } = readManifest('package.json');
   const components = packages.map(({ name, version, license }) => {
     const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`;
     return { type: 'library', 'bom-ref': purl, name, version, licenses: [{ expression: license }], purl };
   });
   const metadata = { component: { type: 'application', name, version } };
-  return `${JSON.stringify({ bomFormat: 'CycloneDX', specVersion: '1.6', version: 1, metadata, components }, undefined, 2)}\n`;
+  // GitHub's attestation requires a serial number. It follows from the content, so that the build is reproducible.
+  const serialNumber = `urn:uuid:${deriveUuid(JSON.stringify({ metadata, components }))}`;
+  const sbom = { bomFormat: 'CycloneDX', specVersion: '1.6', serialNumber, version: 1, metadata, components };
+  return `${JSON.stringify(sbom, undefined, 2)}\n`;
+}
+
+/** Returns the name-based UUID (version 5, RFC 9562) of a text. */
+function deriveUuid(text: string): string {
+  const bytes = createHash('sha1').update(UUID_NAMESPACE).update(text).digest().subarray(0, 16);
+  // Four bits hold the version, and two the variant.
+  bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x50, 6);
+  bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
+  return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
 function packageFolder(moduleId: string): string | undefined {
