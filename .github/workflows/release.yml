@@ -46,6 +46,7 @@ jobs:
     permissions:
       # npm trusts this workflow (trusted publishing): there is no token that could be stolen.
       id-token: write
+      attestations: write
     steps:
       - uses: actions/download-artifact@v7
         with:
@@ -54,6 +55,18 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
+      # The attestations come first, because they can fail and npm never accepts a version twice.
+      - uses: actions/attest-build-provenance@v4
+        with:
+          subject-path: |
+            *.tgz
+            *.mcpb
+      - uses: actions/attest@v4
+        with:
+          subject-path: |
+            *.tgz
+            *.mcpb
+          sbom-path: dist/sbom.cdx.json
       - run: npm publish ./*.tgz --provenance --access public --ignore-scripts
 
   image:
@@ -105,8 +118,6 @@ jobs:
     runs-on: ubuntu-latest
     permissions:
       contents: write
-      id-token: write
-      attestations: write
     steps:
       - uses: actions/checkout@v6
         with:
@@ -114,17 +125,6 @@ jobs:
       - uses: actions/download-artifact@v7
         with:
           name: release
-      - uses: actions/attest-build-provenance@v4
-        with:
-          subject-path: |
-            *.tgz
-            *.mcpb
-      - uses: actions/attest@v4
-        with:
-          subject-path: |
-            *.tgz
-            *.mcpb
-          sbom-path: dist/sbom.cdx.json
       - name: Release page
         env:
           GH_TOKEN: ${{ github.token }}
