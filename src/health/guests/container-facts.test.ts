@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { GIB, guest, scopeOf } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { FULLY_CHECKED } from '../engine/define-fact.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
 
 const FACTS = ['rootDiskConfigs', 'containerOutlooks', 'memoryWaits'];
@@ -28,8 +29,8 @@ async function readFor(
 }
 
 test('a large, healthy cluster pays ten requests, for its fullest containers', async () => {
-  const fullest = [199, 198, 197, 196, 195];
-  expect((await readFor(100)).asked).toEqual({ pending: fullest, rrddata: fullest });
+  const fullest = [299, 298, 297, 296, 295];
+  expect((await readFor(200)).asked).toEqual({ pending: fullest, rrddata: fullest });
 });
 
 test('containers that are far from their limits cost nothing', async () => {
@@ -41,8 +42,8 @@ test('VMs cost nothing', async () => {
 });
 
 test('a report reads the configurations of all containers near the limit', async () => {
-  const { asked } = await readFor(61, ['rootDiskConfigs'], { readsAll: true });
-  expect(asked.pending).toHaveLength(61);
+  const { asked } = await readFor(FULLY_CHECKED + 1, ['rootDiskConfigs'], { readsAll: true });
+  expect(asked.pending).toHaveLength(FULLY_CHECKED + 1);
 });
 
 test('no pressure is read before Proxmox VE 9', async () => {
@@ -50,8 +51,8 @@ test('no pressure is read before Proxmox VE 9', async () => {
 });
 
 test.each([
-  ['in a small cluster', 8, ['rootDiskConfigs']],
-  ['if they are read anyway', 61, ['rootDiskConfigs', 'details']],
+  ['in a small cluster', FULLY_CHECKED, ['rootDiskConfigs']],
+  ['if they are read anyway', FULLY_CHECKED + 1, ['rootDiskConfigs', 'details']],
 ])('more than five configurations count %s', async (_, count, names) => {
   expect((await readFor(count, names)).facts.rootDiskConfigs.data.size).toBe(count);
 });

@@ -137,7 +137,7 @@ describe('get_cluster_overview', () => {
   });
 
   test('a large cluster gets a short answer too', async () => {
-    const big = await openHarness({ nodes: 8, guests: 100, coarseHistory: true });
+    const big = await openHarness({ nodes: 8, guests: 150, coarseHistory: true });
     const { text } = await big.call('get_cluster_overview');
     expect(text.length).toBeLessThan(3_500);
     expect(text).toContain('5 of 8 nodes shown');

@@ -2,6 +2,7 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test } from 'vitest';
 import { problemGroups } from '../../../src/findings/groups.ts';
+import { FULLY_CHECKED } from '../../../src/health/engine/budget.ts';
 import { optionalSteps, worstCause } from '../../../src/tools/common/details-call.ts';
 import { beginsWithStepFor } from '../../../src/tools/health/reread-step.ts';
 import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
@@ -51,7 +52,7 @@ test.each(['check_health', 'get_cluster_overview'])('%s has a step for a problem
 
 test('so has a question that names checks, if their rows suggest calls', async () => {
   const lab = labWithUnsafeCache();
-  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  for (let vmid = 110; vmid < 110 + FULLY_CHECKED; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
   lab.guests[1].backupAges = [];
   const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B09', 'B10', 'G27'] });
   expect(steps).toEqual(['check_backup_coverage vmid=101', 'check_health check=G27 vmid=100']);
@@ -74,7 +75,7 @@ test.each([
   ['the tool that shows it is switched off', { missing: { names: new Set(['check_backup_coverage']), everywhere: false } }],
 ])('a question that names checks explains the first line first, if %s', async (_, options) => {
   const lab = labWithUnsafeCache();
-  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  for (let vmid = 110; vmid < 110 + FULLY_CHECKED; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
   if (options.missing) lab.guests[1].backupAges = [];
   else lab.responses['/nodes/{node}/certificates/info'] = [{ filename: 'pve-ssl.pem', notafter: NOW - DAY }];
   const steps = await stepsWhenAskedAgain(lab, 'check_health', { check: ['B10', 'C01', 'G27'] }, options);

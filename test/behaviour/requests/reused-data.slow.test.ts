@@ -1,5 +1,6 @@
 /** What a second question reuses, and what it says about that. asking-again.slow.test.ts plays many more changes. */
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { FULLY_CHECKED } from '../../../src/health/engine/budget.ts';
 import { isLongHistory } from '../../../src/pve/api/endpoints.ts';
 import { FAULTS, fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import type { HomeLab } from '../../support/home-lab.ts';
@@ -34,7 +35,7 @@ function labWithSilentAgents(...vmids: number[]) {
 
 function largeLab() {
   const lab = healthyLab();
-  for (let vmid = 110; vmid < 170; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
+  for (let vmid = 110; vmid < 110 + FULLY_CHECKED; vmid += 1) lab.addGuest(vmid, { type: 'lxc' });
   lab.addGuest(102, { config: MISTYPED_BRIDGE });
   return lab;
 }
