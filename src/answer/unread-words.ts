@@ -10,6 +10,9 @@ const MAX_DATA_NAMES = 4;
 
 export const OUT_OF_TIME = 'Time ran out before everything was read';
 
+/** The reason in the gaps of a health check that has spared a large cluster. */
+export const ONLY_SOME_GUESTS = 'only some guests were checked in detail';
+
 const SENTENCES = {
   failed: (what: string) => `Couldn't read ${what}`,
   skipped: (what: string) => `Couldn't check ${what}`,

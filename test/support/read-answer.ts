@@ -47,7 +47,7 @@ export function sectionsOf(text: string): string[] {
 }
 
 /** The lines with one label, without the label. */
-export function linesOf(text: string, label: 'Problem' | 'Hidden' | 'Note' | 'Next'): string[] {
+export function linesOf(text: string, label: 'Problem' | 'Hidden' | 'Coverage' | 'Note' | 'Next'): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith(`${label}: `) ? [line.slice(label.length + 2)] : []));
 }
 
