@@ -8,7 +8,7 @@ import { chromium } from 'playwright-core';
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
   { name: 'overview', route: '', colorScheme: 'light', height: 605 },
-  { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 763, click: '.rb summary' },
+  { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 763, click: '.reboot summary' },
   { name: 'backups', route: 'backups', colorScheme: 'dark', height: 655 },
 ];
 
@@ -26,7 +26,7 @@ try {
     // System fonts differ from machine to machine, so the screenshots use Inter if it is installed.
     await page.evaluate(() => document.documentElement.style.setProperty('--font-sans', 'Inter, system-ui, sans-serif'));
     await page.waitForSelector('h1');
-    await page.waitForSelector('.wait', { state: 'detached' });
+    await page.waitForSelector('.loading', { state: 'detached' });
     // The backup map gets its colours from a later answer.
     await page.waitForLoadState('networkidle');
     if (click !== undefined) await page.click(click);

@@ -31,7 +31,7 @@ export function drawPage(cluster: string, replies: Replies, news: News, configur
   const context: ViewContext = { cluster, card: false, live: false };
   const [header, doFirst, ...overview] = drawOverview(context, replies);
   const notices = noticesPart(context, noticeTexts(news.saved.notices ?? [], configuredName));
-  const backupsByDay = hasCluster(replies) && [h('h2.day', 'Backups by day'), backupsBody(context, replies)];
+  const backupsByDay = hasCluster(replies) && [h('h2.calendar-title', 'Backups by day'), backupsBody(context, replies)];
   return page({
     title: `${cluster}: ${overviewHeadline(replies)}`,
     cluster,
@@ -55,13 +55,13 @@ export function changesPart(context: ViewContext, news: News): Child {
   );
   const remarks = listNewsRemarks(news).map(([heading, words]) => row(heading, words));
   const vanished = shortList(comparison?.lostBackups ?? [], MAX_NAMED_OBJECTS);
-  const list = h('dl.ch', vanished !== '' && row('Backups that have vanished', vanished), sections, remarks);
+  const list = h('dl.dated-list', vanished !== '' && row('Backups that have vanished', vanished), sections, remarks);
   const recurring = describeRecurring(news);
   const isEmpty = list.children.length === 0;
   if (comparison === undefined) return !isEmpty && part(context, 'Earlier report', 'nothing is compared', list);
   return part(context, `Since ${isoTime(comparison.since)}`, isEmpty ? 'no change' : changeCounts(comparison), [
     !isEmpty && list,
-    recurring !== '' && h('dl.ch', row(RECURRING_HEADING, recurring)),
+    recurring !== '' && h('dl.dated-list', row(RECURRING_HEADING, recurring)),
   ]);
 }
 
@@ -71,7 +71,7 @@ function drawSectionLines({ kind, lines }: ChangeSection): Child {
   const folded = isFoldable ? cappedLines.filter(({ severity }) => severity !== 'critical') : [];
   const shown = cappedLines.filter((each) => !folded.includes(each));
   const summary = h('summary', count(countFindingsInLines(folded), shown.length === 0 ? 'finding' : 'more finding'));
-  return [shown.map(drawChangeLine), folded.length > 0 && h('details.mo', summary, folded.map(drawChangeLine))];
+  return [shown.map(drawChangeLine), folded.length > 0 && h('details.fold', summary, folded.map(drawChangeLine))];
 }
 
 function drawChangeLine({ severity, was, findings, alongWith, lastSeen }: ChangeLine): Element {

@@ -76,5 +76,5 @@ function drawToolCall(finding: Row): Element | undefined {
 
 /** The button starts hidden, because it doesn't work in a saved report. A live page's script reveals it. */
 export function copyableCommand(command: string): Element {
-  return h('p.cm', h('code', command), h('button', { type: 'button', hidden: true, 'data-copy': command }, 'Copy'));
+  return h('p.command', h('code', command), h('button', { type: 'button', hidden: true, 'data-copy': command }, 'Copy'));
 }

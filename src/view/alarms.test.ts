@@ -81,7 +81,7 @@ test.each([
   const guests = columns(...Array.from({ length: 100 }, (_, vmid) => ({ vmid, node: 'pve1', today: 'unseen' })));
   const Health = healthWith({ gauge: 'backup', severity: 'critical', ...finding });
   const paths = visible(drawnAt('', { Backups: { guests }, Health }), 'path');
-  const marks = paths.filter(({ attributes }) => attributes['class'] === 'mk u bad');
+  const marks = paths.filter(({ attributes }) => attributes['class'] === 'marked unseen bad');
   expect(marks.map(({ attributes }) => String(attributes['d']).split('M').length - 1)).toEqual([marked]);
 });
 

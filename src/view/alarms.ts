@@ -27,7 +27,7 @@ export function worstLevel(levels: readonly Level[]): Level {
   return [...LEVELS.values()].find((level) => levels.includes(level));
 }
 
-/** Adds the colour to a tag with classes, such as `i.c`. */
+/** Adds the colour to a tag with classes, such as `i.swatch`. */
 export function withLevel(tag: string, level: Level): string {
   return level === undefined ? tag : `${tag}.${level}`;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { backupHeading, backupKind } from './backup-map.ts';
+import { backupHeading, groupByKind } from './backup-map.ts';
 
 test.each([
   ['task-logs', 'fresh', true],
@@ -12,13 +12,13 @@ test.each([
 });
 
 test.each([
-  ['covered', 'f'],
-  ['incomplete', 'p'],
-  ['doubtful', 'db'],
-  ['no-job', 'fj'],
-  ['stale', 's'],
+  ['covered', 'fresh'],
+  ['incomplete', 'incomplete'],
+  ['doubtful', 'doubtful'],
+  ['no-job', 'fresh-without-job'],
+  ['stale', 'old'],
 ])('a guest with a fresh backup that is %s is drawn as %s', (state, kind) => {
-  expect(backupKind({ today: 'fresh', state })).toBe(kind);
+  expect(groupByKind([{ today: 'fresh', state }]).map(([group]) => group.kind)).toEqual([kind]);
 });
 
 test('the heading accounts for every guest', () => {

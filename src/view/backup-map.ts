@@ -22,35 +22,19 @@ const LARGE_SQUARE_PX = 7;
 
 /** The backup states of a guest, from best to worst. `kind` is also the CSS class of its cell. */
 export const BACKUP_KINDS = [
-  { kind: 'f', words: 'fresh' },
-  { kind: 'p', words: 'fresh, with volumes left out' },
-  { kind: 'db', words: 'fresh, but in doubt' },
-  { kind: 'fj', words: 'in no enabled job, with a fresh backup' },
-  { kind: 'u', words: "can't be seen" },
-  { kind: 'nj', words: 'in no enabled job, no fresh backup seen' },
-  { kind: 's', words: 'overdue' },
-  { kind: 'x', words: 'none found' },
+  { kind: 'fresh', words: 'fresh' },
+  { kind: 'incomplete', words: 'fresh, with volumes left out' },
+  { kind: 'doubtful', words: 'fresh, but in doubt' },
+  { kind: 'fresh-without-job', words: 'in no enabled job, with a fresh backup' },
+  { kind: 'unseen', words: "can't be seen" },
+  { kind: 'no-job', words: 'in no enabled job, no fresh backup seen' },
+  { kind: 'old', words: 'overdue' },
+  { kind: 'none', words: 'none found' },
 ] as const;
-export type BackupKind = (typeof BACKUP_KINDS)[number]['kind'];
-
-const BY_FRESHNESS: Readonly<Record<Freshness, BackupKind>> = {
-  fresh: 'f',
-  incomplete: 'p',
-  doubtful: 'db',
-  'fresh-without-job': 'fj',
-  unseen: 'u',
-  'no-job': 'nj',
-  old: 's',
-  none: 'x',
-};
-
-export function backupKind(row: Row): BackupKind {
-  return BY_FRESHNESS[freshnessOf(row)];
-}
 
 /** Whether a guest is known to have no backup, as opposed to backups that the token can't see. */
 export function hasNoBackup(row: Row): boolean {
-  return backupKind(row) === 'x' || text(row, 'today') === 'none';
+  return freshnessOf(row) === 'none' || text(row, 'today') === 'none';
 }
 
 /** The overview and the list of guests share this question, so that one answer serves both. */
@@ -88,8 +72,7 @@ export function backupsPart(context: ViewContext, reply: Reply, guestList: Reply
  * as that there is no backup job at all.
  */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
-  // Overdue, none found, can't be seen, or in no job.
-  const mayLackBackup = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
+  const mayLackBackup = ['old', 'none', 'unseen', 'no-job'].includes(freshnessOf(guest));
   return worstLevel([alarms('backup', guest['vmid']), mayLackBackup ? alarms('backup', 'cluster') : undefined]);
 }
 
@@ -97,79 +80,78 @@ export function hasTooManyToLabel(guests: readonly Row[]): boolean {
   return guests.length > MAX_LABELLED_GUESTS;
 }
 
-/** Draws a legend (`key`), and then for each node either a labelled cell (`c`) per guest, or a block (`bk`) of tiny squares. */
+/** Draws a legend, and then for each node either a labelled cell per guest, or a block of tiny squares. */
 export function backupMap(context: ViewContext, guests: readonly Row[], alarms: Alarms): readonly Element[] {
   const byVmid = [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0));
   const byNode = [...groupBy(byVmid, (row) => text(row, 'node') ?? '?')].sort(([a], [b]) => byName(a, b));
   const legend = groupByKind(guests).map(([{ kind, words }, group]) => {
     const level = worstLevel(group.map((row) => backupLevel(alarms, row)));
-    return h('span', h(withLevel(`i.c.${kind}`, level)), `${thousands(group.length)} ${words}`);
+    return h('span', h(withLevel(`i.swatch.${kind}`, level)), `${thousands(group.length)} ${words}`);
   });
   if (hasTooManyToLabel(guests)) {
     const blocks = byNode.map(([node, nodeGuests]) => nodeBlock(context, node, nodeGuests, alarms));
-    return [h('p.key.sm', legend), h('div.bks', blocks)];
+    return [h('p.legend.small-squares', legend), h('div.node-blocks', blocks)];
   }
   const nodeSections = byNode.map(([node, nodeGuests]) => {
     const cells = nodeGuests.map((row) => guestCell(context, row, backupLevel(alarms, row)));
-    return h('div.nd', h('b', node), h('p', cells));
+    return h('div.node-cells', h('b', node), h('p', cells));
   });
-  return [h('p.key', legend), h('div', { 'data-map': true }, nodeSections)];
+  return [h('p.legend', legend), h('div', { 'data-map': true }, nodeSections)];
 }
 
 /** Returns each backup state that occurs with its guests, from best to worst. */
 export function groupByKind(guests: readonly Row[]): (readonly [(typeof BACKUP_KINDS)[number], readonly Row[]])[] {
-  const groups = BACKUP_KINDS.map((state) => [state, guests.filter((row) => backupKind(row) === state.kind)] as const);
+  const groups = BACKUP_KINDS.map((state) => [state, guests.filter((row) => freshnessOf(row) === state.kind)] as const);
   return groups.filter(([, group]) => group.length > 0);
 }
 
 function guestCell(context: ViewContext, row: Row, level: Level): Child {
-  const kind = backupKind(row);
+  const kind = freshnessOf(row);
   const vmid = number(row, 'vmid') ?? 0;
   const name = text(row, 'name') ?? 'name unknown';
   const words = BACKUP_KINDS.find((each) => each.kind === kind)?.words;
-  const tag = withLevel(`${context.live ? 'a' : 'span'}.c.${kind}`, level);
+  const tag = withLevel(`${context.live ? 'a' : 'span'}.swatch.${kind}`, level);
   const asLink = context.live && { href: `#guest/${vmid}`, 'aria-label': `${vmid} ${name}: ${words}` };
   return h(tag, { title: `${name}: ${words}`, ...asLink }, `${vmid} ${text(row, 'name') ?? ''}`);
 }
 
 /**
  * Draws a node with many guests as a few SVG paths instead of one element per guest. A pattern fills the whole block with
- * fresh squares (`pf`) or hatching (`pu`), and only the guests that differ are drawn over it.
+ * fresh squares or hatching, and only the guests that differ are drawn over it.
  */
 function nodeBlock(context: ViewContext, node: string, guests: readonly Row[], alarms: Alarms): Element {
-  const squares = guests.map((guest, index): Square => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
-  const areAllUnknown = squares.every(({ kind }) => kind === 'u');
-  const exceptions = squares.filter(({ kind, level }) => (areAllUnknown ? level !== undefined : kind !== 'f'));
+  const squares = guests.map((guest, index): Square => ({ index, kind: freshnessOf(guest), level: backupLevel(alarms, guest) }));
+  const areAllUnknown = squares.every(({ kind }) => kind === 'unseen');
+  const exceptions = squares.filter(({ kind, level }) => (areAllUnknown ? level !== undefined : kind !== 'fresh'));
   const rowCount = Math.ceil(guests.length / SQUARES_PER_ROW);
   const drawing = h(
     'svg',
     { width: SQUARES_PER_ROW * SQUARE_PITCH_PX - 1, height: rowCount * SQUARE_PITCH_PX, 'aria-hidden': 'true' },
-    h('path', { class: areAllUnknown ? 'pu' : 'pf', d: blockPath(guests.length) }),
+    h('path', { class: areAllUnknown ? 'unseen-squares' : 'fresh-squares', d: blockPath(guests.length) }),
     [...groupBy(exceptions, squareClasses)].map(([classes, group]) =>
       h('path', { class: classes, d: group.map(squarePath).join('') }),
     ),
   );
-  // Count the guests that are overdue, have no backup, or are in no job.
-  const withoutFreshBackup = squares.filter(({ kind }) => kind === 's' || kind === 'x' || kind === 'nj').length;
+  const withoutFreshBackup = squares.filter(({ kind }) => kind === 'old' || kind === 'none' || kind === 'no-job').length;
   const badge = areAllUnknown ? '?' : withoutFreshBackup;
   const label = [drawing, node, ' ', badge !== 0 && h('b', badge)];
-  return context.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
+  return context.live ? h('a.node-block', { href: `#${route('backups', node)}` }, label) : h('span.node-block', label);
 }
 
 interface Square {
   readonly index: number;
-  readonly kind: BackupKind;
+  readonly kind: Freshness;
   readonly level: Level;
 }
 
-/** A square is either hatched (`pu`) or filled with its alarm's colour (`mk`). */
+/** A square is either hatched or filled with its alarm's colour. */
 function squareClasses({ kind, level }: Square): string {
-  const isHatched = kind === 'u' && level === undefined;
-  return `${isHatched ? 'pu' : 'mk'} ${kind} ${level ?? ''}`;
+  const isHatched = kind === 'unseen' && level === undefined;
+  return `${isHatched ? 'unseen-squares' : 'marked'} ${kind} ${level ?? ''}`;
 }
 
 function squarePath({ index, kind }: Square): string {
-  const size = kind === 'x' ? LARGE_SQUARE_PX : SQUARE_PX;
+  const size = kind === 'none' ? LARGE_SQUARE_PX : SQUARE_PX;
   const offset = (SQUARE_PX - size) / 2;
   const x = (index % SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset;
   const y = Math.floor(index / SQUARES_PER_ROW) * SQUARE_PITCH_PX + offset;

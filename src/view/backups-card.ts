@@ -31,7 +31,7 @@ export function backupsCard(context: ViewContext, answer: Answer): Child {
       ? answerHeader(context, answer, filterLabels(args))
       : drawHeader(context, { Answer: { answer } }, backupHeading(answer), filterLabels(args)),
     // The map has no alarm colours: the answer has no findings, so a missing backup may be deliberate.
-    !isSelection && h('div.mp', backupMap(context, guests, createAlarmLookup(undefined))),
+    !isSelection && h('div.card-map', backupMap(context, guests, createAlarmLookup(undefined))),
     guests.length <= MAX_UNFOLDED_GUESTS ? list(guests) : byKind,
     orphansPart(context, answer),
     drawNotes(answer),
@@ -46,5 +46,5 @@ function guestLine(context: ViewContext, row: Row, now: number): Child {
     lastBackup !== undefined && `${formatDuration(now - lastBackup)} old, on ${text(row, 'backup_storage')}`,
     ...texts(row, 'issues'),
   ];
-  return h('p.ro', h('b', guestLink(context, row)), ' ', muted(facts.filter(Boolean).join(' · ')));
+  return h('p.text-row', h('b', guestLink(context, row)), ' ', muted(facts.filter(Boolean).join(' · ')));
 }

@@ -66,7 +66,7 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
     ? [backupMap(context, guests, alarms), historyByNode(context, guests, alarms, now)]
     : historyByGuest(context, guests, alarms, now);
   return h(
-    'div.two',
+    'div.with-aside',
     answer === undefined ? placeholderPart(context, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
     h('aside', jobsPart(context, replies['Jobs'], now), orphansPart(context, answer)),
   );
@@ -76,40 +76,33 @@ export function sourceNote(guests: readonly Row[]): Child {
   return guests.some(isByLogs) && footnote('Task logs show that a backup was made, not that it still exists.');
 }
 
-/**
- * The `days` column has a character per day, oldest first. This maps each character to a CSS class:
- * - `b` (backed up that day) to `b`
- * - `f` (an earlier backup is still fresh) to `k`
- * - `o` (too old) to `s`
- * - `n` (none found) to `x`
- * - `?` (not known) to `u`
- */
-const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
+/** The `days` column has a character per day, oldest first. This maps each character to a CSS class. */
+const DAY_CLASSES: Readonly<Record<string, string>> = { b: 'backed-up', f: 'still-fresh', o: 'old', n: 'none', '?': 'unseen' };
 
 /** Each CSS class of a day's cell, with its explanation. */
 const LEGEND = [
-  ['b', 'backed up that day'],
-  ['k', 'earlier one still fresh'],
-  ['s', 'too old'],
-  ['x', 'none found'],
-  ['u', 'not known'],
+  ['backed-up', 'backed up that day'],
+  ['still-fresh', 'earlier one still fresh'],
+  ['old', 'too old'],
+  ['none', 'none found'],
+  ['unseen', 'not known'],
 ] as const;
 
 /** Like `LEGEND`, for the symbols that need data from a backup server. */
 const SERVER_LEGEND = [
-  ['b.vok', 'verified'],
-  ['vno', 'failed verification'],
-  ['b.cp', 'in two places'],
+  ['backed-up.verified', 'verified'],
+  ['damaged', 'failed verification'],
+  ['backed-up.second-copy', 'in two places'],
 ] as const;
 
 /** Maps the characters of the `days_verified` column, `v` for verified and `x` for failed, to CSS classes. */
-const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
+const VERIFICATION_CLASSES: Readonly<Record<string, string>> = { v: '.verified', x: '.damaged' };
 
 /** For the legend's entries that can be red or amber: how to find the guests that have such a day. */
 const COLUMN_AND_LETTER_BY_CLASS: Readonly<Record<string, readonly string[]>> = {
-  s: ['days', 'o'],
-  x: ['days', 'n'],
-  vno: ['days_verified', 'x'],
+  old: ['days', 'o'],
+  none: ['days', 'number'],
+  damaged: ['days_verified', 'x'],
 };
 
 /** Returns the day of the month for each of the last days, oldest first. */
@@ -126,14 +119,14 @@ function countDays(guests: readonly Row[]): number {
 
 function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   if (guests.length === 0) return [];
-  const dates = h('span.d.dh', ARIA_HIDDEN, dateLabels(now, countDays(guests)));
-  const headings = h('tr.m', h('td', 'Guest'), h('td', dates), h('td.n', 'Age'), h('td.h', 'Why'));
+  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, countDays(guests)));
+  const headings = h('tr.muted', h('td', 'Guest'), h('td', dates), h('td.number', 'Age'), h('td.from-medium', 'Why'));
   const worstFirst = groupByKind(guests).reverse();
   const sections = worstFirst.map(([{ words }, group]) => [
-    h('tr.g', h('td', { colspan: 4 }, capitalise(words), ' ', h('b', group.length))),
+    h('tr.group', h('td', { colspan: 4 }, capitalise(words), ' ', h('b', group.length))),
     group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
   ]);
-  return [drawLegend(guests, alarms), h('table.t.hm.gm', headings, sections)];
+  return [drawLegend(guests, alarms), h('table.table.calendar.by-guest', headings, sections)];
 }
 
 /** Each entry's sample takes the worst colour among the guests that have such a day. */
@@ -141,18 +134,19 @@ function drawLegend(guests: readonly Row[], alarms: Alarms): Element {
   const drawEntry = ([cssClass, words]: readonly [string, string]): Element => {
     const [column = '', letter = ''] = COLUMN_AND_LETTER_BY_CLASS[cssClass] ?? [];
     const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
-    return h('span', h(withLevel(`i.c.${cssClass}`, worstLevel(levels))), words);
+    return h('span', h(withLevel(`i.swatch.${cssClass}`, worstLevel(levels))), words);
   };
   const hasServerData = guests.some((row) => text(row, 'days_verified') !== undefined);
   const incompleteLevels = guests.filter((row) => text(row, 'state') === 'incomplete').map((row) => backupLevel(alarms, row));
   const hasGreyBars = guests.some((row) => /[on]/.test(text(row, 'days') ?? '') && backupLevel(alarms, row) === undefined);
   return h(
-    'p.key',
+    'p.legend',
     LEGEND.map(drawEntry),
-    incompleteLevels.length > 0 && h('span', h(withLevel('i.c.b.p', worstLevel(incompleteLevels))), 'volumes left out'),
+    incompleteLevels.length > 0 &&
+      h('span', h(withLevel('i.swatch.backed-up.incomplete', worstLevel(incompleteLevels))), 'volumes left out'),
     hasServerData && SERVER_LEGEND.map(drawEntry),
-    hasGreyBars && h('span.m', 'grey bars raise no alarm'),
-    h('span.m', 'days in UTC'),
+    hasGreyBars && h('span.muted', 'grey bars raise no alarm'),
+    h('span.muted', 'days in UTC'),
   );
 }
 
@@ -165,13 +159,13 @@ export function dayCells(row: Row, level: Level): Element {
   const verified = text(row, 'days_verified') ?? '';
   const copies = text(row, 'days_copies') ?? '';
   const cells = [...(text(row, 'days') ?? '')].map((day, index) => {
-    const cssClass = DAY_CLASSES[day] ?? 'u';
-    const partial = hasExcludedVolumes && cssClass === 'b' ? '.p' : '';
+    const cssClass = DAY_CLASSES[day] ?? 'unseen';
+    const partial = hasExcludedVolumes && cssClass === 'backed-up' ? '.incomplete' : '';
     const verification = VERIFICATION_CLASSES[verified.charAt(index)] ?? '';
-    const secondCopy = Number(copies.charAt(index)) > 1 ? '.cp' : '';
+    const secondCopy = Number(copies.charAt(index)) > 1 ? '.second-copy' : '';
     return h(`i.${cssClass}${partial}${verification}${secondCopy}`);
   });
-  return h(withLevel('span.d', level), ARIA_HIDDEN, cells);
+  return h(withLevel('span.day-strip', level), ARIA_HIDDEN, cells);
 }
 
 function guestLine(context: ViewContext, row: Row, level: Level, now: number): Element {
@@ -180,8 +174,8 @@ function guestLine(context: ViewContext, row: Row, level: Level, now: number): E
     'tr',
     h('th', guestLink(context, row)),
     h('td', dayCells(row, level)),
-    h('td.n', lastBackup === undefined ? '–' : age(now - lastBackup)),
-    h('td.why.m', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
+    h('td.number', lastBackup === undefined ? '–' : age(now - lastBackup)),
+    h('td.reason.muted', text(row, 'reason') ?? (text(row, 'second_copy') === 'no' && 'no second copy')),
   );
 }
 
@@ -196,18 +190,23 @@ function historyByNode(context: ViewContext, guests: readonly Row[], alarms: Ala
   const worstFirst = histories.sort((a, b) => b.today - a.today || b.total - a.total);
   const shown = worstFirst.filter(({ total }) => total > 0).slice(0, MAX_NODES);
 
-  const dates = h('span.d.dh.num', ARIA_HIDDEN, dateLabels(now, dayCount));
-  const headings = h('tr.m', h('td', 'Without a fresh backup'), h('td', dates), h('td.n', 'Now'));
+  const dates = h('span.day-strip.dates.with-counts', ARIA_HIDDEN, dateLabels(now, dayCount));
+  const headings = h('tr.muted', h('td', 'Without a fresh backup'), h('td', dates), h('td.number', 'Now'));
   const nodeRows = shown.map(({ node, guests: nodeGuests, days, today }) => {
     const name = link(context, route('backups', node), node, ' ', muted(nodeGuests.length));
     const level = worstLevel(nodeGuests.map((row) => backupLevel(alarms, row)));
     const cells = days.map((day) => heatCell(day, nodeGuests.length));
-    return h('tr', h('th', name), h('td', h(withLevel('span.d.num', level), ARIA_HIDDEN, cells)), h('td.n', thousands(today)));
+    return h(
+      'tr',
+      h('th', name),
+      h('td', h(withLevel('span.day-strip.with-counts', level), ARIA_HIDDEN, cells)),
+      h('td.number', thousands(today)),
+    );
   });
   const leftOut = histories.length - shown.length;
   const leftOutNote = leftOut > 0 ? ` ${count(leftOut, 'more node')} not shown.` : '';
   return [
-    h('table.t.hm.nm', headings, nodeRows),
+    h('table.table.calendar.by-node', headings, nodeRows),
     mutedLine(`Days are in UTC. The darker a cell, the more of the node's guests have no fresh backup.${leftOutNote}`),
   ];
 }
@@ -220,16 +219,16 @@ function countWithoutFreshBackup(guests: readonly Row[], dayIndex: number): numb
 }
 
 /**
- * Draws one day of a node: hatched (`u`) if unknown, fresh (`k`) if no guest is affected, and otherwise in one of three
- * shades, `h1` to `h3`, by the share of affected guests.
+ * Draws one day of a node: hatched if unknown, fresh if no guest is affected, and otherwise in one of three shades, by
+ * the share of affected guests.
  */
 function heatCell(affected: number | undefined, guestCount: number): Element {
-  if (affected === undefined) return h('i.u');
-  if (affected === 0) return h('i.k');
+  if (affected === undefined) return h('i.unseen');
+  if (affected === 0) return h('i.still-fresh');
   const label = affected > 999 ? `${Math.round(affected / 1000)}k` : affected;
   const share = affected / guestCount;
-  if (share < 0.05) return h('i.h1', label);
-  return h(share < 0.15 ? 'i.h2' : 'i.h3', label);
+  if (share < 0.05) return h('i.share-low', label);
+  return h(share < 0.15 ? 'i.share-medium' : 'i.share-high', label);
 }
 
 function jobsPart(context: ViewContext, reply: Replies[string], now: number): Child {
@@ -240,8 +239,8 @@ function jobsPart(context: ViewContext, reply: Replies[string], now: number): Ch
       table(
         [
           ['Job', jobLabel],
-          ['Guests', (row) => number(row, 'guests'), 'n'],
-          ['Next run', (row) => nextRun(row, now), 'n'],
+          ['Guests', (row) => number(row, 'guests'), 'number'],
+          ['Next run', (row) => nextRun(row, now), 'number'],
         ],
         jobs,
         MAX_UNFOLDED_JOBS,
@@ -278,7 +277,7 @@ export function orphansPart(context: ViewContext, answer: Answer | undefined): C
       [
         ['', (row) => number(row, 'vmid') ?? '?'],
         ['', (row) => text(row, 'storage')],
-        ['', (row) => describeNewest(row), 'n'],
+        ['', (row) => describeNewest(row), 'number'],
       ],
       orphans,
       MAX_UNFOLDED_ORPHANS,

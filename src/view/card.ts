@@ -38,7 +38,7 @@ const CARDS: Readonly<Record<CardName, Draw>> = {
 export function drawCard(context: ViewContext, result: Result | undefined, isAsking: boolean): Child {
   if (result === undefined) return [h('header', h('h1', 'Waiting for the answer …')), loadingBar('The answer')];
   if ('cancelled' in result) return h('header', h('h1', 'The call was cancelled.'));
-  if ('error' in result) return h('header', h('h1', 'The call failed.'), h('p.er', result.error));
+  if ('error' in result) return h('header', h('h1', 'The call failed.'), h('p.error', result.error));
   if ('lines' in result) {
     const [headline, ...laterLines] = result.lines;
     return [h('header', h('h1', headline)), isAsking ? loadingBar('The answer') : h('pre', laterLines.join('\n'))];

@@ -49,7 +49,7 @@ test('each chart has its time axis and a readout for each point, and no memory a
     },
   });
   const plots = visible(drawn, 'div').filter(({ attributes }) => attributes['class'] === 'plot');
-  const axes = plots.map((plot) => visible(plot, 'svg').filter(({ attributes }) => attributes['class'] === 'xa').length);
+  const axes = plots.map((plot) => visible(plot, 'svg').filter(({ attributes }) => attributes['class'] === 'time-axis').length);
   expect(axes).toEqual([1, 1]);
   expect(JSON.parse(String(plots[1]?.attributes['data-readouts']))).toEqual([
     ['0%', expect.stringMatching(/ 4 GiB$/)],

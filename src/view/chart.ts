@@ -22,7 +22,7 @@ interface Frame {
 /** Gives a drawing its time axis, and the elements that `browser/pointer.ts` moves. */
 export function withChartFrame({ label, height, period, readouts }: Frame, ...drawing: readonly Child[]): Element {
   const positionedReadouts = readouts.map(({ at, words }) => [axisPosition(period, at), `${shortTime(at)} · ${words}`]);
-  const pointer = h('svg.pt', h('line', { y2: '100%' }), h('text', { y: -4 }));
+  const pointer = h('svg.pointer', h('line', { y2: '100%' }), h('text', { y: -4 }));
   const attributes = { width: '100%', height, role: 'img', 'aria-label': label };
   return h(
     'div.plot',
@@ -86,20 +86,20 @@ export function lineChart({ samples, scale, warn, format, ...frame }: LineChart)
   const gaps = samples.map(({ at, average }, index) => {
     const [before, after] = [samples[index - 1]?.at ?? at, samples[index + 1]?.at ?? at];
     const width = axisPosition(period, period.from + (after - before) / 2);
-    return average === undefined && h('rect.gap', { x: axisPosition(period, (before + at) / 2), width, height });
+    return average === undefined && h('rect.unrecorded', { x: axisPosition(period, (before + at) / 2), width, height });
   });
   // Within the curves, x is in seconds since the period began, and the browser stretches that to the chart's width.
   const viewBox = `0 0 ${period.to - period.from || 1} ${height}`;
-  const warningZone = warn !== undefined && warn < scale.top && h('rect.zn', { width: '100%', height: toPixelY(warn) });
+  const warningZone = warn !== undefined && warn < scale.top && h('rect.zone', { width: '100%', height: toPixelY(warn) });
   const gridLines = scale.marks.map((mark) => [
-    h('line.g', { x2: '100%', y1: toPixelY(mark), y2: toPixelY(mark) }),
+    h('line.grid-line', { x2: '100%', y1: toPixelY(mark), y2: toPixelY(mark) }),
     h('text', { x: -6, y: toPixelY(mark) + 4, 'text-anchor': 'end' }, format(mark)),
   ]);
   const curves = h(
     'svg',
     { viewBox, preserveAspectRatio: 'none' },
-    h('path.bd', { d: bands.join('') }),
-    h('path.ln', { d: lines.join('') }),
+    h('path.band', { d: bands.join('') }),
+    h('path.line', { d: lines.join('') }),
   );
   return withChartFrame(frame, warningZone, gridLines, gaps, curves);
 }

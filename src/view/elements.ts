@@ -8,15 +8,15 @@ export function muted(...content: readonly Child[]): Element {
 }
 
 export function mutedLine(...content: readonly Child[]): Element {
-  return h('p.m', content);
+  return h('p.muted', content);
 }
 
 /** A muted line with some space above it. */
 export function footnote(...content: readonly Child[]): Element {
-  return h('p.m.nt', content);
+  return h('p.muted.footnote', content);
 }
 
 /** Hides the content until the reader clicks the summary. */
 export function foldedUnder(summary: string, ...content: readonly Child[]): Element {
-  return h('details.mo', h('summary', summary), content);
+  return h('details.fold', h('summary', summary), content);
 }

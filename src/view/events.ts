@@ -51,5 +51,5 @@ function taskWords(task: Row): Child {
 function drawEventList(events: readonly EventRow[]): Child {
   const newestFirst = [...events].sort((a, b) => b.at - a.at);
   const entries = newestFirst.map(({ at, words }) => [h('dt', shortTime(at)), h('dd', words)]);
-  return events.length > 0 && h('dl.ch', entries);
+  return events.length > 0 && h('dl.dated-list', entries);
 }

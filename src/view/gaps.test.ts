@@ -53,10 +53,10 @@ test('each cause stands once, however many answers it affects', () => {
 
 test.each([
   [[], []],
-  [[sizes], ['by m']],
+  [[sizes], ['unchecked muted']],
   [
     [sizes, guests],
-    ['un', 'by m'],
+    ['unread', 'unchecked muted'],
   ],
 ])('what is hidden by design has a quiet line of its own: %j', (hidden, lines) => {
   const [header] = visible(drawnAt('', { Guests: { hidden } }), 'header');

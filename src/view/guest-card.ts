@@ -46,7 +46,7 @@ function fileSystemsPart(context: ViewContext, fileSystems: readonly Row[]): Chi
     [
       ['File system', (row) => [text(row, 'mount'), ' ', muted(text(row, 'type'))]],
       ...usageBarColumns('Used', 'used_pct'),
-      ['Size', (row) => bytesCell(row, 'size_bytes'), 'n'],
+      ['Size', (row) => bytesCell(row, 'size_bytes'), 'number'],
     ],
     sorted,
   );
@@ -59,7 +59,7 @@ export function guestsCard(context: ViewContext, answer: Answer): Child {
     answerHeader(context, answer, sectionsFilter(answer)),
     rows(answer, 'guests').map((row) => {
       const vmid = number(row, 'vmid');
-      return h('p.ro', h('b', link(context, route('guest', vmid), vmid)), ' ', text(row, 'guest'));
+      return h('p.text-row', h('b', link(context, route('guest', vmid), vmid)), ' ', text(row, 'guest'));
     }),
     plainParts(context, answer, ['guests']),
     drawNotes(answer),

@@ -60,7 +60,7 @@ export function drawGuest(context: ViewContext, replies: Replies, vmid: number, 
       guestIncidents(context, replies['Incidents'], answer, frame),
     ),
     h(
-      'div.cl',
+      'div.flowing-columns',
       backupsPart(context, replies['Backups'], alarms),
       loadPart(context, replies['Metrics'], vmid),
       guestParts(context, answer, alarms),
@@ -128,8 +128,8 @@ function disksPart(context: ViewContext, answer: Answer, alarms: Alarms): Child 
       [
         ['Disk', (row) => text(row, 'key')],
         ['Storage', (row) => text(row, 'storage') ?? text(row, 'volume')],
-        ['Size', (row) => bytesCell(row, 'size_bytes'), 'n'],
-        ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'n'],
+        ['Size', (row) => bytesCell(row, 'size_bytes'), 'number'],
+        ['', (row) => row['backup'] === false && h('b', { class: level(row) }, 'excluded'), 'number'],
       ],
       disks,
     ),
@@ -148,7 +148,7 @@ function backupsPart(context: ViewContext, reply: Replies[string], alarms: Alarm
         : `last usable one ${formatDuration((time(answer, 'as_of') ?? lastBackup) - lastBackup)} old`;
     const reason = text(row, 'reason');
     return part(context, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
-      h('p.days', muted('Last 14 days'), dayCells(row, backupLevel(alarms, row))),
+      h('p.guest-days', muted('Last 14 days'), dayCells(row, backupLevel(alarms, row))),
       sourceNote([row]),
     ]);
   });
@@ -178,7 +178,7 @@ function pendingPart(context: ViewContext, answer: Answer): Child {
     context,
     'Pending',
     `${count(changes.length, 'change is waiting', 'changes are waiting')} for a restart`,
-    changes.map((row) => h('p.ro', h('b', text(row, 'key')), ' ', muted(text(row, 'now')), ' → ', text(row, 'after'))),
+    changes.map((row) => h('p.text-row', h('b', text(row, 'key')), ' ', muted(text(row, 'now')), ' → ', text(row, 'after'))),
   );
 }
 
@@ -215,7 +215,7 @@ function snapshotsPart(context: ViewContext, answer: Answer): Child {
     table(
       [
         ['', (row) => text(row, 'name')],
-        ['', (row) => ago(row, 'time', answer), 'n'],
+        ['', (row) => ago(row, 'time', answer), 'number'],
       ],
       snapshots,
     ),

@@ -82,7 +82,7 @@ test('a guest that is off is muted, unless it has an alarm or may have one', () 
   const details = columns({ severity: 'warning', vmids: ['102'] }, { severity: 'info', vmids: ['103'] });
   const mutedGuests = (Health: Reply) =>
     visible(viewAt('guests').draw(LIVE_PAGE, { Guests, Health }), 'tr')
-      .filter(({ attributes }) => attributes['class'] === 'off')
+      .filter(({ attributes }) => attributes['class'] === 'switched-off')
       .map((row) => toText(visible(row, 'th')));
   expect(mutedGuests({ answer: { details } })).toEqual(['101 vm', '103 vm', '104 vm']);
   expect(mutedGuests(undefined)).toEqual([]);

@@ -93,27 +93,27 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   return [
     header(`${thousands(guests.filter(isRunning).length)} of ${thousands(nonTemplates.length)} guests are running.`),
     h(
-      'div.gl',
+      'div.guest-list',
       replies['Backups'] === undefined && loadingBar('Backups'),
       health === undefined && placeholderPart(context, 'Findings', replies['Health']),
       hasAddresses && addresses === undefined && placeholderPart(context, 'Addresses', replies['Addresses']),
       links(context, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
       /** Offer a link to each node if the list is cut short, or if only some guests' addresses were read. */
-      (isCut || addresses?.['cursor'] !== undefined) && h('p.tf', nodeLinks),
+      (isCut || addresses?.['cursor'] !== undefined) && h('p.link-row', nodeLinks),
       table(
         [
-          ['Guest', (row) => guestLink(context, row), 'gn'],
+          ['Guest', (row) => guestLink(context, row), 'guest-name'],
           ['Type', (row) => TYPES[text(row, 'type') ?? '']],
-          ['Node', (row) => text(row, 'node'), 'h'],
+          ['Node', (row) => text(row, 'node'), 'from-medium'],
           ['State', (row) => [text(row, 'status'), lockLabel(row, alarms)]],
-          ['Uptime', (row) => formatted(row, 'uptime_s', age), 'n'],
-          ['Last backup', lastBackupCell(replies['Backups'], alarms), 'n'],
+          ['Uptime', (row) => formatted(row, 'uptime_s', age), 'number'],
+          ['Last backup', lastBackupCell(replies['Backups'], alarms), 'number'],
           ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
-          ['Findings', (row) => findingsCell(findings.get(String(row['vmid'])) ?? []), 'any'],
+          ['Findings', (row) => findingsCell(findings.get(String(row['vmid'])) ?? []), 'wraps'],
         ],
         shown,
         MAX_ROWS,
-        (guest) => (isMuted(guest) ? 'off' : undefined),
+        (guest) => (isMuted(guest) ? 'switched-off' : undefined),
       ),
       !hasAddresses && guests.some((row) => row['type'] === 'qemu' && reportsOwnMemory(row)) && mutedLine(MEMORY_NOTE),
       isCut && mutedLine(`Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
@@ -121,12 +121,16 @@ export function drawGuestList(context: ViewContext, replies: Replies, { node, ha
   ];
 }
 
-/** The class `xl` shows these columns only on wide screens. `xxl` needs still more room, or it would squeeze the findings. */
+/** These columns show only on wide screens, some only on the widest, or they would squeeze the findings. */
 function usageColumns(alarms: Alarms): readonly Column[] {
   return [
-    ['Boot disk', (row) => [h('span.xxl', diskUsageWords(row)), formatted(row, 'boot_disk_bytes', formatBytes)], 'n.xl'],
-    ...loadColumns(alarms).map(([heading, cell, classes]): Column => [heading, cell, `${classes}.xl`]),
-    ['Memory size', (row) => formatted(row, 'memory_bytes', formatBytes), 'n.xxl'],
+    [
+      'Boot disk',
+      (row) => [h('span.from-widest', diskUsageWords(row)), formatted(row, 'boot_disk_bytes', formatBytes)],
+      'number.from-wide',
+    ],
+    ...loadColumns(alarms).map(([heading, cell, classes]): Column => [heading, cell, `${classes}.from-wide`]),
+    ['Memory size', (row) => formatted(row, 'memory_bytes', formatBytes), 'number.from-widest'],
   ];
 }
 
@@ -145,8 +149,8 @@ function addressColumns(answer: Answer | undefined): readonly Column[] {
     return values(row).map((value) => h('div', value));
   };
   return [
-    ['Addresses', createCellDrawer((row) => texts(row, 'ip')), 'own'],
-    ['OS', createCellDrawer((row) => [text(row, 'os') ?? '']), 'own'],
+    ['Addresses', createCellDrawer((row) => texts(row, 'ip')), 'own-line'],
+    ['OS', createCellDrawer((row) => [text(row, 'os') ?? '']), 'own-line'],
   ];
 }
 
@@ -199,7 +203,7 @@ function loadColumns(alarms: Alarms): readonly Column[] {
     if (reportsOwnMemory(row)) return bar(number(row, 'mem_pct'), level(row));
     return isRunning(row) && h('small', { title: HOST_VIEW_TOOLTIP }, "host's view");
   };
-  return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', memoryBarOrNote, 'w'], memoryPercentColumn];
+  return [...usageBarColumns('CPU', 'cpu_pct', { on: isRunning }), ['Memory', memoryBarOrNote, 'bar-cell'], memoryPercentColumn];
 }
 
 /** A lock counts as stale if the health check has an alarm about it. */
@@ -244,7 +248,7 @@ export function guestsPart(context: ViewContext, reply: Reply, alarms: Alarms): 
         : `${thousands(running.length)} of ${thousands(guests.length)} running${unknownNote}`;
     const columns: readonly Column[] = [
       ['Busiest', (row) => guestLink(context, row)],
-      ['Node', (row) => text(row, 'node'), 'h'],
+      ['Node', (row) => text(row, 'node'), 'from-medium'],
       ...loadColumns(alarms),
     ];
     return part(context, 'Guests', heading, table(columns, busiest));

@@ -54,8 +54,8 @@ function gapLines(replies: Replies): Child {
     return gaps.length > 0 && h(tag, h('summary', label, ` ${summariseGapCauses(gaps)}`), table);
   };
   return [
-    line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], unexpectedGaps, 'core'),
-    line('details.by.m', 'Not checked:', expectedGaps.map(withClearerNames), 'optional'),
+    line('details.unread', [h('i.severity.unseen'), h('b', 'Could not be read:')], unexpectedGaps, 'core'),
+    line('details.unchecked.muted', 'Not checked:', expectedGaps.map(withClearerNames), 'optional'),
   ];
 }
 

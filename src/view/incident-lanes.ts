@@ -59,7 +59,7 @@ function drawShape(row: Row): Element {
 
 /** The mark of an incident or an event, for a line of text. */
 export function incidentMark(row: Row): Element {
-  return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, drawShape(row));
+  return h('svg.incident-mark', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, drawShape(row));
 }
 
 /** Returns the times to mark, in epoch seconds. A reboot's mark stands at the boot, not where the problem before it began. */
@@ -86,7 +86,7 @@ export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): 
     ];
   });
   const axis = [h('span'), timeAxis(period)];
-  return h('div.il', lanes.length > MAX_LANES_WITH_ONE_AXIS && axis, lanes, axis);
+  return h('div.lanes', lanes.length > MAX_LANES_WITH_ONE_AXIS && axis, lanes, axis);
 }
 
 /** A lane is hidden from screen readers and the keyboard, because the list below it has the same information. */
@@ -98,8 +98,8 @@ function drawLane(period: Period, grid: Child, journal: Row, incidents: readonly
     'svg',
     ARIA_HIDDEN,
     grid,
-    h('line.g', { x2: '100%', y1: '50%', y2: '50%' }),
-    journal['journal'] !== 'read' && h('rect.gap', unreadSpan),
+    h('line.grid-line', { x2: '100%', y1: '50%', y2: '50%' }),
+    journal['journal'] !== 'read' && h('rect.unrecorded', unreadSpan),
     incidents.toSorted((a, b) => drawingOrder(a) - drawingOrder(b)).map((incident) => drawMarks(period, incident)),
   );
 }
@@ -121,5 +121,8 @@ function drawMarks(period: Period, incident: Row): Child {
     );
   // The column `times` says how often the incident occurred.
   const needsDottedLine = (number(incident, 'times') ?? 1) > knownTimes.length || (knownTimes.length === 1 && last > first);
-  return [needsDottedLine && h('line', { class: `rp ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }), knownTimes.map(mark)];
+  return [
+    needsDottedLine && h('line', { class: `duration ${colourClass(incident)}`, x1, x2, y1: 21, y2: 21 }),
+    knownTimes.map(mark),
+  ];
 }

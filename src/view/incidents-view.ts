@@ -72,7 +72,7 @@ export function incidentsQuestion(frame: Frame, scopeArgs: Row): Question {
 
 /** The overview only links here, because a week of every journal is too much to read each time that it opens. */
 export function weekLink(context: ViewContext): Child {
-  return context.live && h('p.tf', link(context, 'incidents', h('b', 'What happened in the last 7 days ›')));
+  return context.live && h('p.link-row', link(context, 'incidents', h('b', 'What happened in the last 7 days ›')));
 }
 
 export function drawIncidents(
@@ -147,11 +147,12 @@ function drawTimeline(context: ViewContext, answer: Answer, maxUnfolded: number,
   const looseEvents = eventsByIncident.get(undefined) ?? [];
   return [
     incidentLanes(answer, (node) => link(context, route('incidents', frame, node), node)),
-    reboots.length > 0 && h('div.is', h('h2', 'Reboots'), listWithFold(reboots, maxUnfolded, list)),
-    others.length > 0 && h('div.is', reboots.length > 0 && h('h2', 'Other incidents'), listWithFold(others, maxUnfolded, list)),
+    reboots.length > 0 && h('div.incidents', h('h2', 'Reboots'), listWithFold(reboots, maxUnfolded, list)),
+    others.length > 0 &&
+      h('div.incidents', reboots.length > 0 && h('h2', 'Other incidents'), listWithFold(others, maxUnfolded, list)),
     looseEvents.length > 0 &&
       h(
-        'details.mo.is',
+        'details.fold.incidents',
         { open: incidents.length === 0 && looseEvents.length <= maxUnfolded },
         h('summary', count(looseEvents.length, incidents.length === 0 ? 'event' : 'other event')),
         eventList(looseEvents.toReversed()),
@@ -177,12 +178,12 @@ function incidentRow(context: ViewContext, incident: Row, events: readonly Row[]
   const guestLinks = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
   const nodeLinks = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];
   return h(
-    isReboot(incident) ? 'details.in.rb' : 'details.in',
+    isReboot(incident) ? 'details.incident.reboot' : 'details.incident',
     { id: incidentElementId(incident) },
     h(
       'summary',
       incidentMark(incident),
-      h('span.m', shortTime(lastTime(incident))),
+      h('span.muted', shortTime(lastTime(incident))),
       h('span', h('b', title), ' ', muted(describeExtent(incident, guests))),
       h('span', capitalise(reason) !== title && reason),
     ),
@@ -210,11 +211,11 @@ function describeExtent(incident: Row, guests: readonly { readonly vmid: string;
 }
 
 function eventList(events: readonly Row[]): Child {
-  return [h('ol.ev', events.slice(0, MAX_EVENTS).map(eventRow)), andMore(events.length - MAX_EVENTS)];
+  return [h('ol.events', events.slice(0, MAX_EVENTS).map(eventRow)), andMore(events.length - MAX_EVENTS)];
 }
 
 function eventRow(event: Row): Element {
   const when = `${shortTime(time(event, 'time') ?? 0, true)} · ${text(event, 'node') ?? 'cluster'}`;
   const words = LOG_SOURCES.includes(event['source']) ? h('samp', text(event, 'what')) : h('span', localSentence(event, 'what'));
-  return h('li', incidentMark(event), h('span.m', when), words);
+  return h('li', incidentMark(event), h('span.muted', when), words);
 }

@@ -30,5 +30,5 @@ export function drawMetricsIndex(context: ViewContext, replies: Replies): readon
   if ('Metrics' in replies) return [...drawMetrics(context, shownReplies), h('div.wide', storages)];
   const capacity = replies['Capacity'];
   const title = capacity === undefined ? placeholderTitle(capacity, 'the nodes') : 'Metrics for which node or storage?';
-  return [drawHeader(context, shownReplies, title), h('div.cols', nodesPart(context, capacity, alarms), storages)];
+  return [drawHeader(context, shownReplies, title), h('div.columns', nodesPart(context, capacity, alarms), storages)];
 }

@@ -189,10 +189,10 @@ function seriesPanel({ name, format, row, unit }: Series, points: readonly Row[]
   const gapNote = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
   const latest = last === undefined ? 'not known' : format(last);
   return h(
-    'div.pn',
+    'div.panel',
     h(
       'p',
-      h('span.m', title),
+      h('span.muted', title),
       ' ',
       h('b', latest),
       ' ',
@@ -238,13 +238,13 @@ function tasksPanel(reply: Replies[string], period: Period): Child {
     words: `${taskName(row)} ${text(row, 'id') ?? ''} (${text(row, 'state')})`,
   }));
   const marks = [
-    h('rect.zn', { width: '100%', height: 16 }),
+    h('rect.zone', { width: '100%', height: 16 }),
     others.map(tickDrawer('rect', 8)),
     failed.map(tickDrawer('rect.bad', 0)),
   ];
   return h(
-    'div.pn',
-    h('p', h('span.m', 'Tasks'), ' ', h('b', words)),
+    'div.panel',
+    h('p', h('span.muted', 'Tasks'), ' ', h('b', words)),
     tasks.length > 0 && withChartFrame({ label: `Tasks: ${words}`, height: 16, period, readouts }, marks),
   );
 }

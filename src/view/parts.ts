@@ -1,4 +1,4 @@
-/** Building blocks shared by all views. A part is a collapsible section. The short CSS classes are explained in view.css. */
+/** Building blocks shared by all views. A part is a collapsible section. */
 
 import { capitalise } from '../util/words/capitalise.ts';
 import type { Level } from './alarms.ts';
@@ -35,18 +35,18 @@ export interface ViewContext {
  * @param thumbnail a small graphic for the heading, shown only in a chat card
  */
 export function part(context: ViewContext, name: string, heading: Child, body: Child, thumbnail?: Child): Element {
-  if (isBlank(body)) return h('div.q', h('p.ql', h('span', name), ' ', h('span', heading)));
+  if (isBlank(body)) return h('div.part', h('p.part-line', h('span', name), ' ', h('span', heading)));
   return h(
-    'details.q',
+    'details.part',
     { open: !context.card },
-    h('summary', h('span', name), ' ', h('h2', heading), context.card && h('span.mg', thumbnail)),
+    h('summary', h('span', name), ' ', h('h2', heading), context.card && h('span.thumbnail', thumbnail)),
     body,
   );
 }
 
 /** A hatched bar, shown until the answer arrives. */
 export function loadingBar(name: string): Element {
-  return h('i.bar.u.wait', { role: 'img', 'aria-label': `${name} is being read` });
+  return h('i.bar.unseen.loading', { role: 'img', 'aria-label': `${name} is being read` });
 }
 
 /** Draws a section of a view, or a placeholder if there is no answer. */
@@ -57,7 +57,7 @@ export function partOrPlaceholder(context: ViewContext, name: string, reply: Rep
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
 export function placeholderPart(context: ViewContext, name: string, reply: Reply): Element {
-  if (isFailed(reply)) return part(context, name, "can't be read", h('p.m.er', reply.error));
+  if (isFailed(reply)) return part(context, name, "can't be read", h('p.muted.error', reply.error));
   return part(context, name, '…', loadingBar(name));
 }
 
@@ -79,7 +79,7 @@ export function drawNotes(answer: Answer): Child {
 export function links(context: ViewContext, ...targets: readonly (readonly [route: string, words: string])[]): Child {
   if (!context.live) return false;
   const anchors = targets.map(([route, words]) => link(context, route, `${words} ›`));
-  return h('p.tf.go', anchors);
+  return h('p.link-row.onward', anchors);
 }
 
 /** The choice of a period, such as an hour, a day or a week. */
@@ -91,7 +91,7 @@ export function frameLinks(
 ): Child {
   const choice = (frame: string): Child =>
     frame === chosen ? h('b', { 'aria-current': 'true' }, capitalise(frame)) : link(context, routeOf(frame), capitalise(frame));
-  return context.live && h('p.tf', frames.map(choice));
+  return context.live && h('p.link-row', frames.map(choice));
 }
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */
@@ -116,7 +116,7 @@ export function guestLink(context: ViewContext, row: Row): Child {
 
 /** A usage bar; hatched if the usage is unknown. */
 export function bar(percent: number | undefined, level?: Level): Element {
-  if (percent === undefined) return h('i.bar.u', { role: 'img', 'aria-label': 'not known' });
+  if (percent === undefined) return h('i.bar.unseen', { role: 'img', 'aria-label': 'not known' });
   return h('svg.bar', ARIA_HIDDEN, h('rect', { class: level, width: `${Math.min(100, percent)}%`, height: 6 }));
 }
 

@@ -42,7 +42,7 @@ function formatField([key, value]: readonly [string, unknown]): readonly [string
 /** Draws a row as labelled values, which wrap where a table's columns wouldn't fit. */
 export function labelledValues(row: Row): Child {
   return h(
-    'p.kv',
+    'p.labelled-values',
     Object.entries(row)
       .map(formatField)
       .map(([label, words]) => h('span', muted(label), ' ', words)),

@@ -27,10 +27,10 @@ function worstFirst(jobsOrGroups: readonly Row[]): readonly Row[] {
   return [...jobsOrGroups].sort((a, b) => rank(a) - rank(b));
 }
 
-/** A bad state takes the colour of its finding, and any other is muted (`m`). */
+/** A bad state takes the colour of its finding, and any other is muted. */
 function stateColumn(answer: Answer): Column {
   const alarms = createAlarmLookup(answer);
-  const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'm');
+  const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'muted');
   return ['State', (row) => h('span', { class: classOf(row) }, plainWords(text(row, 'state') ?? '').toLowerCase())];
 }
 
@@ -54,10 +54,14 @@ export function groupsPart(context: ViewContext, reply: Reply): Child {
       [
         ['Group', (row) => [muted(locationOf(row)), ' ', text(row, 'group'), ' ', muted(text(row, 'name'))]],
         stateColumn(answer),
-        ['Last usable', (row) => ageOf(row, 'last_usable', answer), 'n'],
-        ['Verified', (row) => muted(text(row, 'usable_verified')), 'h'],
-        ['Snapshots', (row) => number(row, 'snapshots'), 'n.h'],
-        ['Size', (row) => number(row, 'size_bytes') !== undefined && formatBytes(number(row, 'size_bytes') ?? 0), 'n.h'],
+        ['Last usable', (row) => ageOf(row, 'last_usable', answer), 'number'],
+        ['Verified', (row) => muted(text(row, 'usable_verified')), 'from-medium'],
+        ['Snapshots', (row) => number(row, 'snapshots'), 'number.from-medium'],
+        [
+          'Size',
+          (row) => number(row, 'size_bytes') !== undefined && formatBytes(number(row, 'size_bytes') ?? 0),
+          'number.from-medium',
+        ],
       ],
       groups,
       MAX_GROUPS,
@@ -74,9 +78,9 @@ export function serverJobsPart(context: ViewContext, reply: Reply): Child {
     const body = table(
       [
         ['Job', (row) => [text(row, 'name'), ' ', muted(text(row, 'kind'))]],
-        ['On', (row) => muted(text(row, 'on')), 'h'],
+        ['On', (row) => muted(text(row, 'on')), 'from-medium'],
         stateColumn(answer),
-        ['Last run', (row) => ageOf(row, 'last_run', answer), 'n'],
+        ['Last run', (row) => ageOf(row, 'last_run', answer), 'number'],
       ],
       jobs,
       MAX_JOBS,

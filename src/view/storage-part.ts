@@ -39,19 +39,25 @@ export function storagePart(context: ViewContext, replies: Replies, alarms: Alar
           (row) => [storageLabel(context, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]],
         ],
         ...usageBarColumns('Used', 'used_pct', { level }),
-        ['Free', freeText, 'n.h'],
+        ['Free', freeText, 'number.from-medium'],
         [
           'Full in',
           (row) =>
             secondsUntilFull(row) < FORECAST_REACH ? h('span', { class: level(row) }, roughDuration(secondsUntilFull(row))) : '–',
-          'n',
+          'number',
         ],
       ],
       storages,
       MAX_ROWS,
     ),
     withoutFigures.length > 0 &&
-      h('p.aw', h('i.i.u'), h('b', `${withoutFigures.length} without figures`), ' ', muted(shortList(withoutFigures, 6))),
+      h(
+        'p.without-figures',
+        h('i.severity.unseen'),
+        h('b', `${withoutFigures.length} without figures`),
+        ' ',
+        muted(shortList(withoutFigures, 6)),
+      ),
   ];
   const [worst] = storages;
   if (worst === undefined) return part(context, 'Storage', emptyMessage(answer), body);

@@ -6,8 +6,8 @@ import { bar } from './parts.ts';
 import { type Child, h } from './tree.ts';
 
 /**
- * A column: its heading, a function that draws its cells, and its CSS classes. `n` aligns numbers, `h` hides the column on narrow
- * screens, and `w` and `pc` size a bar and its percentage.
+ * A column: its heading, a function that draws its cells, and its CSS classes. `from-medium`, `from-wide` and `from-widest`
+ * hide the column on narrower screens.
  */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, classes?: string];
 
@@ -32,7 +32,7 @@ export function table(
   });
   const overflow = rows.slice(maxUnfolded);
   return [
-    rows.length > 0 && h('table.t', hasHeadings && h('tr.m', headingCells), bodyRows),
+    rows.length > 0 && h('table.table', hasHeadings && h('tr.muted', headingCells), bodyRows),
     overflow.length > 0 && foldedUnder(`${thousands(overflow.length)} more`, table(columns, overflow, overflow.length, classOf)),
   ];
 }
@@ -63,7 +63,7 @@ export function usageBarColumns(
   { on = () => true, level = () => undefined }: UsageOptions = {},
 ): readonly [bar: Column, figure: Column] {
   return [
-    [heading, (row) => on(row) && bar(number(row, key), level(row)), 'w'],
-    ['', (row) => on(row) && h('span', { class: level(row) }, percent(number(row, key))), 'pc'],
+    [heading, (row) => on(row) && bar(number(row, key), level(row)), 'bar-cell'],
+    ['', (row) => on(row) && h('span', { class: level(row) }, percent(number(row, key))), 'percent'],
   ];
 }

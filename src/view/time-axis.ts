@@ -42,11 +42,13 @@ function tickLabel(date: Date): string {
 
 /** A vertical line at each tick, for the inside of a chart's `svg`. */
 export function timeGrid(period: Period): readonly Element[] {
-  return ticksOf(period).map(({ at }) => h('line.g', { x1: axisPosition(period, at), x2: axisPosition(period, at), y2: '100%' }));
+  return ticksOf(period).map(({ at }) =>
+    h('line.grid-line', { x1: axisPosition(period, at), x2: axisPosition(period, at), y2: '100%' }),
+  );
 }
 
 /** The ticks' labels, to stand under a chart of the same width. */
 export function timeAxis(period: Period): Element {
   const labels = ticksOf(period).map(({ at, label }) => h('text', { x: axisPosition(period, at), y: 12 }, label));
-  return h('svg.xa', { ...ARIA_HIDDEN, width: '100%', height: 16, 'text-anchor': 'middle' }, labels);
+  return h('svg.time-axis', { ...ARIA_HIDDEN, width: '100%', height: 16, 'text-anchor': 'middle' }, labels);
 }

@@ -21,7 +21,7 @@ export type Child = Element | string | number | false | undefined | readonly Chi
 /**
  * Creates an element.
  *
- * @param name a tag with CSS classes, such as `p.m`. The top of view.css explains the common ones.
+ * @param name a tag with CSS classes, such as `p.muted`
  * @param parts its attributes, if it has any, then its content
  */
 export function h(name: string, ...parts: readonly [] | readonly [Attributes | Child, ...Child[]]): Element {

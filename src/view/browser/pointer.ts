@@ -1,13 +1,13 @@
 import { least } from 'd3-array';
 
 /**
- * Moves a chart's marker (`.pt`) to the value nearest to the mouse or finger, and labels it. The marker is hidden while it
+ * Moves a chart's marker to the value nearest to the mouse or finger, and labels it. The marker is hidden while it
  * has no `x`, and stays when the finger is lifted.
  */
 export function followPointer({ target, clientX }: PointerEvent): void {
-  document.querySelector('.pt[x]')?.removeAttribute('x');
+  document.querySelector('.pointer[x]')?.removeAttribute('x');
   const plot = target instanceof Element ? target.closest<HTMLElement>('[data-readouts]') : null;
-  const marker = plot?.querySelector('.pt');
+  const marker = plot?.querySelector('.pointer');
   if (!plot || !marker) return;
   const { left, width } = plot.getBoundingClientRect();
   const percent = ((clientX - left) / width) * 100;

@@ -72,7 +72,7 @@ export function runCard(tool: string | undefined): void {
 
   function footer(hasFailed: boolean): Child {
     const button = h('button', { type: 'button', 'data-again': true }, hasFailed ? 'Try again' : 'Refresh');
-    return openingResult !== undefined && h('footer', h('p.m', { role: 'status' }, notice), canRefresh() && button);
+    return openingResult !== undefined && h('footer', h('p.muted', { role: 'status' }, notice), canRefresh() && button);
   }
 
   function draw(): void {
@@ -88,7 +88,7 @@ export function runCard(tool: string | undefined): void {
     const replies = store.repliesTo(view.questions);
     const hasFailed = Object.values(replies).some(isFailed);
     // Chat clients have no back button.
-    paint(h('p.m', link(context, ANSWER_ROUTE, '‹ Back to the answer')), view.draw(context, replies), footer(hasFailed));
+    paint(h('p.muted', link(context, ANSWER_ROUTE, '‹ Back to the answer')), view.draw(context, replies), footer(hasFailed));
   }
 
   onClick('[data-again]', () => void refresh());

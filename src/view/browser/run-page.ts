@@ -22,7 +22,7 @@ export function runPage(configured: string): void {
     const view = currentView();
     const replies = store.repliesTo(view.questions);
     cluster ||= clusterNameInReplies(replies);
-    paint(h('p.m', notice), view.draw({ cluster, card: false, live: true }, replies));
+    paint(h('p.muted', notice), view.draw({ cluster, card: false, live: true }, replies));
     document.title = `${main.querySelector('h1')?.textContent ?? ''} ${cluster}`;
     if (cluster !== '') document.querySelector('nav b')?.replaceChildren(cluster);
     for (const link of document.querySelectorAll('nav a'))

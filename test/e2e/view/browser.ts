@@ -39,7 +39,7 @@ export async function open(browser: Browser, url: string, options: BrowserContex
   });
   await page.goto(url);
   await page.waitForSelector('h1');
-  await page.waitForSelector('.wait', { state: 'detached' });
+  await page.waitForSelector('.loading', { state: 'detached' });
   return { page, faults };
 }
 

@@ -58,18 +58,18 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
 
   test('counts the findings that the overview counted, folds no critical one, and names what it did not see', async () => {
     const { card, subline } = await show('get_cluster_overview');
-    const [critical, warnings, ...others] = await textsOf(card, '.sum b');
+    const [critical, warnings, ...others] = await textsOf(card, '.counts b');
     expect(subline).toContain(`${critical} critical, ${warnings} warnings`);
     expect(others).toEqual([]);
-    expect(await card.textContent('.un summary')).toContain('node pve3');
-    expect(await card.locator('.f li.x:visible').count()).toBe(Number(critical));
+    expect(await card.textContent('.unread summary')).toContain('node pve3');
+    expect(await card.locator('.problems li.critical:visible').count()).toBe(Number(critical));
   });
 
   test('shows only the findings that were asked for, and names the filter', async () => {
     const { card } = await show('check_health', { area: 'storage' });
-    const ids = await Promise.all((await card.locator('.ti b').all()).map((each) => each.getAttribute('title')));
+    const ids = await Promise.all((await card.locator('.problem-title b').all()).map((each) => each.getAttribute('title')));
     expect(new Set(ids.map((id) => id?.slice(0, 5)))).toEqual(new Set(['PVE-S', 'PVE-D', 'PVE-E', 'PVE-N', 'PVE-G']));
-    expect(await textsOf(card, 'header > .m b')).toEqual(['area=storage']);
+    expect(await textsOf(card, 'header > .muted b')).toEqual(['area=storage']);
   });
 
   test.each([
@@ -78,31 +78,31 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
   ])('has the headline and the guests of check_backup_coverage %j', async (args, guests) => {
     const { card, headline } = await show('check_backup_coverage', args);
     expect(await titleOf(card)).toBe(headline);
-    expect(await card.locator('.ro').count()).toBe(guests);
+    expect(await card.locator('.text-row').count()).toBe(guests);
   });
 
   test('lists several guests, and names the one that is missing', async () => {
     const { card } = await show('get_guest', { vmid: [100, 101, 9999] });
-    expect(await textsOf(card, '.ro b')).toEqual(['100', '101']);
-    expect(await card.textContent('.un summary')).toContain('guest 9999');
+    expect(await textsOf(card, '.text-row b')).toEqual(['100', '101']);
+    expect(await card.textContent('.unread summary')).toContain('guest 9999');
   });
 
   test('draws sections that have no drawing of their own', async () => {
     const { card } = await show('get_guest', { ...WEB, sections: ['migration'] });
-    expect(await textsOf(card, '.q > summary > span:first-child')).toEqual(['Migration', 'Obstacles', 'Targets']);
+    expect(await textsOf(card, '.part > summary > span:first-child')).toEqual(['Migration', 'Obstacles', 'Targets']);
   });
 
   test('shows an error as that error', async () => {
     const { card, headline } = await show('get_guest', { name: 'nobody' });
     expect(headline).toMatch(/^Error \(not-found\)/);
-    expect(await card.textContent('.er')).toContain(headline);
+    expect(await card.textContent('.error')).toContain(headline);
   });
 
   test('selects the command, as it cannot copy it', async () => {
     const { card } = await show('check_health', { area: 'storage' });
     await card.click('[data-copy]');
     await card.waitForSelector('button:text("Selected")');
-    expect(await card.evaluate('String(getSelection())')).toBe(await card.textContent('.do code'));
+    expect(await card.evaluate('String(getSelection())')).toBe(await card.textContent('.with-preview code'));
   });
 });
 
@@ -111,7 +111,7 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
     const { card } = await chat.show(local, 'check_health', { area: 'storage' });
     await card.click('[data-copy]');
     await card.waitForSelector('button:text("Copied")');
-    expect(await chat.page.evaluate('navigator.clipboard.readText()')).toBe(await card.textContent('.do code'));
+    expect(await chat.page.evaluate('navigator.clipboard.readText()')).toBe(await card.textContent('.with-preview code'));
     await chat.page.evaluate('bridge.sendHostContextChange({ theme: "dark" })');
     expect(await chat.page.evaluate('bridge.teardownResource({})')).toEqual({});
     expect(await card.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(16, 18, 20)');
@@ -141,7 +141,7 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
 
   test('waits visibly, and calls nothing once the call is cancelled', async () => {
     const { card, calls } = await chat.show(local, 'check_health', {}, { pending: true });
-    expect(await card.isVisible('.wait')).toBe(true);
+    expect(await card.isVisible('.loading')).toBe(true);
     await chat.page.evaluate('bridge.sendToolCancelled({})');
     await settled(card);
     expect(await titleOf(card)).toBe('The call was cancelled.');
@@ -154,7 +154,7 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
     await settled(card);
     expect(await titleOf(card)).toBe("Couldn't load the backups.");
     await card.click('button:text("Try again")');
-    await card.waitForSelector('.hm');
+    await card.waitForSelector('.calendar');
   });
 
   test('fits 360 px and is accessible, light and dark', async () => {
@@ -178,7 +178,7 @@ describe('in a host with all features, a card', { timeout: PATIENCE_MS }, () => 
     await chat.page.setViewportSize({ width: 360, height: 900 });
     const { card } = await chat.show(local, 'check_backup_coverage', { vmid: 100 });
     await card.click('a:has-text("day by day")');
-    expect((await card.locator('.hm th').first().boundingBox())?.width).toBeGreaterThan(130);
+    expect((await card.locator('.calendar th').first().boundingBox())?.width).toBeGreaterThan(130);
   });
 });
 
@@ -207,6 +207,6 @@ describe('a card whose result has no data', { timeout: PATIENCE_MS }, () => {
     expect(await titleOf(card)).toBe(headline);
     expect(await card.textContent('footer')).toContain('The user declined.');
     await card.click('button:text("Try again")');
-    await card.waitForSelector('.pn');
+    await card.waitForSelector('.panel');
   });
 });

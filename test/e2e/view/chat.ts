@@ -44,7 +44,7 @@ export interface Chat {
 /** Waits until the card has drawn all that it asked for. */
 export async function settled(card: Frame): Promise<void> {
   await card.waitForSelector('footer', { state: 'attached' });
-  await card.waitForSelector('.wait', { state: 'detached' });
+  await card.waitForSelector('.loading', { state: 'detached' });
 }
 
 export async function openChat(browser: Browser): Promise<Chat> {

@@ -22,14 +22,14 @@ describe('"What happened" in a browser', { timeout: PATIENCE_MS }, () => {
     await harness.close();
   });
 
-  const evidenceOn = (page: Page) => page.locator('.rb samp', { hasText: CAUSE });
+  const evidenceOn = (page: Page) => page.locator('.reboot samp', { hasText: CAUSE });
 
   test("the overview leads to a reboot's cause", async () => {
     const { page, faults } = await open(browser, view.url);
     await page.click('header a:has-text("What happened")');
-    expect(await page.textContent('.rb summary')).toContain(CAUSE);
+    expect(await page.textContent('.reboot summary')).toContain(CAUSE);
     expect(await evidenceOn(page).isVisible()).toBe(false);
-    await page.click('.rb summary');
+    await page.click('.reboot summary');
     expect(await evidenceOn(page).isVisible()).toBe(true);
     expect(faults).toEqual([]);
     await page.close();
@@ -37,7 +37,7 @@ describe('"What happened" in a browser', { timeout: PATIENCE_MS }, () => {
 
   test('the keyboard opens an incident', async () => {
     const { page } = await open(browser, `${view.url}#incidents`);
-    const isOnReboot = async () => (await page.locator('.rb summary:focus').count()) > 0;
+    const isOnReboot = async () => (await page.locator('.reboot summary:focus').count()) > 0;
     for (let presses = 0; presses < 20 && !(await isOnReboot()); presses += 1) await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     expect(await evidenceOn(page).isVisible()).toBe(true);
@@ -46,7 +46,7 @@ describe('"What happened" in a browser', { timeout: PATIENCE_MS }, () => {
 
   test('on a phone, a tap on a mark opens its incident, and all of them fit', async () => {
     const { page } = await open(browser, `${view.url}#incidents`, { hasTouch: true, viewport: { width: 360, height: 800 } });
-    await page.tap(`[data-opens="${await page.getAttribute('.rb', 'id')}"] path`);
+    await page.tap(`[data-opens="${await page.getAttribute('.reboot', 'id')}"] path`);
     expect(await evidenceOn(page).isVisible()).toBe(true);
     await page.evaluate('for (const part of document.querySelectorAll("details")) part.open = true');
     expect(await overflows(page)).toBe(false);

@@ -39,9 +39,9 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
     const options = { nodes: 1, guests: 3, settings: { health: { ignore, thresholds: {} } } };
     return inState({ options }, async ({ page }) => {
       expect(await page.textContent('h1')).toBe('No problems found in what could be checked.');
-      expect(await page.textContent('.un summary')).toContain('storage nas-media');
-      expect(await page.locator('.nd .c:not(.f)').count()).toBeGreaterThan(0);
-      const paints = await page.evaluate<string>(`[...document.querySelectorAll('.cols *')].map(getComputedStyle)
+      expect(await page.textContent('.unread summary')).toContain('storage nas-media');
+      expect(await page.locator('.node-cells .swatch:not(.fresh)').count()).toBeGreaterThan(0);
+      const paints = await page.evaluate<string>(`[...document.querySelectorAll('.columns *')].map(getComputedStyle)
         .flatMap(({ color, background, fill, boxShadow }) => [color, background, fill, boxShadow]).join()`);
       const isWarm = ([, red, , blue]: RegExpExecArray): boolean => Number(red) > Number(blue);
       expect([...paints.matchAll(/rgb\((\d+), (\d+), (\d+)\)/g)].filter(isWarm).map(([colour]) => colour)).toEqual([]);
@@ -59,17 +59,17 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
 
   test('hidden: shows the missing privileges and the commands that grant them', () =>
     inState({ options: { role: 'noacl' } }, async ({ page }) => {
-      await page.click('.un summary');
-      expect(await page.textContent('.un table')).toContain('needs VM.Audit on /vms');
-      expect(await page.textContent('.un table')).toContain('pveum acl modify');
+      await page.click('.unread summary');
+      expect(await page.textContent('.unread table')).toContain('needs VM.Audit on /vms');
+      expect(await page.textContent('.unread table')).toContain('pveum acl modify');
       expect(await page.textContent('main')).not.toMatch(/none failed|there are none/);
     }));
 
   test('unreachable: an unresponsive node is hatched, not empty', () =>
     inState({ prepare: ({ demo }) => demo.faults.add('node-refuses') }, async ({ page }) => {
       expect(await page.textContent('h1')).toContain('pve2 is not responding');
-      expect(await page.textContent('.un summary')).toContain('pve2');
-      expect(await page.locator('a.c.u').count()).toBeGreaterThan(2);
+      expect(await page.textContent('.unread summary')).toContain('pve2');
+      expect(await page.locator('a.swatch.unseen').count()).toBeGreaterThan(2);
     }));
 
   test('error: shown once, with what to do next', () =>
@@ -93,13 +93,13 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
     await page.goto(view.url);
     await page.waitForSelector('h1:has-text("pve3 is offline")');
     await page.waitForSelector('[data-map] a');
-    expect(await page.locator('.wait').count()).toBe(2);
+    expect(await page.locator('.loading').count()).toBe(2);
     // A section that the user expanded stays open as more answers arrive.
     await page.click('summary:has-text("warnings")');
     release();
-    await page.waitForSelector('.wait', { state: 'detached' });
+    await page.waitForSelector('.loading', { state: 'detached' });
     expect(await page.textContent('main')).toContain('2 of 3 online');
-    expect(await page.isVisible('details.mo[open] li')).toBe(true);
+    expect(await page.isVisible('details.fold[open] li')).toBe(true);
     await page.close();
     await view.close();
     await harness.close();
@@ -131,7 +131,7 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
       for (const route of ['', 'guests', 'backups', 'find/alert']) {
         await page.evaluate(`location.hash = ${JSON.stringify(route)}`);
         await page.waitForTimeout(50);
-        await page.waitForSelector('.wait', { state: 'detached' });
+        await page.waitForSelector('.loading', { state: 'detached' });
         expect(await page.locator('main img, main script').count()).toBe(0);
       }
     });
@@ -151,7 +151,7 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
       const started = performance.now();
       await page.goto(`${view.url}#${route}`);
       await page.waitForSelector('h1');
-      await page.waitForSelector('.wait', { state: 'detached' });
+      await page.waitForSelector('.loading', { state: 'detached' });
       const whole = Math.round(performance.now() - started);
       const paint = await page.evaluate('performance.getEntriesByName("first-contentful-paint")[0]?.startTime');
       const [tasks, elements] = [await page.evaluate('longTasks'), await page.evaluate('document.all.length')];
