@@ -1,9 +1,10 @@
+import { isAgeNote } from '../answer/old-data.ts';
 import { shortList } from '../answer/units.ts';
 import { clearerName } from '../answer/unread-words.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { copyableCommand, riskyCommands } from './advice.ts';
-import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
-import { foldedUnder } from './elements.ts';
+import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text, texts } from './answers.ts';
+import { foldedUnder, mutedLine } from './elements.ts';
 import { type Cause, collectGapCauses, summariseGapCauses } from './gaps.ts';
 import { clusterAndTimeLine, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -18,7 +19,20 @@ export function drawHeader(
   prefix: Child = undefined,
   belowTitle: Child = undefined,
 ): Element {
-  return h('header', clusterAndTimeLine(context, replies, prefix), h('h1', title), belowTitle, gapLines(replies));
+  return h(
+    'header',
+    clusterAndTimeLine(context, replies, prefix),
+    h('h1', title),
+    belowTitle,
+    gapLines(replies),
+    ageNotes(replies),
+  );
+}
+
+/** Refresh bypasses none of the server's caches, so a new answer can hold older data. These notes say which. */
+function ageNotes(replies: Replies): Child {
+  const notes = answersIn(replies).flatMap((answer) => texts(answer, 'notes').filter(isAgeNote));
+  return [...new Set(notes)].map((note) => mutedLine(note));
 }
 
 /** A card's header. The answer's summary begins with its headline, which becomes the title; the remainder goes below. */

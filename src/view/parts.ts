@@ -1,5 +1,6 @@
 /** Building blocks shared by all views. A part is a collapsible section. */
 
+import { isAgeNote } from '../answer/old-data.ts';
 import { capitalise } from '../util/words/capitalise.ts';
 import type { Level } from './alarms.ts';
 import {
@@ -71,8 +72,9 @@ export function link(context: ViewContext, route: string, ...children: readonly 
   return context.live ? h('a', { href: `#${route}` }, ...children) : children;
 }
 
+/** Draws an answer's notes, except the one on its age, which the header has. */
 export function drawNotes(answer: Answer): Child {
-  return texts(answer, 'notes').map((note) => footnote(note));
+  return texts(answer, 'notes').map((note) => !isAgeNote(note) && footnote(note));
 }
 
 /** A row of links to other views. */

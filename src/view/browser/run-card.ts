@@ -1,11 +1,12 @@
 import { clusterNameInReply, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 import { drawCard, type Result } from '../card.ts';
 import { link, type ViewContext } from '../parts.ts';
+import { describeRefresh, type ReadState } from '../read-state.ts';
 import { type Child, h } from '../tree.ts';
 import { type View, viewAt } from '../views.ts';
 import { connectHost } from './host.ts';
 import { main, onClick, paint, routeOf } from './screen.ts';
-import { createStore, noticeAfter, REFRESHING } from './store.ts';
+import { createStore } from './store.ts';
 
 /** The route of the answer that the model got. */
 const ANSWER_ROUTE = 'answer';
@@ -18,13 +19,13 @@ export function runCard(tool: string | undefined): void {
   let openingResult: Result | undefined;
   let route = ANSWER_ROUTE;
   let cluster = '';
-  // The footer's text. It also tells whether a refresh is running, by being `REFRESHING`.
-  let notice = '';
+  // How the refresh of the opening call went. The store knows that of the other views.
+  let openingState: ReadState = { isRefreshing: false };
 
   const host = connectHost(tool, (outcome) => {
     showResult(outcome);
     // If only text arrived, ask again: the host has dropped the data, or the server couldn't know that there is a card.
-    if ('lines' in outcome) void refresh();
+    if ('lines' in outcome) void refreshAnswer();
   });
   const store = createStore(ask, (reply) => {
     cluster ||= clusterNameInReply(reply);
@@ -60,27 +61,34 @@ export function runCard(tool: string | undefined): void {
     return undefined;
   }
 
-  async function refresh(): Promise<void> {
-    if (!canRefresh() || notice === REFRESHING) return;
-    const openingCall = route === ANSWER_ROUTE ? host.opening() : undefined;
-    notice = REFRESHING;
+  async function refreshAnswer(): Promise<void> {
+    const openingCall = host.opening();
+    if (!host.canCall() || openingCall === undefined || openingState.isRefreshing) return;
+    openingState = { isRefreshing: true };
     draw();
-    const failure = await (openingCall === undefined ? store.refresh(currentView().questions) : repeatOpeningCall(openingCall));
-    notice = noticeAfter(failure);
+    openingState = { isRefreshing: false, failure: await repeatOpeningCall(openingCall) };
     draw();
   }
 
-  function footer(hasFailed: boolean): Child {
+  function refresh(): void {
+    if (route === ANSWER_ROUTE) void refreshAnswer();
+    else store.refresh(currentView().questions);
+    draw();
+  }
+
+  function footer(state: ReadState, hasFailed: boolean): Child {
     const button = h('button', { type: 'button', 'data-again': true }, hasFailed ? 'Try again' : 'Refresh');
-    return openingResult !== undefined && h('footer', h('p.muted', { role: 'status' }, notice), canRefresh() && button);
+    return (
+      openingResult !== undefined && h('footer', h('p.muted', { role: 'status' }, describeRefresh(state)), canRefresh() && button)
+    );
   }
 
   function draw(): void {
     const context: ViewContext = { cluster, card: true, live: host.canCall() };
     if (route === ANSWER_ROUTE) {
       paint(
-        drawCard(context, openingResult, notice === REFRESHING),
-        footer(openingResult === undefined || !('answer' in openingResult)),
+        drawCard(context, openingResult, openingState.isRefreshing),
+        footer(openingState, openingResult === undefined || !('answer' in openingResult)),
       );
       return;
     }
@@ -88,14 +96,18 @@ export function runCard(tool: string | undefined): void {
     const replies = store.repliesTo(view.questions);
     const hasFailed = Object.values(replies).some(isFailed);
     // Chat clients have no back button.
-    paint(h('p.muted', link(context, ANSWER_ROUTE, '‹ Back to the answer')), view.draw(context, replies), footer(hasFailed));
+    paint(
+      h('p.muted', link(context, ANSWER_ROUTE, '‹ Back to the answer')),
+      view.draw(context, replies),
+      footer(store.stateOf(view.questions), hasFailed),
+    );
   }
 
-  onClick('[data-again]', () => void refresh());
+  onClick('[data-again]', refresh);
   onClick('a', (target, event) => {
     event.preventDefault();
     route = routeOf(target);
-    notice = '';
+    store.beginVisit();
     // Start afresh, or the new view's sections would be open where those of the old one were.
     main.replaceChildren();
     draw();

@@ -1,48 +1,97 @@
-import { answerOf, type Failure, isFailed, NOT_DELIVERED, type Question, type Replies, type Reply } from '../answers.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { answerOf, type Failure, isFailed, type Question, type Replies, type Reply } from '../answers.ts';
+import type { ReadState } from '../read-state.ts';
 import type { Ask } from './source.ts';
 
 type Questions = Readonly<Record<string, Question>>;
 
-/** Keeps the replies to the views' questions. */
+/** How long a reply is reused, or a request is waited for, before a view that opens asks again. */
+const REUSED_MS = MINUTE * 1000;
+
+/** Keeps the replies to the views' questions. It never asks on a timer, because a health check wakes disks. */
 export interface Store {
-  /** Returns the replies so far, and asks the questions that are new. */
+  /** Begins a visit to a view, in which each question whose reply is old or has failed is asked once more. */
+  beginVisit(): void;
+  /** Returns the replies so far, and asks the questions that are due. */
   repliesTo(questions: Questions): Replies;
-  /** Asks again. An answer stays if its refresh fails; the failure is then returned. */
-  refresh(questions: Questions): Promise<Failure | undefined>;
+  /** Asks again, however recent the replies are. An answer stays if its refresh fails. */
+  refresh(questions: Questions): void;
+  stateOf(questions: Questions): ReadState;
+}
+
+/** Times are by `Date.now()`, because `performance.now()` can stand still while a laptop sleeps. */
+interface Entry {
+  reply?: Reply;
+  /** When the request for `reply` was sent. */
+  readAt?: number;
+  /** Why the latest request couldn't replace the answer. */
+  failure?: Failure;
+  /** When the request that is still awaited was sent. */
+  pending?: { readonly sentAt: number };
+}
+
+/** A time in the future isn't recent: the clock was set back since, by an unknown amount. */
+function isRecent(at: number | undefined): boolean {
+  if (at === undefined) return false;
+  const ageMs = Date.now() - at;
+  return ageMs >= 0 && ageMs <= REUSED_MS;
+}
+
+function isDue({ reply, readAt, failure }: Entry): boolean {
+  return failure !== undefined || isFailed(reply) || !isRecent(readAt);
 }
 
 /** @param changed called whenever a reply arrives */
 export function createStore(ask: Ask, changed: (reply: Reply) => void): Store {
-  // A key without a value marks a question whose first reply is pending.
-  const replies = new Map<string, Reply>();
+  const entries = new Map<string, Entry>();
+  const visited = new Set<Entry>();
 
-  async function read(question: Question): Promise<Failure | undefined> {
+  function entryOf(question: Question): Entry {
     const key = JSON.stringify(question);
-    if (!replies.has(key)) replies.set(key, undefined);
+    const entry = entries.get(key) ?? {};
+    entries.set(key, entry);
+    return entry;
+  }
+
+  async function read(question: Question): Promise<void> {
+    const entry = entryOf(question);
+    if (isRecent(entry.pending?.sentAt)) return;
+    const request = { sentAt: Date.now() };
+    entry.pending = request;
     const reply = await ask(question);
-    if (isFailed(reply) && answerOf(replies.get(key)) !== undefined) return reply;
-    replies.set(key, reply);
+    // A later request has taken this one's place.
+    if (entry.pending !== request) return;
+    entry.pending = undefined;
+    if (isFailed(reply) && answerOf(entry.reply) !== undefined) entry.failure = reply;
+    else Object.assign(entry, { reply, readAt: request.sentAt, failure: undefined });
     changed(reply);
-    return undefined;
   }
 
   function replyTo(question: Question): Reply {
-    const key = JSON.stringify(question);
-    if (!replies.has(key)) void read(question);
-    return replies.get(key);
+    const entry = entryOf(question);
+    if (!visited.has(entry) && isDue(entry)) void read(question);
+    visited.add(entry);
+    return entry.reply;
+  }
+
+  function stateOf(questions: Questions): ReadState {
+    const shown = Object.values(questions)
+      .map(entryOf)
+      .filter(({ reply }) => reply !== undefined);
+    const ages = shown.flatMap(({ readAt }) => (readAt === undefined ? [] : Math.abs(Date.now() - readAt) / 1000));
+    return {
+      age: ages.length === 0 ? undefined : Math.max(...ages),
+      isRefreshing: shown.some(({ pending }) => pending !== undefined),
+      failure: shown.map(({ failure }) => failure).find(Boolean),
+    };
   }
 
   return {
+    beginVisit: () => visited.clear(),
     repliesTo: (questions) => Object.fromEntries(Object.entries(questions).map(([name, question]) => [name, replyTo(question)])),
-    refresh: async (questions) => (await Promise.all(Object.values(questions).map(read))).find(Boolean),
+    refresh(questions) {
+      for (const question of Object.values(questions)) void read(question);
+    },
+    stateOf,
   };
-}
-
-export const REFRESHING = 'Refreshing …';
-
-/** The notice after a refresh. A tool's own error is left out, because its advice is for a model. */
-export function noticeAfter(failure: Failure | undefined): string {
-  if (failure === undefined) return '';
-  const notice = "Couldn't refresh. Showing the previous data.";
-  return failure.kind === NOT_DELIVERED ? `${notice} ${failure.error}` : notice;
 }
