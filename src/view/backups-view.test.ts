@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
-import { toHtml, toText } from './tree.ts';
+import { type Child, toHtml, toText } from './tree.ts';
 
 test.each([
   ['covered', 'bb', []],
@@ -11,4 +11,31 @@ test.each([
   const samples = toHtml(visible(drawn, 'i')).match(/(?<=class="swatch )[^"]+/g);
   expect(samples).toEqual(['backed-up', 'still-fresh', 'old', 'none', 'unseen', ...extraSamples]);
   expect(toText(drawn).includes('grey bars raise no alarm')).toBe(state === 'no-job');
+});
+
+const FRESH = { node: 'pve1', state: 'covered', today: 'fresh', days: 'bb' };
+const NO_JOB = { ...FRESH, state: 'no-job', today: 'none', days: 'nn' };
+const many = (length: number, guest: object, first = 1_000) =>
+  Array.from({ length }, (_, index) => ({ ...guest, vmid: first + index }));
+const alarmsOn = (...findings: readonly (readonly [vmid: number, severity: string])[]) => ({
+  details: columns(...findings.map(([vmid, severity]) => ({ gauge: 'backup', on: String(vmid), severity }))),
+});
+const namedIn = (drawn: Child): readonly string[] => visible(drawn, 'th').flatMap((cell) => /^\d+/.exec(toText(cell)) ?? []);
+
+test.each([
+  [3, 6],
+  [800, 3],
+])('among %i other guests, those in trouble are named first', (freshCount, namedCount) => {
+  const overdue = { ...FRESH, state: 'stale', today: 'old', days: 'oo' };
+  const guests = columns(...many(freshCount, FRESH), { ...NO_JOB, vmid: 1 }, { ...FRESH, vmid: 2 }, { ...overdue, vmid: 3 });
+  const named = namedIn(drawnAt('backups', { Backups: { guests }, Health: alarmsOn([2, 'warning'], [3, 'critical']) }));
+  expect([named.slice(0, 3), named.length]).toEqual([['3', '2', '1'], namedCount]);
+});
+
+test('a large group hides neither its alarms nor another group, and counts what it leaves out', () => {
+  const guests = columns(...many(400, NO_JOB), { ...FRESH, state: 'doubtful', vmid: 1 });
+  const drawn = drawnAt('backups', { Backups: { guests }, Health: alarmsOn([1_399, 'warning']) });
+  const named = namedIn(drawn);
+  expect([named[0], named.at(-1), named.length]).toEqual(['1399', '1', 16]);
+  expect(toText(drawn)).toMatch(/15 of 400.*385 more.*285 of 400.*100 more not shown/);
 });

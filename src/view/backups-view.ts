@@ -17,17 +17,21 @@ import {
   text,
   time,
 } from './answers.ts';
-import { backupHeading, backupLevel, backupMap, groupByKind, hasTooManyToLabel, isByLogs } from './backup-map.ts';
-import { footnote, muted, mutedLine } from './elements.ts';
+import { type BackupGroup, groupWorstFirst } from './backup-groups.ts';
+import { backupHeading, backupLevel, backupMap, hasTooManyToLabel, isByLogs } from './backup-map.ts';
+import { foldedUnder, footnote, muted, mutedLine } from './elements.ts';
 import { age, count } from './format.ts';
 import { drawHeader, withoutHealthAnswer } from './header.ts';
 import { guestLink, link, part, partOrPlaceholder, placeholderPart, placeholderTitle, route, type ViewContext } from './parts.ts';
 import { HEALTH_QUESTIONS } from './problems.ts';
-import { table } from './table.ts';
+import { andMore, table } from './table.ts';
 import { ARIA_HIDDEN, type Child, type Element, h } from './tree.ts';
 
 /** Maximum number of nodes shown; the others are only counted. */
 const MAX_NODES = 12;
+/** How many guests in the same trouble are named on a large cluster. */
+const MAX_UNFOLDED_PER_GROUP = 15;
+const MAX_PER_GROUP = 300;
 const MAX_UNFOLDED_JOBS = 12;
 const MAX_UNFOLDED_ORPHANS = 8;
 
@@ -54,8 +58,8 @@ export function drawBackups(context: ViewContext, replies: Replies, node?: strin
 }
 
 /**
- * Draws each guest's daily backup history, with the reason if it has no fresh backup. With many guests, the history is shown per
- * node.
+ * Draws each guest's daily backup history, with the reason if it has no fresh backup. With many guests, only those in trouble
+ * are named, and the history of all is shown per node.
  */
 export function backupsBody(context: ViewContext, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
@@ -63,7 +67,11 @@ export function backupsBody(context: ViewContext, replies: Replies): Element {
   const now = time(answer ?? {}, 'as_of') ?? 0;
   const alarms = createAlarmLookup(answerOf(replies['Health']));
   const days = hasTooManyToLabel(guests)
-    ? [backupMap(context, guests, alarms), historyByNode(context, guests, alarms, now)]
+    ? [
+        historyOfTroubled(context, guests, alarms, now),
+        backupMap(context, guests, alarms),
+        historyByNode(context, guests, alarms, now),
+      ]
     : historyByGuest(context, guests, alarms, now);
   return h(
     'div.with-aside',
@@ -117,16 +125,50 @@ function countDays(guests: readonly Row[]): number {
   return text(guests[0] ?? {}, 'days')?.length ?? 0;
 }
 
-function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
-  if (guests.length === 0) return [];
-  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, countDays(guests)));
+function historyByGuest(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): Child {
+  return guests.length > 0 && [drawLegend(guests, alarms), calendar(context, groupWorstFirst(guests, alarms), alarms, now)];
+}
+
+/** Like `historyByGuest`, without the guests that are fine. Each group has its own limit, so a large one hides no other. */
+function historyOfTroubled(context: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): Child {
+  const groups = groupWorstFirst(guests, alarms).filter(({ isInTrouble }) => isInTrouble);
+  if (groups.length === 0) return undefined;
+  const troubled = groups.flatMap((group) => group.guests);
+  const countBeyond = (limit: number): number => groups.flatMap((group) => group.guests.slice(limit)).length;
+  const foldedCount = countBeyond(MAX_UNFOLDED_PER_GROUP);
+  return h(
+    'div.troubled',
+    drawLegend(troubled, alarms),
+    calendar(context, groups, alarms, now, [0, MAX_UNFOLDED_PER_GROUP]),
+    foldedCount > 0 &&
+      foldedUnder(
+        `${thousands(foldedCount)} more`,
+        calendar(context, groups, alarms, now, [MAX_UNFOLDED_PER_GROUP, MAX_PER_GROUP]),
+        andMore(countBeyond(MAX_PER_GROUP)),
+      ),
+  );
+}
+
+/** @param range the positions of the guests to draw from each group; by default, all */
+function calendar(
+  context: ViewContext,
+  groups: readonly BackupGroup[],
+  alarms: Alarms,
+  now: number,
+  range: readonly [start?: number, end?: number] = [],
+): Element {
+  const dates = h('span.day-strip.dates', ARIA_HIDDEN, dateLabels(now, countDays(groups[0]?.guests ?? [])));
   const headings = h('tr.muted', h('td', 'Guest'), h('td', dates), h('td.number', 'Age'), h('td.from-medium', 'Why'));
-  const worstFirst = groupByKind(guests).reverse();
-  const sections = worstFirst.map(([{ words }, group]) => [
-    h('tr.group', h('td', { colspan: 4 }, capitalise(words), ' ', h('b', group.length))),
-    group.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
-  ]);
-  return [drawLegend(guests, alarms), h('table.table.calendar.by-guest', headings, sections)];
+  const sections = groups.map(({ words, guests }) => {
+    const shown = guests.slice(...range);
+    if (shown.length === 0) return undefined;
+    const total = shown.length < guests.length && ` of ${thousands(guests.length)}`;
+    return [
+      h('tr.group', h('td', { colspan: 4 }, capitalise(words), ' ', h('b', shown.length, total))),
+      shown.map((row) => guestLine(context, row, backupLevel(alarms, row), now)),
+    ];
+  });
+  return h('table.table.calendar.by-guest', headings, sections);
 }
 
 /** Each entry's sample takes the worst colour among the guests that have such a day. */

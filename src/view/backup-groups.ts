@@ -1,0 +1,36 @@
+/** Orders the guests of the calendar of backups, so that those in trouble come first. */
+
+import { type Alarms, type Level, worstLevel } from './alarms.ts';
+import type { Row } from './answers.ts';
+import { backupLevel, groupByKind } from './backup-map.ts';
+
+export interface BackupGroup {
+  readonly words: string;
+  readonly guests: readonly Row[];
+  /** False only for the guests that have a fresh, complete backup and no alarm about it. */
+  readonly isInTrouble: boolean;
+}
+
+const WORST_FIRST: readonly Level[] = ['bad', 'warn', undefined];
+
+function byLevel(a: Level, b: Level): number {
+  return WORST_FIRST.indexOf(a) - WORST_FIRST.indexOf(b);
+}
+
+/** Groups the guests by the state of their backups. The groups, and the guests in each, are ordered by their worst alarm. */
+export function groupWorstFirst(guests: readonly Row[], alarms: Alarms): readonly BackupGroup[] {
+  const levelOf = (guest: Row): Level => backupLevel(alarms, guest);
+  const hasAlarm = (guest: Row): boolean => levelOf(guest) !== undefined;
+  const groupLevel = (group: BackupGroup): Level => worstLevel(group.guests.map(levelOf));
+  const sorted = guests.toSorted((a, b) => byLevel(levelOf(a), levelOf(b)));
+  const groups = groupByKind(sorted)
+    .reverse()
+    .flatMap(([{ kind, words }, group]): readonly BackupGroup[] => {
+      if (kind !== 'fresh') return [{ words, guests: group, isInTrouble: true }];
+      return [
+        { words: 'fresh, but with an alarm', guests: group.filter(hasAlarm), isInTrouble: true },
+        { words, guests: group.filter((guest) => !hasAlarm(guest)), isInTrouble: false },
+      ];
+    });
+  return groups.filter((group) => group.guests.length > 0).sort((a, b) => byLevel(groupLevel(a), groupLevel(b)));
+}
