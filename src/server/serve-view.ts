@@ -10,7 +10,9 @@ import { readClusterStatus } from '../pve/inventory/read-cluster-status.ts';
 import type { RunOptions } from '../toolkit/run-tool.ts';
 import { toolsOf } from '../tools/catalog.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
-import type { Answer, Question, Reply } from '../view/answers.ts';
+import { clusterCommand, ownWord } from '../util/words/own-command.ts';
+import { type Answer, answerOf, type Question, type Reply } from '../view/answers.ts';
+import { suggestsDeepCheck } from '../view/deep-check.ts';
 import { livePage, type Subject } from '../view/page.ts';
 import { scopeRuntime } from './caller.ts';
 import { dispatch } from './dispatch.ts';
@@ -23,7 +25,17 @@ const MAX_ERROR_CHARS = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
 async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
-  return (await callForViewData(runtime, question, options)).reply;
+  const { reply } = await callForViewData(runtime, question, options);
+  const answer = answerOf(reply);
+  if (answer === undefined || !suggestsDeepCheck(answer)) return reply;
+  return { answer: { ...answer, deep_command: deepCheckCommand(runtime.settings) } };
+}
+
+/** `call` takes `--cluster` only if several are configured. */
+function deepCheckCommand({ clusters, otherClusters }: Settings): string {
+  const [cluster = ''] = clusters.keys();
+  const hasSeveral = (otherClusters?.size ?? 0) > 0;
+  return clusterCommand(`call check_health --deep${hasSeveral ? ` --cluster ${ownWord(cluster)}` : ''}`);
 }
 
 /** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report. */

@@ -4,9 +4,10 @@ import { clearerName } from '../answer/unread-words.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { copyableCommand, riskyCommands } from './advice.ts';
 import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text, texts } from './answers.ts';
+import { drawDeepCheckAdvice } from './deep-check.ts';
 import { foldedUnder, mutedLine } from './elements.ts';
 import { type Cause, collectGapCauses, summariseGapCauses } from './gaps.ts';
-import { clusterAndTimeLine, type ViewContext } from './parts.ts';
+import { clusterAndTimeLine, isReport, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 const MAX_NAMED = 8;
@@ -24,6 +25,7 @@ export function drawHeader(
     clusterAndTimeLine(context, replies, prefix),
     h('h1', title),
     belowTitle,
+    !isReport(context) && drawDeepCheckAdvice(answersIn(replies)),
     gapLines(replies),
     ageNotes(replies),
   );

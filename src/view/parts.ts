@@ -29,6 +29,10 @@ export interface ViewContext {
   readonly live: boolean;
 }
 
+export function isReport({ live, card }: ViewContext): boolean {
+  return !live && !card;
+}
+
 /**
  * Draws a collapsible section of a view, with a short summary in its heading. With nothing under it, that summary is a plain
  * line.
