@@ -12,7 +12,7 @@ import { toolsOf } from '../tools/catalog.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { clusterCommand, ownWord } from '../util/words/own-command.ts';
 import { type Answer, answerOf, type Question, type Reply } from '../view/answers.ts';
-import { suggestsDeepCheck } from '../view/deep-check.ts';
+import { checksOnlySomeGuests } from '../view/deep-check.ts';
 import { livePage, type Subject } from '../view/page.ts';
 import { scopeRuntime } from './caller.ts';
 import { dispatch } from './dispatch.ts';
@@ -27,7 +27,7 @@ const MAX_ERROR_CHARS = 1_000;
 async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
   const { reply } = await callForViewData(runtime, question, options);
   const answer = answerOf(reply);
-  if (answer === undefined || !suggestsDeepCheck(answer)) return reply;
+  if (answer === undefined || !checksOnlySomeGuests(answer)) return reply;
   return { answer: { ...answer, deep_command: deepCheckCommand(runtime.settings) } };
 }
 

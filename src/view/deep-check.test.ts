@@ -1,20 +1,34 @@
 import { expect, test } from 'vitest';
-import { drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
+import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { drawCard } from './card.ts';
-import { drawOverview } from './overview.ts';
+import { collectGapCauses } from './gaps.ts';
 import { toText } from './tree.ts';
 
+const GUESTS = { what: ['snapshots'], why: 'read for 17 of 800 guests', by_design: false, spared: 'guests' };
+const NODES = { what: ['updates'], why: 'left out', by_design: false, spared: 'nodes' };
+const LATE = { what: ['guest firewalls'], why: 'read for 9 of 800 guests', by_design: false };
+
 test.each([
-  ['check_health', { deep: true }, ['the command']],
-  ['check_health', { area: ['disks'], deep: true }, []],
-  ['check_capacity', { deep: true }, []],
-])('if the next call is %s %j, the commands are %j', (tool, args, commands) => {
-  const drawn = drawnAt('', { Health: { next_calls: [{ tool, args }], deep_command: 'the command' } });
+  [GUESTS, ['the command']],
+  [LATE, []],
+])('for the gap %j, the commands are %j', (gap, commands) => {
+  const drawn = drawnAt('', { Health: { unseen: columns(gap), deep_command: 'the command' } });
   expect(visible(drawn, 'code').map(toText)).toEqual(commands);
 });
 
-test('a card names the call instead, and a report names nothing', () => {
-  const answer = { next_calls: [{ tool: 'check_health', args: { deep: true } }] };
+test('a card names the call instead', () => {
+  const answer = { unseen: columns(GUESTS) };
   expect(toText(drawCard(LIVE_PAGE, { card: 'overview', answer }, false))).toContain('check_health deep=true');
-  expect(toText(drawOverview({ ...LIVE_PAGE, live: false }, { Health: { answer } }))).not.toContain('deep');
+});
+
+test('spared guests are no gap, spared nodes are an expected one, and a lack of time stays unexpected', () => {
+  expect(collectGapCauses({ Health: { answer: { unseen: columns(GUESTS, NODES, LATE) } } })).toMatchObject([
+    { names: NODES.what, isByDesign: true },
+    { names: LATE.what, isByDesign: false },
+  ]);
+});
+
+test('the findings speak only for what was checked', () => {
+  const drawn = drawnAt('', { Health: { unseen: columns(GUESTS), verdict: { is_quiet: true } } });
+  expect(toText(drawn)).toContain('nothing to act on in what could be checked');
 });

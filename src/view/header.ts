@@ -7,7 +7,7 @@ import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text, t
 import { drawDeepCheckAdvice } from './deep-check.ts';
 import { foldedUnder, mutedLine } from './elements.ts';
 import { type Cause, collectGapCauses, summariseGapCauses } from './gaps.ts';
-import { clusterAndTimeLine, isReport, type ViewContext } from './parts.ts';
+import { clusterAndTimeLine, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 const MAX_NAMED = 8;
@@ -25,7 +25,7 @@ export function drawHeader(
     clusterAndTimeLine(context, replies, prefix),
     h('h1', title),
     belowTitle,
-    !isReport(context) && drawDeepCheckAdvice(answersIn(replies)),
+    drawDeepCheckAdvice(answersIn(replies)),
     gapLines(replies),
     ageNotes(replies),
   );

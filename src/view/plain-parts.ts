@@ -16,7 +16,7 @@ const SKIPPED_KEYS = [
   'headline',
   ...['as_of', 'summary', 'subject', 'asked', 'coverage', 'coverage_why', 'problems', 'hidden', 'notes', 'cursor', 'redacted'],
   ...['verdict', 'counts', 'incomplete_checks', 'judged', 'not_judged', 'causes', 'troubles', 'details', 'accepted', 'unseen'],
-  ...['datastores', 'server_jobs', 'server_hosts', 'server_groups', 'by_design', 'next_calls'],
+  ...['datastores', 'server_jobs', 'server_hosts', 'server_groups', 'by_design'],
 ];
 
 /** A key ends with its unit. */

@@ -4,6 +4,8 @@ import { failReads, labWithPool } from '../../../test/support/limited-labs.ts';
 import { linesOf } from '../../../test/support/read-answer.ts';
 import { askLabs } from '../../../test/support/several-labs.ts';
 import { MAX_GUESTS_ASKED } from '../../health/backups/read-found-backups.ts';
+import { checksOnlySomeGuests } from '../../view/deep-check.ts';
+import { summariseUnexpectedGaps } from '../../view/gaps.ts';
 
 const SPARED = 'To spare a large cluster, only some guests were checked in detail.';
 const STRUCTURED = { form: 'structured' } as const;
@@ -45,6 +47,19 @@ describe.each(['check_health', 'get_cluster_overview'])('%s', (tool) => {
     expect(structured.next).toContainEqual(DEEP_STEP);
   });
 
+  test('tells the view what it chose apart from what failed', async () => {
+    const [healthy, failing] = [labOfSize(150), failReads(labOfSize(150), /\/cluster\/replication$/)];
+    const seen = [];
+    for (const lab of [healthy, failing]) {
+      const { viewData: answer } = await lab.ask(tool);
+      seen.push([checksOnlySomeGuests(answer), summariseUnexpectedGaps({ Health: { answer } })]);
+    }
+    expect(seen).toEqual([
+      [true, undefined],
+      [true, expect.stringContaining('replication')],
+    ]);
+  });
+
   test('still opens with a read that failed', async () => {
     const lab = labOfSize(101);
     failReads(lab, /\/services$/);
@@ -77,7 +92,8 @@ test("without quorum, the unread guests aren't put down to the cluster's size", 
     local: Number(name === 'pve1'),
   }));
   lab.responses['/cluster/status'] = [{ type: 'cluster', name: 'lab', quorate: 0 }, ...members];
-  const { text } = await lab.ask('check_health');
+  const { text, viewData } = await lab.ask('check_health');
+  expect(checksOnlySomeGuests(viewData)).toBe(false);
   expect(text).toMatch(/^.*Couldn't (?:read|check) .*details of 3 guests/);
   expect(text).not.toContain('only some guests');
 });

@@ -12,13 +12,14 @@ import { type Finding, vmidsOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
-import { type CheckGap, isUnexpectedGap } from '../../health/engine/missing-data.ts';
+import { type CheckGap, isUnexpectedGap, sparesLargeCluster } from '../../health/engine/missing-data.ts';
 import { hidesProblem } from '../../health/run/check-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
+import { sparesGuests } from './gap-sentences.ts';
 
 /**
  * `troubles` lists the problems, each a cause with its consequences. `details` lists their findings, joined by the key
@@ -71,6 +72,7 @@ export const viewTables = {
     privilege: extra(text()),
     paths: extra(list()),
     by_design: extra(bool('true if it is left out with the recommended token too, while nothing is wrong')),
+    spared: extra(text('guests or nodes, if it is left out only to spare a large cluster')),
   }),
 };
 
@@ -169,6 +171,12 @@ export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
       privilege: missingPrivilege && privilegesText(missingPrivilege),
       paths: collect((gap) => gap.missingPrivilege?.path ?? []),
       by_design: !sameCause.some((gap) => isUnexpectedGap(gap)),
+      spared: findSpared(sameCause),
     };
   });
+}
+
+function findSpared(gaps: readonly CheckGap[]): 'guests' | 'nodes' | undefined {
+  if (!gaps.every(sparesLargeCluster)) return undefined;
+  return gaps.every(sparesGuests) ? 'guests' : 'nodes';
 }
