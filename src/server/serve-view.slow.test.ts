@@ -15,8 +15,8 @@ async function askForDeepCommand(options: HarnessOptions, hasOtherCluster: boole
 
 test.each([
   [3, false, undefined],
-  [2 * FULLY_CHECKED, false, 'mcp-proxmox call check_health --deep'],
-  [2 * FULLY_CHECKED, true, 'mcp-proxmox call check_health --deep --cluster demo'],
+  [2 * FULLY_CHECKED, false, 'mcp-proxmox report --out all-guests.html'],
+  [2 * FULLY_CHECKED, true, 'mcp-proxmox report --out all-guests.html --cluster demo'],
 ])('with %i guests (another cluster: %s), the command that checks all is %s', async (guests, hasOtherCluster, command) => {
   expect(await askForDeepCommand({ guests }, hasOtherCluster)).toBe(command);
 });

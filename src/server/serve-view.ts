@@ -31,11 +31,11 @@ async function callForView(runtime: Runtime, question: Question, options: CallOp
   return { answer: { ...answer, deep_command: deepCheckCommand(runtime.settings) } };
 }
 
-/** `call` takes `--cluster` only if several are configured. */
+/** Names the report, because one deep `check_health` can run out of time at 800 guests. */
 function deepCheckCommand({ clusters, otherClusters }: Settings): string {
   const [cluster = ''] = clusters.keys();
   const hasSeveral = (otherClusters?.size ?? 0) > 0;
-  return clusterCommand(`call check_health --deep${hasSeveral ? ` --cluster ${ownWord(cluster)}` : ''}`);
+  return clusterCommand(`report --out all-guests.html${hasSeveral ? ` --cluster ${ownWord(cluster)}` : ''}`);
 }
 
 /** Like `callForView`. If `withReportData` is set, it also returns the answer's data for the report. */
