@@ -80,7 +80,7 @@ function isSameText(text: string, wanted: string, column: ComparedColumn): boole
 }
 
 function textsOf(items: readonly Item[]): readonly string[] {
-  return items.flatMap((item) => (item === undefined ? [] : String(item).toLowerCase()));
+  return items.filter((item) => item !== undefined).map((item) => String(item).toLowerCase());
 }
 
 /** Whether a secret was taken out of the value. A condition never sees it, and so can't rule it out. */

@@ -1,6 +1,7 @@
 /** Turns the texts of `where=` into tests, or refuses them with the spelling that works. A test holds, fails, or is unknown. */
 
 import { ApiError } from '../../api/errors.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { booleanToDigit, isSizeWithUnit } from '../common/match-settings.ts';
 import { AMOUNT_FORMS, type Amount, parseAmount } from './amounts.ts';
@@ -16,6 +17,7 @@ import {
   writeCondition,
 } from './condition-syntax.ts';
 import { DEVICE_NOUNS, deviceListOf, suggestDeviceList } from './device-fields.ts';
+import { STATUSES } from './guest-filters.ts';
 import { type GuestValue, NONE, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
 import { canHold, continuesValue, respell } from './value-forms.ts';
 
@@ -102,8 +104,7 @@ function parseCondition(text: string, now: number): Condition {
   }
   requirePossibleValue(text, written, column);
   const isPart = operator.endsWith('~');
-  // Windows and switches write a MAC address with hyphens.
-  const wantedTexts = (column.name === 'mac' ? value.replaceAll('-', ':') : value).split('|');
+  const wantedTexts = value.split('|').map((wanted) => toColumnSpelling(wanted, column));
   const alternatives = wantedTexts.map((wanted) => parseAlternative(text, { wanted, isPart }, column, now));
   return {
     column,
@@ -118,6 +119,15 @@ function parseCondition(text: string, now: number): Condition {
       return isNegated && (own.items.length > 0 || own.whyUnknown !== undefined);
     },
   };
+}
+
+/** Turns `status=off` into `stopped` and `type=vm` into `qemu`. Doing so for each guest is slow with thousands of them. */
+function toColumnSpelling(wanted: string, { name }: ComparedColumn): string {
+  // Windows and switches write a MAC address with hyphens.
+  if (name === 'mac') return wanted.replaceAll('-', ':');
+  if (name === 'status') return resolveValue(wanted, STATUSES) ?? wanted;
+  if (name === 'type') return resolveValue(wanted, ['qemu', 'lxc']) ?? wanted;
+  return wanted;
 }
 
 /** Refuses `discard=on`, which is about a disk and not a guest. So is `backup=0`, although `backup` is also a guest's column. */

@@ -64,8 +64,9 @@ export async function findMatches(
   const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
   const guestsInScope = sifting.examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
   const nodes = new Set(guestsInScope.map(({ guest }) => guest.node));
-  const matches = sifting.remaining.filter((examined) => findUndecided(examined, conditions) === undefined);
   const undecided = sifting.remaining.flatMap((examined) => findUndecided(examined, conditions) ?? []);
+  const undecidedVmids = new Set(undecided.map(({ vmid }) => vmid));
+  const matches = sifting.remaining.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
   return {
     ...sifting,
     matches,

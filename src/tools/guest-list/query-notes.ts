@@ -124,7 +124,8 @@ function unseenValueNotes(
   const items = unique(values.flatMap((value) => value.items)).map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));
   if (items.length === 0) return [];
   const texts = unseen.map(({ text }) => text);
-  const likeliestFirst = unique([...texts.flatMap((text) => nearest(text, items)), ...items.toSorted()]);
+  const similarItems = texts.slice(0, MAX_VALUES).flatMap((text) => nearest(text, items));
+  const likeliestFirst = unique([...similarItems, ...items.toSorted()]);
   const wanted = inSentence(
     texts.map((text) => JSON.stringify(text)),
     'or',

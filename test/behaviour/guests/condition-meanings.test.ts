@@ -111,6 +111,8 @@ describe.each([
     ['name=app.*', [100]],
     ['ostype=*26', [100]],
     ['mem<=100', [100]],
+    ['status=shut down', [101, 102]],
+    ['type!=VM', [102]],
   ])('%s finds %j', async (where, vmids) => {
     expect(vmidsOf(await ask({ where: write(where) }))).toEqual(vmids);
   });
