@@ -77,7 +77,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     "- Values are literal text, in upper or lower case. A pattern or a list that the field can't hold, such as `name~^web` or `tags=a,b`, is refused with the spelling that works.",
     "- A default that `fields=` shows counts as the value, and so does a pending change. A container meets no condition on a VM's setting.",
     '- Of several tags, disks or cards, one must match, and with `!=` none may. A note names the guests that have disks or cards of both kinds.',
-    "- `disks~`, `net~` and `lxc~` search whole lines, but never a hidden secret. `disks~` skips CD drives, which `iso~` searches, and disks that only a snapshot has. Commas join the options of one line, until another field's name follows: `net0~vmbr0,tag=20,status=running`. There, `tag=NUMBER` is the card's, and `size=` and `backup=` are the disk's.",
+    "- `disks~`, `net~` and `lxc~` search whole lines, but never a hidden secret. `disks~` skips CD drives, which `iso~` searches, and disks that only a snapshot has. Commas join the options of one line, until another field's name follows: `net0~vmbr0,tag=20,status=running`. There, `tag=NUMBER` and `type=veth` are the card's, with its options before them, and `size=` and `backup=` are the disk's. `net~tag=20` also finds `tag=200`; `net=tag=20` doesn't.",
     '- `vlan` includes trunks. `ipv4` and `ipv6` compare only that family.',
     '',
     'With `by=`, `fields=` adds the totals of `disk_size`, `mem_used` or `cpus_used`.',

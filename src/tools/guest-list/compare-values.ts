@@ -74,7 +74,7 @@ function isSameText(text: string, wanted: string, column: ComparedColumn): boole
   if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
   if (wanted.endsWith('*')) return text.startsWith(core);
   if (!isLine) return text === wanted;
-  const options = formOf(name) === 'options' ? wanted.split(',') : [wanted];
+  const options = formOf(name) === 'options' ? wanted.replace(/,$/, '').split(',') : [wanted];
   if (options.length > 1 || scale !== 'setting') return options.every((option) => hasPart(text, option));
   return hasValue(text, { name, value: wanted });
 }

@@ -2,7 +2,7 @@
 
 import { findField } from '../common/fields.ts';
 import { isSizeWithUnit } from '../common/match-settings.ts';
-import type { WrittenCondition } from './condition-syntax.ts';
+import { alternativesIn, type WrittenCondition } from './condition-syntax.ts';
 import { isRawSetting } from './guest-cells.ts';
 import { GUEST_FIELDS, isInInventory } from './guest-table.ts';
 import { NOT_SET } from './guest-value.ts';
@@ -41,8 +41,10 @@ export function formOf(name: string): Form {
 
 const CARD_LINE = /^net\d*$/;
 const DISK_LINE = /^(?:disks|iso|rootfs|(?:ide|sata|scsi|virtio|efidisk|tpmstate|mp|unused)\d*)$/;
-/** The options that have a column's name, but belong to the line before them. */
-const CARD_OPTION = /^tag=\d+(?:$|[\s,;&])/i;
+/** Matches the rest of a card's line up to an option that only a card has, as in `bridge=vmbr0,firewall=1,tag=20`. */
+const CARD_OPTIONS =
+  /^(?:(?:bridge|firewall|gw6?|hwaddr|ip6?|link_down|mtu|name|queues|rate)=[^\s,]+,)*(?:tag=\d+|type=veth)(?:$|[\s,;&])/i;
+/** The options that have a column's name, but belong to the disk before them. */
 const DISK_OPTION = /^(?:size|backup)=/i;
 
 /**
@@ -52,22 +54,23 @@ const DISK_OPTION = /^(?:size|backup)=/i;
  */
 export function continuesValue(field: string, nextField: string, rest: string): boolean {
   const name = findField(GUEST_FIELDS, field) ?? field;
-  if (CARD_LINE.test(name) && CARD_OPTION.test(rest)) return true;
+  if (CARD_LINE.test(name) && CARD_OPTIONS.test(rest)) return true;
   if (DISK_LINE.test(name) && DISK_OPTION.test(rest)) return true;
+  if (findField(GUEST_FIELDS, nextField) !== undefined) return false;
   const form = formOf(name);
-  return (form === 'options' || form === 'free') && findField(GUEST_FIELDS, nextField) === undefined;
+  return form === 'free' || (form === 'options' && rest.startsWith(`${nextField}=`));
 }
 
-/** Pieces of regular expressions and shell patterns: `^app`, `app$`, `\d`, `app?`, `a.+`, `a*b`, `[0-9]` and `(a|b)`. */
-const PATTERNS = [/(?:^|\|)\^/, /\$(?:$|\|)/, /\\/, /\?/, /\.\+/, /[^|]\*[^|]/, /\[[^:\]]*\]/, /\([^)]*\|/];
+/** Pieces of regular expressions and shell patterns: `^app`, `app$`, `\d`, `app?`, `a.+`, `a-.*`, `a*b`, `[0-9]` and `(a|b)`. */
+const PATTERNS = [/(?:^|\|)\^/, /\$(?:$|\|)/, /\\/, /\?/, /\.\+/, /(?:^|[|_-])\.\*/, /[^|]\*[^|]/, /\[[^:\]]*\]/, /\([^)]*\|/];
 
 /** For each form, what else it can't hold. */
 const IMPOSSIBLE_TEXT: Readonly<Record<Exclude<Form, 'free'>, RegExp>> = {
   word: /[\s,;:^$%(){}<>=~!&]|^\//,
   address: /[\s,;^$%(){}<>=~!&]|^\//,
   phrase: /[,;]/,
-  // A comma that no option follows, as in `q35,i440fx`.
-  options: /,(?![\w-]+=)/,
+  // A comparison, or a comma that something other than an option follows, as in `q35,i440fx`.
+  options: /[<>]|,(?![\w-]+=|$)/,
 };
 
 /** @param value in lower case, without quotes */
@@ -75,24 +78,37 @@ export function canHold(name: string, { operator, value }: WrittenCondition): bo
   const form = formOf(name);
   if (form === 'free') return true;
   if (PATTERNS.some((pattern) => pattern.test(value))) return false;
-  // `~` needs no wildcard, so `name~web.*` is a regular expression. `name=web.*` and `ip~10.0.*` aren't.
-  const mayBeExpression = operator.endsWith('~') && form !== 'address';
   const isPossible = (text: string): boolean => {
-    if (mayBeExpression && /^(?:[^*]*[^*\d])?\.\*$/.test(text)) return false;
+    if (operator.endsWith('~') && endsInExpression(name, text)) return false;
     return text === NOT_SET || isSizeWithUnit(text) || !IMPOSSIBLE_TEXT[form].test(text);
   };
   return value.split('|').every(isPossible);
+}
+
+/** The columns in which a number ends a name, and is no part of an address or a version. */
+const NUMBERED_NAMES = words('name hostname node disks');
+
+/** `~` needs no wildcard, so `name~web1.*` is a regular expression. An address or a version, as in `kernel~6.8.*`, isn't. */
+function endsInExpression(name: string, text: string): boolean {
+  if (formOf(name) === 'address' || !text.endsWith('.*')) return false;
+  return NUMBERED_NAMES.includes(name) || !/\d\.\*$/.test(text);
 }
 
 /**
  * Rewrites a list or a simple pattern as a condition: `tags!=a,b` as `tags!=a|b`, and `name~^app` as `name=app*`. The result
  * may still be invalid.
  */
-export function respell(name: string, { field, operator, value }: WrittenCondition): WrittenCondition {
+export function respell(name: string, written: WrittenCondition): WrittenCondition {
+  const { field, operator, value } = written;
+  // `tags=not prod` is not a list.
+  if (/^not?\s/i.test(value)) return written;
   const hasWords = formOf(name) === 'word' || formOf(name) === 'address';
   const unwrapped = value.replace(/^\/(.*)\/i?$/, '$1').replace(/^[[{(](.*)[\]})]$/, '$1');
   const texts = spreadGroup(unwrapped).split(hasWords ? /[|,;\s]+/ : /\s*[|,;]\s*/);
-  const patterns = texts.filter((text) => text !== '').map((text) => toWildcards(text, operator.endsWith('~')));
+  const patterns = texts
+    .flatMap(alternativesIn)
+    .filter((text) => text !== '')
+    .map((text) => toWildcards(text, operator.endsWith('~')));
   const isNegated = operator.startsWith('!');
   const areAllParts = patterns.every((pattern) => /^\*.+\*$/.test(pattern));
   // Only a word is compared from its beginning to its end.

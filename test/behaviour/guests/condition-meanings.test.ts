@@ -41,7 +41,7 @@ const CLUSTER = {
       config: {
         rootfs: 'lvm:vm-102-disk-0,size=8G',
         mp0: '/mnt/media,mp=/media',
-        net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.7/24,ip6=auto',
+        net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.7/24,ip6=auto,type=veth',
         lxc: [['lxc.apparmor.profile', 'unconfined']],
         ostype: 'debian',
       },
@@ -79,6 +79,13 @@ describe.each([
     ['net0~bridge=vmbr1,tag=20', [100]],
     ['net0=bridge=vmbr1,tag=20', [100]],
     ['net~vmbr0,tag=20', []],
+    [`net0~virtio=${mac('0C')},bridge=vmbr10,tag=20`, [101]],
+    ['net0~bridge=vmbr1,firewall=1,tag=20', [100]],
+    ['net~name=eth0,bridge=vmbr0,ip=10.0.0.7/24,type=veth', [102]],
+    ['net~virtio,bridge=vmbr0,tag=prod', [100]],
+    ['net~vmbr0,type=lxc', [102]],
+    ['net~vmbr1,status=running,tag=20', [100]],
+    ['net=tag=2', []],
     ['net0~vmbr10,tag=20,status=stopped', [101]],
     ['net0~vmbr1,tag=prod', [100]],
     ['status=running,tag=20', [100]],
@@ -109,6 +116,7 @@ describe.each([
     ['gateway=fd00::1', [100]],
     ['mac=bc-24-11-00-00-0c', [101]],
     ['name=app.*', [100]],
+    ['tags~10.0.*', []],
     ['ostype=*26', [100]],
     ['mem<=100', [100]],
     ['status=shut down', [101, 102]],
@@ -133,6 +141,9 @@ describe.each([
     ['ostype!=l26,debian', 'ostype!=l26|debian', [101]],
     ['ip=10.0.0.6,10.0.0.7', 'ip=10.0.0.6|10.0.0.7', [101, 102]],
     ['disks!~^nas', 'disks!~nas', [101, 102]],
+    ['name!=db-.*', 'name!=db-*', [100, 102]],
+    ['node!~n1.*', 'node!~n1', []],
+    ['disks!~vm-100.*', 'disks!~vm-100', [101, 102]],
     ['disks~vm-101,vm-102', 'disks~vm-101|vm-102', [101, 102]],
     ['mem>=4096', 'memory>=4096M', [100]],
     ['mem<4G', 'memory<4G', [101, 102]],
@@ -142,18 +153,33 @@ describe.each([
     expect(vmidsOf(await ask({ where: write(spelling) }))).toEqual(vmids);
   });
 
-  test.each(['name!~app-[0-9]', 'name!=a*p', 'name!~\\d', 'storage!=lvm:vm-100-disk-0', 'memory=1,5G', 'os!~debian,colour=red'])(
-    '%s is refused without a spelling that fails too',
-    async (where) => {
-      const { errorKind, text } = await ask({ where: write(where) });
-      expect([errorKind, text.includes('Write ')]).toEqual(['bad-argument', false]);
-    },
-  );
+  test.each([
+    'name!~app-[0-9]',
+    'name!=a*p',
+    'name!~\\d',
+    'storage!=lvm:vm-100-disk-0',
+    'memory=1,5G',
+    'os!~debian,colour=red',
+    'tags=not prod',
+    'disks!~size>10G',
+  ])('%s is refused without a spelling that fails too', async (where) => {
+    const { errorKind, text } = await ask({ where: write(where) });
+    expect([errorKind, text.includes('Write ')]).toEqual(['bad-argument', false]);
+  });
 });
 
 test("a condition of its own compares the guest's tags, even after a card", async () => {
   expect(vmidsOf(await ask({ where: ['net0~vmbr', 'tag=20'] }))).toEqual([100]);
   expect((await ask({ where: ['bridge=vmbr0,tag=30'] })).structured.notes).toContainEqual(expect.stringContaining('vlan=30'));
+});
+
+test('a comma at the end of an option finds only the whole option', async () => {
+  expect(vmidsOf(await ask({ where: ['net~vmbr1,'] }))).toEqual([100]);
+  expect(vmidsOf(await ask({ where: ['net=vmbr1,'] }))).toEqual([100]);
+});
+
+test('the spelling for a list of quoted values has no stray quotes', async () => {
+  expect((await ask({ where: ["tags!='prod','infra'"] })).text).toContain('Write tags!=prod|infra ');
 });
 
 test.each(["'cpus>0','name=db*'", '["cpus>0", "name=db*"]', "cpus>0,'name=db*'", ',cpus>0,,name=db*,'])(
@@ -171,6 +197,7 @@ test('a string may be as long as a whole list of conditions, but no list may be 
 
 test.each([
   [{ where: ['discard!=on'] }, 'list_guests list=disks fields=vmid,name,key,discard '],
+  [{ where: ['disks~lvm,discard!=on'] }, 'list_guests list=disks fields=vmid,name,key,discard '],
   [{ where: ['backup=0'] }, 'list_guests list=disks fields=vmid,name,key,backup '],
   [{ where: ['mtu=9000'] }, 'list_guests list=nics fields=vmid,name,nic,mtu '],
   [{ list: 'disks', node: 'n1', where: 'ssd=1,onboot=1,colour=red' }, 'list=disks node=n1 fields=vmid,name,key,ssd,onboot '],
