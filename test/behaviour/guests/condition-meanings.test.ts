@@ -21,6 +21,8 @@ const CLUSTER = {
         ipconfig0: 'ip=10.0.0.5/24,gw=10.0.0.1,ip6=fd00::5/64,gw6=fd00::1',
         ipconfig1: 'ip=10.0.1.5/24',
         vga: 'none',
+        cpu: 'host,flags=+aes',
+        description: 'Still needed, but why?',
         ostype: 'l26',
       },
     },
@@ -29,6 +31,7 @@ const CLUSTER = {
       status: 'stopped',
       config: {
         scsi0: 'lvm:vm-101-disk-0,size=8G',
+        ide0: 'lvm:vm-101-cloudinit,media=cdrom',
         ide2: 'none,media=cdrom',
         net0: `virtio=${mac('0C')},bridge=vmbr10,tag=20,trunks=10;30-39`,
         ipconfig0: 'ip=10.0.0.6/24',
@@ -44,6 +47,7 @@ const CLUSTER = {
         net0: 'name=eth0,bridge=vmbr0,ip=10.0.0.7/24,ip6=auto,type=veth',
         lxc: [['lxc.apparmor.profile', 'unconfined']],
         ostype: 'debian',
+        swap: 512,
       },
     },
   },
@@ -101,6 +105,11 @@ describe.each([
     ['lxc~apparmor', [102]],
     ['lxc~lxc.apparmor.profile: unconfined', [102]],
     ['lxc~lxc.apparmor.profile = unconfined', [102]],
+    ['lxc~lxc.apparmor.profile=unconfined', [102]],
+    ['disks~cloudinit', [101]],
+    ['cpu_type~+aes', [100]],
+    ['swap=512 MiB', [102]],
+    ['notes~why?', [100]],
     ['vlan=10', [101]],
     ['vlan=35', [101]],
     ['vlan=40', []],
@@ -201,6 +210,7 @@ test.each([
   [{ where: ['backup=0'] }, 'list_guests list=disks fields=vmid,name,key,backup '],
   [{ where: ['mtu=9000'] }, 'list_guests list=nics fields=vmid,name,nic,mtu '],
   [{ list: 'disks', node: 'n1', where: 'ssd=1,onboot=1,colour=red' }, 'list=disks node=n1 fields=vmid,name,key,ssd,onboot '],
+  [{ list: 'disks', storage: 'lvm', where: ['ssd=1'] }, 'list=disks storage=lvm fields=vmid,name,key,ssd '],
   [{ list: 'nics', where: ['nic_model!=virtio'] }, 'list=nics fields=vmid,name,nic,nic_model '],
 ])('%j is refused with the list that shows each device', async (args, call) => {
   const { errorKind, text } = await ask(args);
@@ -246,6 +256,7 @@ test.each([
   [{ by: 'bios' }, true],
   [{ where: ['memory>1G'] }, false],
   [{ where: ['notes~x'] }, false],
+  [{ where: ['ip=10.0.0.5'] }, false],
 ])('%j says that settings may be pending: %s', async (args, says) => {
   const { notes = [] } = (await ask(args)).structured;
   expect(notes.some((note) => note.includes('pending'))).toBe(says);

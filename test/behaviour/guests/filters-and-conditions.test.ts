@@ -50,6 +50,16 @@ test('template=false still lists the guests of an offline node', async () => {
   expect((await ask({ template: false })).structured.guests).toContainEqual(expect.objectContaining({ vmid: 130 }));
 });
 
+test("a filter can't tell if the value is unknown for all its guests", async () => {
+  expect((await ask({ status: 'running', node: 'pve3' })).structured.summary).toMatch(/^Can't tell/);
+});
+
+test('an offline node is a gap unless its guests are ruled out by what the cluster knows', async () => {
+  const problemsOf = async (where) => linesOf((await ask({ where: [where] }, 'text')).text, 'Problem');
+  expect(await problemsOf('status=locked')).toEqual([expect.stringContaining('pve3')]);
+  expect(await problemsOf('node=pve1')).toEqual([]);
+});
+
 test('an unknown node is an error as a filter, and an empty list as a condition', async () => {
   expect((await ask({ node: 'nope' })).isError).toBe(true);
   expect((await ask({ where: ['node=nope'] })).structured.guests).toEqual([]);
