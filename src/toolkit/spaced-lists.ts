@@ -8,8 +8,8 @@ export type FieldTest = (text: string) => boolean;
 /** Matches `100`, `qemu/100` or `ct:101`. */
 const GUEST_ID = /^(?:(?:qemu|lxc|vm|ct)[/:])?\d+$/i;
 
-/** Matches a comma beside a quote, another comma or an end of the text. */
-const COMMA_OUTSIDE_CONDITIONS = /(?<=^|['",]),|,(?= ?(?:$|['",]))/;
+/** Matches a comma beside a quote, another comma, an end of the text, or the filler `all`. */
+const COMMA_OUTSIDE_CONDITIONS = /(?<=^|^all|['",]),|,(?= ?(?:$|all$|['",]))/;
 
 /** `where=` keeps most commas, since only its own syntax can tell whether `net0~bridge=vmbr0,tag=20` is one condition or two. */
 export function splitAtCommas(parameter: string, text: string): readonly string[] {

@@ -14,8 +14,7 @@ export function isKeyword(wanted: string, column: ComparedColumn): boolean {
 
 /** A keyword also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
 export function meetsKeyword(own: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
-  const texts = textsOf(own.items).map((text) => (scale === 'setting' ? mainValueOf(text) : text));
-  if (texts.includes(keyword)) return true;
+  if (someText(own.items, (text) => (scale === 'setting' ? mainValueOf(text) : text) === keyword)) return true;
   return keyword === UNKNOWN ? own.whyUnknown !== undefined : isUnset(own);
 }
 
@@ -41,8 +40,8 @@ function decidingVlans(range: string, limit: number): readonly number[] {
 export function hasText(own: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
   const isSame = (text: string): boolean => isSameText(text, wanted, column);
   const isWanted = isPart ? (text: string) => containsText(text, wanted, column) : isSame;
-  if (textsOf([...(own.certainItems ?? own.items), ...(own.lines ?? [])]).some(isWanted)) return true;
-  if (textsOf(own.synonyms ?? []).some(isSame)) return true;
+  if (someText(own.certainItems ?? own.items, isWanted) || someText(own.lines, isWanted)) return true;
+  if (someText(own.synonyms, isSame)) return true;
   const isSwitchedSo = own.isOn !== undefined && booleanToDigit(wanted) === String(Number(own.isOn));
   if (isSwitchedSo && !isProxmoxWord(wanted, column)) return true;
   if (own.matches !== undefined) return own.matches(wanted);
@@ -79,13 +78,14 @@ function isSameText(text: string, wanted: string, column: ComparedColumn): boole
   return hasValue(text, { name, value: wanted });
 }
 
-function textsOf(items: readonly Item[]): readonly string[] {
-  return items.filter((item) => item !== undefined).map((item) => String(item).toLowerCase());
+function someText(items: readonly Item[] | undefined, test: (text: string) => boolean): boolean {
+  return items?.some((item) => item !== undefined && test(String(item).toLowerCase())) === true;
 }
 
 /** Whether a secret was taken out of the value. A condition never sees it, and so can't rule it out. */
-function isRedacted({ items, lines = [] }: GuestValue): boolean {
-  return textsOf([...items, ...lines]).some((text) => text.includes(REDACTED));
+function isRedacted({ items, lines }: GuestValue): boolean {
+  const hasMarker = (text: string): boolean => text.includes(REDACTED);
+  return someText(items, hasMarker) || someText(lines, hasMarker);
 }
 
 function falseUnless(whyUnknown: string | undefined): Verdict {

@@ -64,7 +64,9 @@ export async function findMatches(
   const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
   const guestsInScope = sifting.examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
   const nodes = new Set(guestsInScope.map(({ guest }) => guest.node));
-  const undecided = sifting.remaining.flatMap((examined) => findUndecided(examined, conditions) ?? []);
+  const undecided = sifting.remaining
+    .map((examined) => findUndecided(examined, conditions))
+    .filter((value) => value !== undefined);
   const undecidedVmids = new Set(undecided.map(({ vmid }) => vmid));
   const matches = sifting.remaining.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
   return {

@@ -36,7 +36,7 @@ export function queryNotes(
   { examined }: Outcome,
 ): readonly string[] {
   return [
-    ...conditions.flatMap((condition) => unseenValueNotes(condition, valuesIn(examined, condition), inventory)),
+    ...conditions.flatMap((condition) => unseenValueNotes(condition, examined, inventory)),
     ...conditions.flatMap((condition) => mixedDeviceNotes(condition, conditions, examined)),
     ...(filters.query === undefined ? [] : textFilterNotes(filters.query, inventory)),
   ];
@@ -112,13 +112,12 @@ export function unconfirmedNotes(names: readonly string[], guests: readonly Gues
 }
 
 /** Lists the values that occur if a condition names one that doesn't, in case it was only spelt differently. */
-function unseenValueNotes(
-  { column, alternatives }: Condition,
-  values: readonly GuestValue[],
-  inventory: Inventory,
-): readonly string[] {
+function unseenValueNotes(condition: Condition, examined: readonly Examined[], inventory: Inventory): readonly string[] {
+  const { column, alternatives } = condition;
   if (column.scale !== 'text' && column.scale !== 'setting') return [];
   const doubtful = alternatives.filter(({ text }) => !isKeyword(text, column) && !isValidValue(column.name, text, inventory));
+  if (doubtful.length === 0) return [];
+  const values = valuesIn(examined, condition);
   const unseen = doubtful.filter(({ matches }) => !values.some((value) => matches(value)));
   if (unseen.length === 0) return [];
   const items = unique(values.flatMap((value) => value.items)).map((item) => oneLine(String(item ?? NONE), VALUE_CHARS));

@@ -191,12 +191,15 @@ test('the spelling for a list of quoted values has no stray quotes', async () =>
   expect((await ask({ where: ["tags!='prod','infra'"] })).text).toContain('Write tags!=prod|infra ');
 });
 
-test.each(["'cpus>0','name=db*'", '["cpus>0", "name=db*"]', "cpus>0,'name=db*'", ',cpus>0,,name=db*,'])(
-  'the string %s has two conditions',
-  async (where) => {
-    expect(vmidsOf(await ask({ where }))).toEqual([101]);
-  },
-);
+test.each([
+  "'cpus>0','name=db*'",
+  '["cpus>0", "name=db*"]',
+  "cpus>0,'name=db*'",
+  ',cpus>0,,name=db*,',
+  'all,cpus>0,name=db*,all',
+])('the string %s has two conditions', async (where) => {
+  expect(vmidsOf(await ask({ where }))).toEqual([101]);
+});
 
 test('a string may be as long as a whole list of conditions, but no list may be longer', async () => {
   const long = `name=${'x|'.repeat(700)}media`;

@@ -2,7 +2,6 @@
 import { createRandom } from 'fake-proxmox/world/random.ts';
 import { expect, test } from 'vitest';
 import { askSmall } from '../../support/ask-small-cluster.ts';
-import { storyCount } from '../../support/story-count.ts';
 import { openFleet } from './random-fleet.ts';
 
 const DISK_OPTIONS = 'aio=native backup=0 cache=none discard=on iothread=1 mbps_rd=12.5 replicate=0 serial=WD-1 ssd=1'.split(' ');
@@ -39,23 +38,20 @@ function planGuest(random, vmid) {
   };
 }
 
-test.each(Array.from({ length: storyCount(5) }, (_, seed) => seed))(
-  'each guest of cluster %i is found by any option of its disk, card and lxc. lines',
-  async (seed) => {
-    const random = createRandom(`lines/${seed}`);
-    const plans = Array.from({ length: 8 }, (_, at) => planGuest(random, 100 + at));
-    const cluster = { guests: Object.fromEntries(plans.map(({ vmid, guest }) => [vmid, guest])) };
-    for (const field of ['disks', 'net', 'lxc']) {
-      const options = new Set(plans.flatMap(({ lines }) => lines[field].flatMap((line) => line.split(/,|: /))));
-      expect(options.size).toBeGreaterThan(0);
-      for (const option of options) {
-        const owners = plans.filter(({ lines }) => lines[field].some((line) => line.includes(option)));
-        const { structured, text } = await askSmall(cluster, 'list_guests', { where: `${field}~${option}` });
-        expect(structured?.guests.map(({ vmid }) => vmid) ?? text, option).toEqual(owners.map(({ vmid }) => vmid));
-      }
+test.each([0, 1, 2, 3, 4])('each guest of cluster %i is found by any option of its disk, card and lxc. lines', async (seed) => {
+  const random = createRandom(`lines/${seed}`);
+  const plans = Array.from({ length: 8 }, (_, at) => planGuest(random, 100 + at));
+  const cluster = { guests: Object.fromEntries(plans.map(({ vmid, guest }) => [vmid, guest])) };
+  for (const field of ['disks', 'net', 'lxc']) {
+    const options = new Set(plans.flatMap(({ lines }) => lines[field].flatMap((line) => line.split(/,|: /))));
+    expect(options.size).toBeGreaterThan(0);
+    for (const option of options) {
+      const owners = plans.filter(({ lines }) => lines[field].some((line) => line.includes(option)));
+      const { structured, text } = await askSmall(cluster, 'list_guests', { where: `${field}~${option}` });
+      expect(structured?.guests.map(({ vmid }) => vmid) ?? text, option).toEqual(owners.map(({ vmid }) => vmid));
     }
-  },
-);
+  }
+});
 
 const SECRET = 'hunter2Xy7Qm4';
 
