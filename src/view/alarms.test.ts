@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
 import type { Row } from './answers.ts';
-import { type Child, toHtml } from './tree.ts';
+import { type Child, toHtml, toText } from './tree.ts';
 
 const DAY = 86_400;
 
@@ -60,7 +60,8 @@ test.each([
   const answers = { Backups, Health: healthWith(...findings) };
   expect(coloursOf(visible(drawnAt('', answers), 'details'), 'a')).toEqual(colours);
   const days = visible(drawnAt('backups', answers), 'tr').flatMap((row) => (visible(row, 'a').length > 0 ? row : []));
-  expect(days.map((row) => coloursOf(row, 'span')[0])).toEqual(colours);
+  const byVmid = days.toSorted((a, b) => toText(a).localeCompare(toText(b)));
+  expect(byVmid.map((row) => coloursOf(row, 'span')[0])).toEqual(colours);
 });
 
 test('of thousands of guests without a backup, only those with an alarm are coloured', () => {

@@ -1,8 +1,9 @@
 /** The view's browser entry point. */
+import { systemClock } from '../../util/time/clock.ts';
 import { runCard } from './run-card.ts';
 import { runPage } from './run-page.ts';
 import { listen, main } from './screen.ts';
 
 listen();
-if (main.classList.contains('card')) runCard(main.dataset['tool']);
-else runPage(document.body.dataset['cluster'] ?? '');
+if (main.classList.contains('card')) runCard(systemClock, main.dataset['tool']);
+else runPage(systemClock, document.body.dataset['cluster'] ?? '');

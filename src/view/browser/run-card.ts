@@ -1,3 +1,4 @@
+import type { Clock } from '../../util/time/clock.ts';
 import { clusterNameInReply, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 import { drawCard, type Result } from '../card.ts';
 import { link, type ViewContext } from '../parts.ts';
@@ -13,7 +14,7 @@ const ANSWER_ROUTE = 'answer';
 const DATA_DROPPED: Failure = { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
-export function runCard(tool: string | undefined): void {
+export function runCard(clock: Clock, tool: string | undefined): void {
   // The result of the call that opened the card. It has data to draw (`answer`), only text (`lines`), or an `error`, or was
   // cancelled.
   let openingResult: Result | undefined;
@@ -27,7 +28,7 @@ export function runCard(tool: string | undefined): void {
     // If only text arrived, ask again: the host has dropped the data, or the server couldn't know that there is a card.
     if ('lines' in outcome) void refreshAnswer();
   });
-  const store = createStore(ask, (reply) => {
+  const store = createStore(clock, ask, (reply) => {
     cluster ||= clusterNameInReply(reply);
     draw();
   });

@@ -1,3 +1,4 @@
+import type { Clock } from '../../util/time/clock.ts';
 import { clusterNameInReplies } from '../answers.ts';
 import { drawReadState, isOutdated } from '../read-state.ts';
 import { h } from '../tree.ts';
@@ -15,13 +16,13 @@ const TICK_MS = 1_000;
  *
  * @param configured the cluster's name, as far as the server knows it; if empty, it is taken from an answer
  */
-export function runPage(configured: string): void {
+export function runPage(clock: Clock, configured: string): void {
   let cluster = configured;
   // The questions of the view that is on the screen.
   let questions: View['questions'] = {};
   const route = (): string => location.hash.slice(1);
   const about = main.dataset['about'] === 'server' ? 'server' : 'cluster';
-  const store = createStore(askServer, draw);
+  const store = createStore(clock, askServer, draw);
 
   function draw(): void {
     const view = viewAt(route(), about, store.repliesTo);
@@ -41,6 +42,11 @@ export function runPage(configured: string): void {
     if (main.firstElementChild !== null) show(main.firstElementChild, [drawReadState(state)]);
     const title = `${isOutdated(state) ? 'Out of date: ' : ''}${main.querySelector('h1')?.textContent ?? ''} ${cluster}`.trim();
     if (document.title !== title) document.title = title;
+  }
+
+  function tick(): void {
+    showReadState();
+    clock.after(TICK_MS, tick);
   }
 
   function refresh(): void {
@@ -74,6 +80,6 @@ export function runPage(configured: string): void {
   addEventListener('pageshow', ({ persisted }) => {
     if (persisted) openView();
   });
-  setInterval(showReadState, TICK_MS);
   draw();
+  tick();
 }

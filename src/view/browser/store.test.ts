@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { systemClock } from '../../util/time/clock.ts';
 import { NOT_DELIVERED, type Reply } from '../answers.ts';
 import { askServer } from './source.ts';
 import { createStore } from './store.ts';
@@ -15,6 +16,7 @@ afterEach(() => void vi.useRealTimers());
 function openStore() {
   const requests: ((reply: Reply) => void)[] = [];
   const store = createStore(
+    systemClock,
     () => new Promise((resolve) => requests.push(resolve)),
     () => undefined,
   );
@@ -78,6 +80,16 @@ test('a failed refresh keeps the answer and its age, and the next visit tries ag
   expect(visit()).toEqual({ Guests: FIRST });
   await respond(2, SECOND);
   expect([store.repliesTo(GUESTS), store.stateOf(GUESTS)]).toEqual([{ Guests: SECOND }, { age: 0, isRefreshing: false }]);
+});
+
+test('a question that is asked once is repeated only after a failure, and has no age', async () => {
+  const { store, respond, requests } = openStore();
+  const rights = { Rights: { tool: 'check_token_access', args: {}, isAskedOnce: true } } as const;
+  for (const [position, reply] of [FAILURE, FIRST, SECOND].entries()) {
+    store.refresh(rights);
+    await respond(position, reply);
+  }
+  expect([requests.length, store.stateOf(rights).age]).toEqual([2, undefined]);
 });
 
 test('a request is shared for a minute, and then replaced, so that its late reply is dropped', async () => {

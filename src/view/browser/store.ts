@@ -1,3 +1,4 @@
+import type { Clock } from '../../util/time/clock.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { answerOf, type Failure, isFailed, type Question, type Replies, type Reply } from '../answers.ts';
 import type { ReadState } from '../read-state.ts';
@@ -19,7 +20,7 @@ export interface Store {
   stateOf(questions: Questions): ReadState;
 }
 
-/** Times are by `Date.now()`, because `performance.now()` can stand still while a laptop sleeps. */
+/** Times are by the date, because a stopwatch can stand still while a laptop sleeps. */
 interface Entry {
   reply?: Reply;
   /** When the request for `reply` was sent. */
@@ -31,18 +32,18 @@ interface Entry {
 }
 
 /** A time in the future isn't recent: the clock was set back since, by an unknown amount. */
-function isRecent(at: number | undefined): boolean {
+function isRecent(clock: Clock, at: number | undefined): boolean {
   if (at === undefined) return false;
-  const ageMs = Date.now() - at;
+  const ageMs = clock.now() - at;
   return ageMs >= 0 && ageMs <= REUSED_MS;
 }
 
-function isDue({ reply, readAt, failure }: Entry): boolean {
-  return failure !== undefined || isFailed(reply) || !isRecent(readAt);
+function isDue(clock: Clock, { reply, readAt, failure }: Entry): boolean {
+  return failure !== undefined || isFailed(reply) || !isRecent(clock, readAt);
 }
 
 /** @param changed called whenever a reply arrives */
-export function createStore(ask: Ask, changed: (reply: Reply) => void): Store {
+export function createStore(clock: Clock, ask: Ask, changed: (reply: Reply) => void): Store {
   const entries = new Map<string, Entry>();
   const visited = new Set<Entry>();
 
@@ -53,10 +54,14 @@ export function createStore(ask: Ask, changed: (reply: Reply) => void): Store {
     return entry;
   }
 
+  function isSettled(question: Question): boolean {
+    return question.isAskedOnce === true && answerOf(entryOf(question).reply) !== undefined;
+  }
+
   async function read(question: Question): Promise<void> {
     const entry = entryOf(question);
-    if (isRecent(entry.pending?.sentAt)) return;
-    const request = { sentAt: Date.now() };
+    if (isSettled(question) || isRecent(clock, entry.pending?.sentAt)) return;
+    const request = { sentAt: clock.now() };
     entry.pending = request;
     const reply = await ask(question);
     // A later request has taken this one's place.
@@ -69,16 +74,17 @@ export function createStore(ask: Ask, changed: (reply: Reply) => void): Store {
 
   function replyTo(question: Question): Reply {
     const entry = entryOf(question);
-    if (!visited.has(entry) && isDue(entry)) void read(question);
+    if (!visited.has(entry) && isDue(clock, entry)) void read(question);
     visited.add(entry);
     return entry.reply;
   }
 
   function stateOf(questions: Questions): ReadState {
     const shown = Object.values(questions)
+      .filter((question) => !isSettled(question))
       .map(entryOf)
       .filter(({ reply }) => reply !== undefined);
-    const ages = shown.flatMap(({ readAt }) => (readAt === undefined ? [] : Math.abs(Date.now() - readAt) / 1000));
+    const ages = shown.flatMap(({ readAt }) => (readAt === undefined ? [] : Math.abs(clock.now() - readAt) / 1000));
     return {
       age: ages.length === 0 ? undefined : Math.max(...ages),
       isRefreshing: shown.some(({ pending }) => pending !== undefined),

@@ -41,6 +41,8 @@ test('every column and section that the views read exists in an answer', () => {
   const declared = new Set([
     ...FRAME,
     ...SAVED,
+    // The page's own server adds this.
+    'deep_command',
     ...catalog.flatMap(({ output }) => Object.keys(output)),
     ...[...catalog, checkServers].flatMap(columnsOf).flatMap((column) => column.split(/[ .]/)),
   ]);

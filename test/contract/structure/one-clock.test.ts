@@ -22,7 +22,8 @@ test('only the clock reads the time or sets a timer', () => {
 
 test("below the commands and the server, the system's clock is only a default", () => {
   const below = sources.filter((file) => !/^src\/(?:cli|server)\//.test(file));
-  expect(namesWith(/\bsystemClock\b/, below)).toEqual(['call.ts', 'clock.ts', 'connection.ts', 'response-cache.ts']);
+  // `main.ts` starts the view in a browser, and hands the clock down as a command does.
+  expect(namesWith(/\bsystemClock\b/, below)).toEqual(['call.ts', 'clock.ts', 'connection.ts', 'main.ts', 'response-cache.ts']);
 });
 
 test('readers stop waiting through their call', () => {
