@@ -12,12 +12,12 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { resolveFields } from '../common/fields.ts';
-import { firstLines } from '../common/first-lines.ts';
+import { type Fields, resolveFields } from '../common/fields.ts';
+import { type FirstLines, firstLines, type Sentence } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
 import { prepareBareValues } from './bare-values.ts';
 import type { Condition } from './conditions.ts';
-import { askFor, findMatches, outagesOf, type Population, unknownValueGaps } from './find-matches.ts';
+import { askFor, findMatches, type Outcome, outagesOf, type Population, unknownValueGaps } from './find-matches.ts';
 import type { Filters } from './guest-filters.ts';
 import { createGuestSorter, keyOf, type Listed, leaderSentences, type Sort } from './guest-order.ts';
 import {
@@ -61,49 +61,25 @@ const AFTER_ALL_CLUSTERS = '\uffff';
 
 export async function listMatches(call: Call, population: Population, query: MatchQuery, page: PageRequest): Promise<Answer> {
   const { inventory, coverage } = population;
-  const { conditions, plainFilters, sort } = query;
-  const hasWhere = plainFilters === undefined;
-  const compared = unique(conditions.map(({ column }) => column.name));
-  const isBrief = compared.some((name) => !FILTER_COLUMNS.has(name));
-  const askedFields = resolveFields(GUEST_FIELDS, page.fields);
-  const fields = withShownColumns(isBrief ? withOnlyInText(askedFields, BRIEF_COLUMNS) : askedFields, [...compared, sort]);
-  const key = (row: Listed['row']) => keyOf(sort, row);
-  const { after } = page;
-  // A later page reads only the guests after the cursor, so that paging gets on even if time runs out on every page.
-  const isContinued = after !== undefined && conditions.some(({ column }) => column.needs.length > 0);
-  const listed = population.sortedBy(sort).filter(({ row }) => !isContinued || compareSortKeys(key(row), after) > 0);
-  const readsFurtherColumns = fields.names.some((name) => !isInInventory(name) && !compared.includes(name));
-  const siftingCall = readsFurtherColumns ? withTimeout(call, call.remaining() * SIFTING_SHARE) : call;
-  const outcome = await findMatches(siftingCall, population, listed, askFor(conditions, hasWhere ? COUNTED_COLUMNS : []));
+  const { conditions, sort } = query;
+  const layout = chooseColumns(query, page);
+  const { compared, isBrief, shownNames } = layout;
+  const { outcome, tableAnswer, isContinued } = await readRows(call, population, query, layout, page);
   const { matches, undecided, stop, nodes } = outcome;
 
-  const unfinished = stop && { after: [...key(stop.after.row), AFTER_ALL_CLUSTERS], why: stop.why };
-  const bareValuesOf = await prepareBareValues(call, inventory, fields, page, compared);
-  const plan = { key, fields, bareValuesOf, sifted: hasWhere ? { compared, unfinished } : undefined };
-  const tableAnswer = await guestRows(call, inventory, withReadCells(matches, compared), plan, page);
-
   const guests = matches.map(({ guest }) => guest);
-  const usualNames = isBrief ? [...BRIEF_COLUMNS, ...compared, sort] : [...EXPLAINED_COLUMNS, sort];
-  const shownNames = fields.names.length > 0 ? fields.names : usualNames;
+  const usedNames = [...shownNames, ...compared, sort];
   const seesAllMatches = !isContinued && stop === undefined;
   const sortMatches = (order: Sort) => (order === sort ? matches : createGuestSorter(matches)(order));
   const ranking = seesAllMatches ? leaderSentences(sort, sortMatches) : [];
   const isRanking = ranking.length > 0;
+  const namesGuests = !isRanking && !isBrief;
   const showsState = shownNames.includes('status') || shownNames.includes('lock');
-  const stuckGuest = showsState && !isRanking && !isBrief ? findHaltedOrLocked(guests) : undefined;
+  const stuckGuest = namesGuests && showsState ? findHaltedOrLocked(guests) : undefined;
   const isSelection = conditions.length > 0 || Object.keys(population.filters).length > 0;
-  const countText =
-    hasWhere || outcome.isAllUnknown
-      ? countMatches(population, outcome, conditions, isContinued)
-      : countFiltered(population, outcome, plainFilters);
-  const opening = openingOf(population, countText, undecided, stop);
-  const counterRemark = [sort, ...compared, ...fields.names].some(isCounter) && COUNTERS_SINCE;
-  const names = isBrief || isRanking ? [] : nameGuests(guests, stuckGuest, isSelection);
-  const totals = hasWhere && totalsSentence(matches);
-  const lines =
-    isRanking && !hasWhere
-      ? firstLines(ranking, counterRemark, opening)
-      : firstLines([opening, ...ranking, ...names], counterRemark, totals);
+  const names = namesGuests ? nameGuests(guests, stuckGuest, isSelection) : [];
+  const counterRemark = usedNames.some(isCounter) && COUNTERS_SINCE;
+  const lines = openAnswer(population, query, outcome, { isContinued, ranking, names, counterRemark });
 
   const unknownGaps = unknownValueGaps(undecided);
   const gaps = mergeGaps(outcome.gaps, unknownGaps, tableAnswer.gaps);
@@ -128,7 +104,7 @@ export async function listMatches(call: Call, population: Population, query: Mat
       ...queryNotes(population, conditions, outcome),
       ...pendingNotes(conditions.map(({ column }) => column)),
       ...(isSelection ? templateNotes(guests) : []),
-      ...usageNotes([...shownNames, ...compared, sort], guests),
+      ...usageNotes(usedNames, guests),
       ...unconfirmedNotes(shownNames, guests),
     ],
     next: [
@@ -137,6 +113,81 @@ export async function listMatches(call: Call, population: Population, query: Mat
       ...stepToAbsentNode(inventory, nodes),
     ],
   };
+}
+
+interface Layout {
+  readonly fields: Fields;
+  /** The columns of the conditions. */
+  readonly compared: readonly string[];
+  readonly isBrief: boolean;
+  /** The columns of the text, as far as notes and steps are about them. */
+  readonly shownNames: readonly string[];
+}
+
+function chooseColumns({ conditions, sort }: MatchQuery, page: PageRequest): Layout {
+  const compared = unique(conditions.map(({ column }) => column.name));
+  const isBrief = compared.some((name) => !FILTER_COLUMNS.has(name));
+  const askedFields = resolveFields(GUEST_FIELDS, page.fields);
+  const fields = withShownColumns(isBrief ? withOnlyInText(askedFields, BRIEF_COLUMNS) : askedFields, [...compared, sort]);
+  const usualNames = isBrief ? [...BRIEF_COLUMNS, ...compared, sort] : [...EXPLAINED_COLUMNS, sort];
+  return { fields, compared, isBrief, shownNames: fields.names.length > 0 ? fields.names : usualNames };
+}
+
+interface ReadRows {
+  readonly outcome: Outcome;
+  readonly tableAnswer: Omit<Answer, 'headline'>;
+  /** True if only the guests after the cursor were compared, so that paging gets on even if time runs out on every page. */
+  readonly isContinued: boolean;
+}
+
+/** Finds the matches, and then reads the further columns of this page's guests. */
+async function readRows(
+  call: Call,
+  population: Population,
+  { conditions, plainFilters, sort }: MatchQuery,
+  { fields, compared }: Layout,
+  page: PageRequest,
+): Promise<ReadRows> {
+  const { inventory } = population;
+  const hasWhere = plainFilters === undefined;
+  const key = (row: Listed['row']) => keyOf(sort, row);
+  const { after } = page;
+  const isContinued = after !== undefined && conditions.some(({ column }) => column.needs.length > 0);
+  const listed = population.sortedBy(sort).filter(({ row }) => !isContinued || compareSortKeys(key(row), after) > 0);
+  const readsFurtherColumns = fields.names.some((name) => !isInInventory(name) && !compared.includes(name));
+  const siftingCall = readsFurtherColumns ? withTimeout(call, call.remaining() * SIFTING_SHARE) : call;
+  const outcome = await findMatches(siftingCall, population, listed, askFor(conditions, hasWhere ? COUNTED_COLUMNS : []));
+
+  const { matches, stop } = outcome;
+  const unfinished = stop && { after: [...key(stop.after.row), AFTER_ALL_CLUSTERS], why: stop.why };
+  const bareValuesOf = await prepareBareValues(call, inventory, fields, page, compared);
+  const plan = { key, fields, bareValuesOf, sifted: hasWhere ? { compared, unfinished } : undefined };
+  const tableAnswer = await guestRows(call, inventory, withReadCells(matches, compared), plan, page);
+  return { outcome, tableAnswer, isContinued };
+}
+
+interface OpeningParts {
+  readonly isContinued: boolean;
+  readonly ranking: readonly string[];
+  readonly names: readonly Sentence[];
+  readonly counterRemark: Sentence;
+}
+
+/** `where=` opens with its count, and adds the totals. Otherwise a ranking's leader comes first. */
+function openAnswer(
+  population: Population,
+  { conditions, plainFilters }: MatchQuery,
+  outcome: Outcome,
+  { isContinued, ranking, names, counterRemark }: OpeningParts,
+): FirstLines {
+  const hasWhere = plainFilters === undefined;
+  const namesConditions = hasWhere || outcome.isAllUnknown;
+  const countText = namesConditions
+    ? countMatches(population, outcome, conditions, isContinued)
+    : countFiltered(population, outcome, plainFilters);
+  const opening = openingOf(population, countText, outcome.undecided, outcome.stop);
+  if (hasWhere) return firstLines([opening, ...ranking, ...names], counterRemark, totalsSentence(outcome.matches));
+  return ranking.length > 0 ? firstLines(ranking, counterRemark, opening) : firstLines([opening, ...names], counterRemark);
 }
 
 /** Adds to each row the cells that its conditions have read. Those of the inventory are in the row already. */
