@@ -7,9 +7,9 @@ import { chromium } from 'playwright-core';
 
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
-  { name: 'overview', route: '', colorScheme: 'light', height: 635 },
+  { name: 'overview', route: '', colorScheme: 'light', height: 618 },
   { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 793, click: '.reboot summary' },
-  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 685 },
+  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 676 },
 ];
 
 const paths = ['chromium-headless-shell', 'chromium', 'google-chrome'].map((name) => `/usr/bin/${name}`);
