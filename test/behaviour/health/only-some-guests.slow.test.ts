@@ -1,11 +1,11 @@
 /** What the health tools say if they have chosen to check only some guests in detail. */
 import { describe, expect, test } from 'vitest';
-import { failReads, labWithPool } from '../../../test/support/limited-labs.ts';
-import { linesOf } from '../../../test/support/read-answer.ts';
-import { askLabs } from '../../../test/support/several-labs.ts';
-import { MAX_GUESTS_ASKED } from '../../health/backups/read-found-backups.ts';
-import { checksOnlySomeGuests } from '../../view/deep-check.ts';
-import { summariseUnexpectedGaps } from '../../view/gaps.ts';
+import { MAX_GUESTS_ASKED } from '../../../src/health/backups/read-found-backups.ts';
+import { checksOnlySomeGuests } from '../../../src/view/deep-check.ts';
+import { summariseUnexpectedGaps } from '../../../src/view/gaps.ts';
+import { failReads, labWithPool } from '../../support/limited-labs.ts';
+import { linesOf } from '../../support/read-answer.ts';
+import { askLabs } from '../../support/several-labs.ts';
 
 const SPARED = 'To spare a large cluster, only some guests were checked in detail.';
 const STRUCTURED = { form: 'structured' } as const;
