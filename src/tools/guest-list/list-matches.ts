@@ -83,7 +83,9 @@ export async function listMatches(call: Call, population: Population, query: Mat
 
   const unknownGaps = unknownValueGaps(undecided);
   const gaps = mergeGaps(outcome.gaps, unknownGaps, tableAnswer.gaps);
-  const hiddenInHeadline = noGuestsVisible(inventory, coverage) === undefined ? [] : coverage.hidden;
+  // The headline of `where=` already says what is unknown. That of a plain list gets its gaps added, such as "Time ran out".
+  const wordedGaps = query.plainFilters === undefined ? unknownGaps : undefined;
+  const seesNoGuests = noGuestsVisible(inventory, coverage) !== undefined;
   const askedGaps = isBrief ? mergeGaps(outcome.gaps, unknownGaps) : unknownGaps;
   const outages = outagesOf(population, gaps);
   const hasOutage = outages.some(({ isLag }) => !isLag) || gaps.problems.some(({ isOffline }) => isOffline);
@@ -96,7 +98,7 @@ export async function listMatches(call: Call, population: Population, query: Mat
     sections: { ...tableAnswer.sections, unknown: undecided.length === 0 ? undefined : unknownRows(undecided) },
     gaps,
     gapsToHighlight: mergeGaps(askedGaps, tableAnswer.gapsToHighlight ?? NO_GAPS),
-    gapsAlreadyInHeadline: { ...unknownGaps, hidden: hiddenInHeadline },
+    gapsAlreadyInHeadline: seesNoGuests ? { ...NO_GAPS, hidden: coverage.hidden } : wordedGaps,
     outages,
     priority: priorityOf({ critical: [isOverview && hasOutage], warning: [stuckGuest !== undefined] }),
     notes: [

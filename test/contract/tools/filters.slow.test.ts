@@ -66,7 +66,7 @@ it.each<[string, Args, RegExp]>([
   ['list_guests', { pool: 'nope' }, /There is no pool "nope"\.\nNext: Use one of these: .*prod/],
   ['list_guests', { tag: 'nope' }, /No tag "nope" is visible/],
   ['list_guests', { status: 'nope' }, /There is no status "nope"\.\nNext: Use one of these: running, stopped/],
-  ['list_guests', { status: 'offline' }, /^[1-9]\d* of \d+ guests[\s\S]*The state of 3 more guests is currently unknown/],
+  ['list_guests', { status: 'offline' }, /^[1-9]\d* of \d+ guests are stopped; status is unknown for 3 guests/],
   ['list_guests', { status: 'locked' }, /^[1-9]\d* of \d+ guests/],
   ['check_backup_coverage', { pool: 'prd' }, /Did you mean prod\?/],
   [
