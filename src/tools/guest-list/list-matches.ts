@@ -12,6 +12,7 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Fields, resolveFields } from '../common/fields.ts';
 import { type FirstLines, firstLines, type Sentence } from '../common/first-lines.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
@@ -83,8 +84,10 @@ export async function listMatches(call: Call, population: Population, query: Mat
 
   const unknownGaps = unknownValueGaps(undecided);
   const gaps = mergeGaps(outcome.gaps, unknownGaps, tableAnswer.gaps);
-  // The headline of `where=` already says what is unknown. That of a plain list gets its gaps added, such as "Time ran out".
-  const wordedGaps = query.plainFilters === undefined ? unknownGaps : undefined;
+  // The headline of `where=` already says what is unknown, and that time ended the search. It gets "Time ran out" added, as
+  // that of a plain list does, if time ended only the read of further columns.
+  const ranOutAfterSearch = stop === undefined && call.remaining() < LIMIT_MS.anotherGuest;
+  const wordedGaps = query.plainFilters === undefined && !ranOutAfterSearch ? unknownGaps : undefined;
   const seesNoGuests = noGuestsVisible(inventory, coverage) !== undefined;
   const askedGaps = isBrief ? mergeGaps(outcome.gaps, unknownGaps) : unknownGaps;
   const outages = outagesOf(population, gaps);

@@ -3,8 +3,10 @@ import { openWorkers } from '../../support/node-workers.ts';
 
 test.each([
   ['list_guests', { fields: ['vmid', 'onboot'] }, /\/(config|pending)$/],
+  ['list_guests', { status: 'running', fields: ['vmid', 'onboot'] }, /\/(config|pending)$/],
+  ['list_guests', { where: ['status=running'], fields: ['vmid', 'onboot'] }, /\/(config|pending)$/],
   ['check_backup_coverage', {}, /\/prunebackups$/],
-])('%s says in its first line that time ran out, and gives a cursor', async (tool, args, slow) => {
+])('%s %j says in its first line that time ran out, and gives a cursor', async (tool, args, slow) => {
   const lab = await openWorkers({ nodes: 2, guests: 40, release: '9.2.11' });
   const ask = async (more = {}) => (await lab.run(lab.start({ role: 'auditor' }).call(tool, { ...args, ...more }))).structured;
   expect((await ask({ limit: 3 })).summary).not.toMatch(/Time ran out/);
