@@ -78,6 +78,7 @@ const CASES: readonly (readonly [tool: string, args: object, worst: Change, less
   ['list_guests', {}, addGuest({ config: { lock: 'backup' } }), nothing],
   ['list_guests', { sort: 'disk' }, addGuest({ fileSystems: [{ share: 0.99 }] }), nothing],
   ['list_guests', { query: 'g900' }, addGuest({}), nothing],
+  ['list_guests', { where: ['name=g900'] }, addGuest({}), loseNode],
   ['search_inventory', { query: 'g900' }, addGuest({}), nothing],
   [
     'list_snapshots',

@@ -254,6 +254,12 @@ test('a storage leads to everything that uses it', async () => {
   expect(await stepsOf({ where: ['storage!=lvm'] })).toEqual([]);
 });
 
+test('only two storages get a step, however many a condition finds', async () => {
+  const storages = ['san-a', 'san-b', 'san-c'].map((storage) => ({ type: 'storage', node: 'n1', storage, status: 'available' }));
+  const { next } = (await ask({ where: ['storage~san-'] }, { '/cluster/resources': [...resources, ...storages] })).structured;
+  expect(next.map((step) => step.match(/depends_on=(\S+)/)?.[1])).toEqual(['storage:san-a', 'storage:san-b']);
+});
+
 test.each([
   [{ where: ['cpu_type=host'] }, true],
   [{ by: 'bios' }, true],
