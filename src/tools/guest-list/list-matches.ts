@@ -92,7 +92,7 @@ export async function listMatches(call: Call, population: Population, query: Mat
   const askedGaps = isBrief ? mergeGaps(outcome.gaps, unknownGaps) : unknownGaps;
   const outages = outagesOf(population, gaps);
   const hasOutage = outages.some(({ isLag }) => !isLag) || gaps.problems.some(({ isOffline }) => isOffline);
-  // Among several clusters, a match or a ranking's leader comes before another cluster's outage.
+  // An outage raises the priority only of an overview, so that among several clusters it doesn't outrank another's match.
   const isOverview = !isSelection && !isRanking;
   return {
     ...tableAnswer,
