@@ -87,7 +87,7 @@ export function leaderSentences(sort: Sort, sortedBy: (sort: Sort) => readonly L
   const leader = `${guestTitle(top.guest)} ${LEADER_PHRASES[sort](value, top.row)}`;
   const absoluteSort = ABSOLUTE_SORTS[sort];
   if (absoluteSort === undefined) return [leader];
-  return sortedBy(absoluteSort)[0] === top
+  return sortedBy(absoluteSort)[0]?.guest === top.guest
     ? [leader, 'It also uses the most in absolute terms']
     : [leader, ...leaderSentences(absoluteSort, sortedBy)];
 }

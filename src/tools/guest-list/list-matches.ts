@@ -20,7 +20,7 @@ import { prepareBareValues } from './bare-values.ts';
 import type { Condition } from './conditions.ts';
 import { askFor, findMatches, type Outcome, outagesOf, type Population, unknownValueGaps } from './find-matches.ts';
 import type { Filters } from './guest-filters.ts';
-import { createGuestSorter, keyOf, type Listed, leaderSentences, type Sort } from './guest-order.ts';
+import { keyOf, type Listed, leaderSentences, type Sort } from './guest-order.ts';
 import {
   COUNTERS_SINCE,
   GUEST_FIELDS,
@@ -71,7 +71,7 @@ export async function listMatches(call: Call, population: Population, query: Mat
   const guests = matches.map(({ guest }) => guest);
   const usedNames = [...shownNames, ...compared, sort];
   const seesAllMatches = !isContinued && stop === undefined;
-  const sortMatches = (order: Sort) => (order === sort ? matches : createGuestSorter(matches)(order));
+  const sortMatches = (order: Sort) => (order === sort ? matches : sortGuests(population, guests, order));
   const ranking = seesAllMatches ? leaderSentences(sort, sortMatches) : [];
   const isRanking = ranking.length > 0;
   const namesGuests = !isRanking && !isBrief;
@@ -201,6 +201,12 @@ function withReadCells(matches: readonly Examined[], compared: readonly string[]
   if (readNames.length === 0) return matches;
   const cellsOf = ({ values }: Examined): Row => Object.fromEntries(readNames.map((name) => [name, values.get(name)?.cell]));
   return matches.map((match) => ({ ...match, row: { ...match.row, ...cellsOf(match) } }));
+}
+
+/** Picks these guests from the population's order, which is cached, because sorting thousands again would slow every call. */
+function sortGuests(population: Population, guests: readonly Guest[], sort: Sort): readonly Listed[] {
+  const wanted = new Set(guests);
+  return population.sortedBy(sort).filter(({ guest }) => wanted.has(guest));
 }
 
 function findHaltedOrLocked(guests: readonly Guest[]): Guest | undefined {

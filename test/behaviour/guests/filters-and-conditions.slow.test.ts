@@ -64,3 +64,16 @@ test('an unknown node is an error as a filter, and an empty list as a condition'
   expect((await ask({ node: 'nope' })).isError).toBe(true);
   expect((await ask({ where: ['node=nope'] })).structured.guests).toEqual([]);
 });
+
+test.each([
+  ['mem', 'mem_used'],
+  ['cpu', 'cpus_used'],
+])('sort=%s also names the leader by %s, of the matches alone', async (sort, absoluteSort) => {
+  const where = ['type=lxc'];
+  const leaderOf = async (args) => (await ask(args)).structured.guests[0];
+  const [ofAll, ofMatches] = [await leaderOf({ sort: absoluteSort }), await leaderOf({ where, sort: absoluteSort })];
+  const { text } = await ask({ where, sort }, 'text');
+  const opening = text.slice(0, text.indexOf('vmid\t'));
+  expect(opening).toContain(`${ofMatches.name} (`);
+  expect(opening).not.toContain(`${ofAll.name} (`);
+});
