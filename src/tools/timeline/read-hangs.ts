@@ -7,7 +7,7 @@ import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts
 import type { RankedFinding } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
+import { byRisk } from '../../health/engine/budget.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { balloonSilenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
@@ -28,6 +28,8 @@ const HANG_CHECK_IDS: readonly CheckId[] = [CHECK.vmHalted, CHECK.qemuNotRespond
 const HANG_CHECKS = healthChecks
   .filter(({ id }) => HANG_CHECK_IDS.includes(id))
   .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
+/** Each VM's live state costs a request, which waits for seconds if the VM hangs. */
+const MAX_VMS_ASKED = 60;
 /** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
 const MAX_SUSPECTS = 8;
 /** Someone, or a backup, may have put a VM into these states, so the other suspects go first. */
@@ -61,7 +63,7 @@ export async function readHangs(
 ): Promise<Reading<readonly Hang[]>> {
   const call = failingFast(parentCall);
   const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
-  const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
+  const statuses = await readStatuses(call, vms.slice(0, MAX_VMS_ASKED));
   const liveInventory = withLiveGuests(inventory, statuses.data);
   const suspects = findSuspects(vms, liveInventory.guests, inventory.clockAhead);
   const examined = suspects.slice(0, MAX_SUSPECTS);
@@ -71,7 +73,7 @@ export async function readHangs(
   const responsiveVmids = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
   const uncheckedCount = vms.length - responsiveVmids.length - examined.length;
   const why = `${uncheckedCount} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
-  const hitLimit = vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut;
+  const hitLimit = vms.length > MAX_VMS_ASKED || suspects.length > MAX_SUSPECTS || statuses.isCut;
   return withGaps(
     readings.flatMap(({ data }) => data ?? []),
     deniedAsHidden(statuses, 'live states of VMs'),
