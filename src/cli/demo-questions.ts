@@ -19,7 +19,7 @@ const RESTORE_QUESTION: Question = {
 const REBOOT_QUESTION: Question = {
   ask: 'Why did pve1 reboot?',
   tool: 'get_incident_timeline',
-  args: { node: 'pve1', since: '74h', until: '73h' },
+  args: { node: 'pve1', since: '73.25h', until: '73h' },
   shown: { sections: ['events'], columns: ['time', 'what'] },
 };
 
