@@ -46,15 +46,19 @@ export function parseThinPools(data: unknown) {
     .flatMap((row) => {
       const lv = cleaned(row['lv']);
       if (lv === undefined) return [];
+      // Proxmox VE reports zeros if LVM gives no usage, as for a pool that isn't active. An active one always uses some metadata.
+      const hasNoUsage = numberOf(row['metadata_used']) === 0 && numberOf(row['used']) === 0;
       return [
         {
           /** In the form `vg/lv`. */
           name: `${cleaned(row['vg']) ?? '?'}/${lv}`,
           /** In bytes. */
           size: numberOf(row['lv_size']),
-          used: numberOf(row['used']),
+          used: hasNoUsage ? undefined : numberOf(row['used']),
           metadataSize: numberOf(row['metadata_size']),
-          metadataUsed: numberOf(row['metadata_used']),
+          metadataUsed: hasNoUsage ? undefined : numberOf(row['metadata_used']),
+          /** `lv_state` is the fifth letter of `lvs`'s attributes. It can be `-` while only the pool's volumes are active. */
+          isActive: !hasNoUsage || row['lv_state'] === 'a',
           /** In epoch seconds. */
           created: timeOf(row['ctime']),
         },

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { CLUSTER, onDisk } from '../../../src/findings/finding.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { defineCheck } from '../../../src/health/engine/define-check.ts';
+import { parseThinPools } from '../../../src/pve/nodes/read-lvm.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import { DAY, definition, detail, details, type GivenFacts, guest, job, NOW, node, storage } from '../../support/health-facts.ts';
 import { reviewFrom } from '../../support/small-cluster.ts';
@@ -39,7 +40,10 @@ const withoutDatastores = (id: string): GivenFacts => ({
 });
 const inactivePools = firing('PVE-S05')
   .thinPools?.get('n1')
-  ?.map((thin) => ({ ...thin, used: 0, metadataUsed: 0 }));
+  ?.flatMap(({ name, size, metadataSize }) => {
+    const [vg, lv] = name.split('/');
+    return parseThinPools([{ vg, lv, lv_state: '-', lv_size: size, used: 0, metadata_size: metadataSize, metadata_used: 0 }]);
+  });
 const muteServices = firing('PVE-N08')
   .services?.get('n1')
   ?.map((service) => ({ ...service, state: 'unknown' }));
