@@ -5,10 +5,11 @@
  */
 
 import type { History } from '../handlers/given-history.ts';
-import { sataDisk, vdev, zfsPool } from '../world/disk-shapes.ts';
+import { sataDisk } from '../world/disk-shapes.ts';
 import type { JournalRow } from '../world/journal.ts';
 import { killLines } from '../world/journal-events.ts';
 import { DAY, gib, HOUR, MIB, MINUTE } from '../world/units.ts';
+import { Zpool } from '../world/zpool.ts';
 import { BACKUP_TAKES, LAST_BACKUP_AGO, type Scene } from './scene.ts';
 
 export interface Case {
@@ -187,14 +188,7 @@ export const INCIDENTS: readonly Incident[] = [
     shows: [DEGRADED, /tank/],
     scene: {
       disks: {
-        zfs: [
-          zfsPool(
-            [vdev('mirror-0', { state: 'DEGRADED' }, vdev('/dev/sda1'), vdev('/dev/sdb1', { state: 'FAULTED', read: 61 }))],
-            {
-              state: 'DEGRADED',
-            },
-          ),
-        ],
+        zfs: [new Zpool({ name: 'tank', disks: ['/dev/sda1', '/dev/sdb1'] }).fault('/dev/sdb1', { read: 61 }).show()],
       },
     },
   },

@@ -3,6 +3,9 @@
 import { attribute, disk } from './disks-data.ts';
 import type { DemoDisk, NodeDisks } from './types.ts';
 import { TIB } from './units.ts';
+import { vdev } from './zpool-status.ts';
+
+export { vdev };
 
 /** A SATA disk at /dev/sda. Each attribute is `[id, name, raw value]`, optionally with its normalised value and fail flag. */
 export function sataDisk(
@@ -50,13 +53,7 @@ export function nvmeDisk({ warning = 0, celsius = 41, percentUsed = 9, mediaErro
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** A line of `zpool status`: a disk, or a group such as `mirror-0` if it has children. */
-export function vdev(name: string, fields: Row = {}, ...children: readonly Row[]): Row {
-  const place = children.length === 0 ? { leaf: 1 } : { leaf: 0, children };
-  return { name, state: 'ONLINE', read: 0, write: 0, cksum: 0, msg: '', ...place, ...fields };
-}
-
-/** A half-empty pool named `tank`. `headings` maps `logs`, `cache`, `special` or `spares` to their devices. */
+/** A half-empty pool named `tank`, of any shape. `Zpool` simulates one that changes. `headings` maps `logs`, `cache`, `special` or `spares` to their devices. */
 export function zfsPool(
   vdevs: readonly Row[],
   fields: Row = {},
