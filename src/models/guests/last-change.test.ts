@@ -126,8 +126,10 @@ test("a stop in the journal from before its last start doesn't date its end", ()
 
 test('a container that a backup holds has not crashed, here or for the health check', () => {
   const tasks = [ofAll('vzdump', 600, { state: 'running' }), ran('vzstart', DAY)];
-  expect(stoppedUnexpectedly(change({ ...DOWN, lock: 'backup' }, tasks))).toBe(false);
-  expect(findUnfulfilledStart(guest(100, { ...DOWN, lock: 'backup' }), tasks, NOW)).toBeUndefined();
+  const held = { ...DOWN, type: 'lxc', lock: 'backup' };
+  expect(stoppedUnexpectedly(change(held, tasks))).toBe(false);
+  expect(findUnfulfilledStart(guest(100, held), tasks, NOW)).toBeUndefined();
+  expect(stoppedUnexpectedly(change({ ...held, type: 'qemu' }, tasks)), 'a VM would have a shutdown task').toBe(true);
   expect(stoppedUnexpectedly(change(DOWN, tasks))).toBe(true);
   expect(findUnfulfilledStart(guest(100, DOWN), tasks, NOW)).toBe(tasks[1]);
 });

@@ -168,6 +168,11 @@ function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now 
   return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
 }
 
+/** Whether a backup in stop mode may have shut the guest down without a task. For a VM, it leaves one. */
+export function mayBeStoppedByBackup({ type, lock }: Pick<Guest, 'type' | 'lock'>): boolean {
+  return type === 'lxc' && lock === 'backup';
+}
+
 /** Describes a guest that went down without a successful stop task, with anything since its start that may explain it. */
 function stopWithoutTask(
   earlierStart: Task | undefined,
@@ -180,7 +185,8 @@ function stopWithoutTask(
     (task) => isTaskType(task, 'stop', 'shutdown') || (beginsWithShutdown(task) && !hasSucceeded(task)),
   );
   if (stopAttempt !== undefined) return { ...change, task: stopAttempt, circumstance: 'failed shutdown' };
-  const isInBackup = guest.lock === 'backup' && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
+  const isInBackup =
+    mayBeStoppedByBackup(guest) && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, circumstance: 'running backup' };
   const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + CLOCK_TOLERANCE_SECONDS;
   return { ...change, circumstance: hasBooted ? 'boot' : undefined };

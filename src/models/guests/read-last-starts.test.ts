@@ -40,8 +40,9 @@ test.each([
   expect(findUnfulfilledStart(DOWN, [task(type, { state: 'failed' }), task('qmstart')], NOW)?.type).toBe(expected);
 });
 
-test("a backup job's lock explains a stop, though the job is no task of the guest", () => {
-  expect(findUnfulfilledStart({ ...DOWN, lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
+test("a backup job's lock explains a container's stop, which leaves no task, but not a VM's", () => {
+  expect(findUnfulfilledStart({ ...DOWN, type: 'lxc', lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
+  expect(findUnfulfilledStart({ ...DOWN, lock: 'backup' }, [task('qmstart')], NOW)?.type).toBe('qmstart');
 });
 
 test("among many stopped guests, a start in the node's list counts only for its own guest", async () => {

@@ -2,6 +2,7 @@ import { cleaned } from '../../answer/shown-text.ts';
 import { boolOf, fractionOf, intOf, numberOf, type Raw, rawOf, tagsOf, textOf } from '../../api/lenient.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
+import { isStartedOnlyForBackup } from '../inventory/guest-state.ts';
 import type { Guest, GuestType } from '../inventory/inventory.ts';
 
 /** The current state of a guest, as reported by its node. */
@@ -23,7 +24,9 @@ export async function readGuestStatus(call: Call, guest: Guest): Promise<GuestSt
 
 export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
   const row = rawOf(data);
-  const status = textOf(row['status']) ?? 'unknown';
+  const lock = cleaned(row['lock']);
+  const qmpStatus = type === 'qemu' ? textOf(row['qmpstatus']) : undefined;
+  const status = isStartedOnlyForBackup(qmpStatus, lock) ? 'stopped' : (textOf(row['status']) ?? 'unknown');
   // Guests that aren't running report meaningless zeros.
   const isRunning = status === 'running';
   const ifRunning = (value: unknown): number | undefined => (isRunning ? numberOf(value) : undefined);
@@ -35,7 +38,7 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     /** `running` or `stopped`. */
     status,
     /** QEMU's state: `running`, `paused`, `prelaunch`, `postmigrate`, ...; VMs only. */
-    qmpStatus: type === 'qemu' ? textOf(row['qmpstatus']) : undefined,
+    qmpStatus,
     /** When the response arrived, in seconds since the epoch. */
     readAt,
     /**
@@ -85,7 +88,7 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0) {
     machine: cleaned(row['running-machine']),
     qemu: cleaned(row['running-qemu']),
     pid: intOf(row['pid']),
-    lock: cleaned(row['lock']),
+    lock,
     template: boolOf(row['template']) ?? false,
     tags: tagsOf(row['tags']).map((tag) => cleanText(tag)),
   };
