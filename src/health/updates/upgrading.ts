@@ -5,12 +5,18 @@ import type { Change } from '../../findings/finding.ts';
 import type { Node } from '../../pve/inventory/inventory.ts';
 import type { Certificate } from '../../pve/maintenance/read-certificates.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
-import { MAINTENANCE_INTERVAL } from './facts.ts';
+import type { PerNode } from '../engine/define-fact.ts';
+import { MAINTENANCE_INTERVAL, MIN_UPDATE_BACKLOG } from './facts.ts';
 
 /** The node's uptime, if it is so long that the node has probably missed its maintenance. */
 export function overdueUptime(node: string, nodes: readonly Node[] | undefined): number | undefined {
   const uptime = nodes?.find((n) => n.node === node)?.uptime ?? 0;
   return uptime > MAINTENANCE_INTERVAL ? uptime : undefined;
+}
+
+/** Whether the node has had as many upgrades within the maintenance interval as would make a backlog. */
+export function wasUpgradedLately(node: string, recentUpgrades: PerNode<number> | undefined): boolean {
+  return (recentUpgrades?.get(node) ?? 0) >= MIN_UPDATE_BACKLOG;
 }
 
 /**
