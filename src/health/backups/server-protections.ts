@@ -3,7 +3,7 @@
 import { CHECK } from '../../findings/check-ids.ts';
 import type { FindingPattern } from '../../findings/fact-values.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
-import { isScheduled, type Job } from '../../pbs/jobs/job.ts';
+import { isScheduled, type Job, startsByItself } from '../../pbs/jobs/job.ts';
 import { outcomeOf } from '../../pbs/tasks/read-tasks.ts';
 import { findingName } from '../backup-server/check.ts';
 import { allJobs, describeCopy, jobName, listUnreadCollections } from '../backup-server/jobs.ts';
@@ -12,8 +12,8 @@ import { onlyOnFor, type Protection } from '../engine/protection.ts';
 /** The job has a schedule. */
 const SCHEDULED_JOB = defineJobProtection(isScheduled);
 
-/** The job has a schedule, or has been run by hand. Otherwise its failure only fades, because it no longer runs. */
-const RUNNING_JOB = defineJobProtection((job) => isScheduled(job) || ['ok', 'running'].includes(outcomeOf(job.last?.status)));
+/** The job starts by itself, or has been run by hand. Otherwise its failure only fades, because it no longer runs. */
+const RUNNING_JOB = defineJobProtection((job) => startsByItself(job) || ['ok', 'running'].includes(outcomeOf(job.last?.status)));
 
 /** The sync job copies the group on a schedule, or has been run by hand until its copy was current. */
 const SYNC_OF_GROUP: Protection = {

@@ -111,6 +111,18 @@ describe('a job is judged by its newest run that found the disk', () => {
   });
 });
 
+describe('a sync that runs when its disk is mounted, and has no schedule', () => {
+  test.each<[string, Runs, string[], string[]]>([
+    ['failed nine days ago', [[9, FULL]], ['warning'], ['info']],
+    ['succeeded three weeks ago', [[21, 'OK']], [], []],
+    ["hasn't had its disk for 90 days", [[90, 'OK']], ['warning'], ['info']],
+  ])('that %s', async (_, runs, severities, severitiesIfRunByHand) => {
+    const examineWith = (config: object) => examine((world) => addSync(world, 'usb', runs, config, { schedule: undefined }));
+    expect(await examineWith({ 'run-on-mount': true })).toMatchObject({ severities });
+    expect(await examineWith({})).toMatchObject({ severities: severitiesIfRunByHand });
+  });
+});
+
 describe('a sync without its disk', () => {
   const GONE: Runs = [...missedFor(36), [36.1, 'OK']];
 
