@@ -48,6 +48,20 @@ describe('a failover', () => {
     expect(await morning(lab, () => lab.sync())).toEqual(['new H17 100', 'no_longer_listed R06 100-0']);
   });
 
+  test('whose job keeps failing after the node is back is a second alarm', async () => {
+    const lab = await openLab();
+    const failTimes = (count) => () => Object.assign(lab.job(), { fail_count: count, error: 'volume already exists', log: [] });
+    expect(await morning(lab, () => lab.failOver())).toEqual([...NODE_LOST, 'new R06 100-0']);
+    expect(await morning(lab, () => lab.boot('pve2'))).toEqual(NODE_BACK);
+    expect(await morning(lab, failTimes(2))).toEqual([]);
+    expect(await morning(lab, failTimes(3))).toEqual(['new R01 100-0']);
+
+    const { structured } = await lab.call('check_health', { check: ['R01', 'R06'] });
+    const remarks = Object.fromEntries(structured.findings.map(({ id, remark }) => [id, remark]));
+    expect(remarks['PVE-R01']).toMatch(/^first save the guest's newer data/);
+    expect(remarks['PVE-R06']).toMatch(/fix what makes the job fail$/);
+  });
+
   test('resolves nothing if the node returned and synced between two reports', async () => {
     const lab = await openLab();
     const fail = () => Object.assign(lab.job(), { last_sync: lab.now - 22 * DAY, last_try: lab.now - 60, fail_count: 900 });
