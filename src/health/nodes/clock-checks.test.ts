@@ -20,6 +20,8 @@ function factsFor(rows: readonly [node: string, ahead: number, aheadOfEntry: num
 
 const blamedIn = (facts) => clocksOutOfSyncCheck.judge(facts, context).map(({ on }) => on.name);
 
+const TIE = [`${CLUSTER.name} warning`];
+
 const judge = (offsets: readonly number[]) => clocksOutOfSyncCheck.judge(factsWith(offsets), context);
 
 test.each([
@@ -29,20 +31,20 @@ test.each([
   ['only this machine differs, by an hour', [3600, 3601, 3599], [`${CLUSTER.name} warning`]],
   ['another node is wrong', [0, 540, 0], ['n2 critical']],
   ['the entry node is wrong', [540, 0, 0], ['n1 critical']],
-  ['two nodes differ slightly', [-10, 0], ['n1 warning', 'n2 warning']],
+  ['two nodes differ slightly', [-10, 0], TIE],
   ['the entry node is wrong, and this machine a little', [520, -20, -20], ['n1 critical']],
-  ['no two of three nodes agree', [540, 0, -10], ['n1 critical', 'n2 warning', 'n3 warning']],
-  ['half of the nodes are no majority', [0, 0, 60, 60], ['n1 critical', 'n2 critical', 'n3 critical', 'n4 critical']],
+  ['no two of three nodes agree', [540, 0, -10], TIE],
+  ['half of the nodes are no majority', [0, 0, 60, 60], TIE],
   ['the difference is just below the threshold', [0, 0, 4], []],
   ['the difference reaches the threshold', [0, 0, 5], ['n3 warning']],
   ['this machine shares the clock of one wrong node among three', [540, 540, 0], ['n3 critical']],
   ['this machine shares the clock of one wrong node among four', [-540, -540, -540, 0], ['n4 critical']],
   ['this machine shares the clock of the wrong entry node among four', [0, -540, -540, -540], ['n1 critical']],
   ['this machine shares the clock of the wrong entry node among three', [0, 540, 540], ['n1 critical']],
-  ['this machine is near one of two nodes', [495, -45], ['n1 critical', 'n2 critical']],
+  ['this machine is near one of two nodes', [495, -45], TIE],
   ['the entry node is wrong, and this machine by an hour', [4140, 3600, 3600], ['n1 critical']],
-  ['this machine is hardly nearer to either node', [-20, -14], ['n1 warning', 'n2 warning']],
-  ['this machine is far from both nodes', [-3600, -400], ['n1 critical', 'n2 critical']],
+  ['this machine is hardly nearer to either node', [-20, -14], TIE],
+  ['this machine is far from both nodes', [-3600, -400], TIE],
 ])('%s', (_, offsets, expected) => {
   expect(judge(offsets).map(({ on, severity }) => `${on.name} ${severity}`)).toEqual(expected);
 });
@@ -57,7 +59,9 @@ test.each([
 });
 
 test("the entry node has a vote even if its clock wasn't read", () => {
-  expect(blamedIn(factsFor([['n2', 4140, 540]]))).toEqual(['n2']);
+  const wrong = ['n2', 4140, 540];
+  expect(blamedIn(factsFor([wrong]))).toEqual([CLUSTER.name]);
+  expect(blamedIn(factsFor([wrong, ['n3', 3600, 0]]))).toEqual(['n2']);
 });
 
 test("a slow response doesn't make a second node look wrong", () => {
@@ -90,12 +94,19 @@ test("a missing time service explains a single node's difference, but not that o
 
 test("the difference from this machine isn't fixed just because the nodes now differ too", () => {
   const unproven = (offsets: readonly number[]) => clocksOutOfSyncCheck.cannotProveFixOf(factsWith(offsets), context);
-  expect([unproven([540, 600]), unproven([0, 60])]).toEqual([[CLUSTER], []]);
+  expect([unproven([540, 540, 600]), unproven([0, 0, 0])]).toEqual([[CLUSTER], []]);
 });
 
 test('either side may be wrong only if no time has a majority', () => {
   const doubtsIn = (offsets) => judge(offsets).map(({ evidence }) => evidence.includes('either may be wrong'));
-  expect([doubtsIn([540, 0, 0]), doubtsIn([540, 0])]).toEqual([[false], [true, true]]);
+  expect([doubtsIn([540, 0, 0]), doubtsIn([540, 0])]).toEqual([[false], [true]]);
+});
+
+test('a tie concerns each node, names the clocks that differ most, and has another fault than a difference from this machine', () => {
+  const [tie] = judge([0, 540, -10]);
+  expect(tie.on.nodes).toEqual(['n1', 'n2', 'n3']);
+  expect(tie.evidence).toMatch(/^n2 is .* ahead of n3/);
+  expect(tie.fault).not.toBe(judge([540, 540])[0].fault);
 });
 
 test("of two nodes, one isn't fixed just because the other is off", () => {

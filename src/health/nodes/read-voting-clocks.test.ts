@@ -44,5 +44,5 @@ test('unread clocks are a gap if they could decide the vote', async () => {
 });
 
 test("without a majority, the first line doesn't say whose clock is wrong", async () => {
-  expect((await labWith([0, 540]).ask('get_node_status', { node: 'pve2' })).text).toMatch(/^.*Its clock differs from another/);
+  expect((await labWith([0, 540]).ask('get_node_status', { node: 'pve2' })).text).toMatch(/^.*The nodes' clocks differ/);
 });
