@@ -2,7 +2,7 @@
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { snippetsOf } from '../storage-map/storage-map.ts';
+import { snippetsToStart } from '../storage-map/storage-map.ts';
 
 export interface DirectDependencies {
   readonly node: string;
@@ -19,7 +19,7 @@ export interface DirectDependencies {
 
 export function directDependenciesOf({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
   if (config === undefined) return { node, storages: [], bridges: [] } satisfies DirectDependencies;
-  const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsOf(config)];
+  const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsToStart(config)];
   return {
     node,
     storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],

@@ -96,5 +96,5 @@ test('a device that is in use rules out a start only if no hook script can free 
   const taken = [{ device: { key: 'hostpci0', device: '01:00', mapping: undefined }, by: other }];
   const isRuledOut = (raw: Readonly<Record<string, string>>) =>
     describeStartObstacles({ ...facts, taken, config: config('qemu', raw) }, NOW)?.startsWith("it can't start");
-  expect([isRuledOut({}), isRuledOut({ hookscript: 'local:snippets/gpu.sh' })]).toEqual([true, false]);
+  expect([isRuledOut({}), isRuledOut({ hookscript: 'nas:snippets/gpu.sh' })]).toEqual([true, false]);
 });

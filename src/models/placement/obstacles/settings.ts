@@ -6,7 +6,6 @@ import type { ClaimedDevice } from '../../../pve/guests/claimed-devices.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
-import { snippetsOf } from '../../storage-map/storage-map.ts';
 import { entriesOfDevice } from '../device-mappings.ts';
 import { describeIfAny, type Evidence, evidencePerItem, type Rule, type RuleTest } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
@@ -138,7 +137,7 @@ function canMigrateClipboard({ config, model }: ParsedGuest): 'yes' | 'no' | 'un
 }
 
 function localSnippets(parsed: ParsedGuest): string | undefined {
-  const local = snippetsOf(parsed.config).filter(({ storage }) => parsed.model.storages.get(storage)?.shared !== true);
+  const local = parsed.snippets.filter(({ storage }) => parsed.model.storages.get(storage)?.shared !== true);
   const keys = [...new Set(local.map(({ key }) => key))];
   return describeIfAny(keys, () => `${keys.join(', ')}: not on shared storage, so the file must also exist on the target`);
 }
