@@ -37,6 +37,9 @@ export const BEING_REBUILT: StateAdvice = {
  */
 export const LVM_RAID_ADVICE: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 
+/** The node doesn't list a container's mounts. The links in /dev/mapper have the volumes' names, and point to their numbers. */
+export const CONTAINER_VOLUME_ADVICE: StateAdvice = { command: `ssh <node> ls -l /dev/mapper; ${SEE_MOUNTS}` };
+
 /** The advice for each lasting state of a device. `is` is the state's word in the evidence, as in `degraded for 12 min`. */
 export const ADVICE_BY_STATE: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
   'raid-degraded': {

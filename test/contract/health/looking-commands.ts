@@ -43,6 +43,7 @@ journalctl -t kernel --since yesterday --no-pager
 journalctl -t * -t * --since yesterday --no-pager
 journalctl -u * -n * --no-pager
 ls *
+ls -l *
 lvs -a
 lvs -a -o * *
 lvs -o * *
