@@ -110,7 +110,7 @@ export class HomeLab {
     const get = (url: string, _token: string, { signal, timeoutMs }) =>
       new Promise((resolve, reject) => {
         const job = jobOf(url);
-        const workers = workersByNode.get(job.node);
+        const workers = workersByNode.get(job.node) ?? workersByNode.get(this.nodes[0]);
         traffic.sent.push(job);
         signal.addEventListener('abort', () => reject(cancelledError()));
         const cancel = clock.after(timeoutMs, () => reject(timeoutError('timeout', timeoutMs)));

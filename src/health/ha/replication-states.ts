@@ -5,13 +5,15 @@ import { CHECK } from '../../findings/check-ids.ts';
 import type { Cause, Finding, StateAdvice } from '../../findings/finding.ts';
 import { FREE_ZFS_SPACE, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { NO_SPACE } from '../../logs/error-line.ts';
-import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
+import type { Replication, ReplicationJob } from '../../pve/ha/read-replication.ts';
 import { LOGIN_FAILED, UNREACHABLE } from '../../pve/ha/replication-status.ts';
 import type { Node } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 export const RETRIED = 'the job is retried within 30 minutes';
+
+export const REPLACE_JOB = 'replicate to another node, and drop the old job with pvesr delete --force, which deletes no data';
 
 /** The first row that fits decides. */
 const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [
@@ -49,10 +51,11 @@ export function lacksRoomOnSource(error = ''): boolean {
 
 /** Returns what to do about a job's error. Empty if the error doesn't say what is wrong. */
 export function failureAdvice(
-  { source }: ReplicationJob,
+  { source, formerNodes }: ReplicationJob & Pick<Replication, 'formerNodes'>,
   error = '',
   storages: readonly StorageDefinition[] = [],
 ): Pick<Finding, 'command' | 'causedBy'> & { readonly remark?: string } {
+  if (formerNodes !== undefined) return { remark: `its target no longer exists, so ${REPLACE_JOB}` };
   if (!lacksRoomOnSource(error)) {
     const remark = REMARK_BY_ERROR.find(([wording]) => wording.test(error))?.[1];
     return remark === undefined ? {} : { remark: `${remark}; ${RETRIED}` };

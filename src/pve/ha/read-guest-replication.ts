@@ -3,7 +3,7 @@ import type { Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/inventory.ts';
 import { readWithRecoveries } from './read-recoveries.ts';
-import { type JobAndState, parseReplicationRow, type Replication, toReplication } from './read-replication.ts';
+import { type JobAndState, parseReplicationRow, type Replication, toReplications } from './read-replication.ts';
 import { failsVaguely, readReplicationLogs, withLoggedReason } from './read-replication-logs.ts';
 
 /**
@@ -18,9 +18,8 @@ export async function readGuestReplication(
   inventory: Inventory,
 ): Promise<Reading<readonly Replication[]>> {
   const { data } = await call.get('/nodes/{node}/replication', { node: guest.node }, { guest: guest.vmid });
-  const jobs = parseGuestReplication(data, guest.vmid).map(({ job, state }) =>
-    toReplication({ job: { ...job, source: guest.node }, state }, inventory),
-  );
+  const rows = parseGuestReplication(data, guest.vmid).map(({ job, state }) => ({ job: { ...job, source: guest.node }, state }));
+  const jobs = await toReplications(call, rows, inventory);
   const logs = await readReplicationLogs(call, jobs.filter(failsVaguely));
   const explainedJobs = jobs.map((replication) => withLoggedReason(replication, logs.data));
   return readWithRecoveries(call, inventory, explainedJobs);

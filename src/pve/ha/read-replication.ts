@@ -7,10 +7,12 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { oneLine } from '../../redact/plain-text.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, onlineNodes } from '../inventory/inventory.ts';
 import { offlineGaps } from '../inventory/inventory-gaps.ts';
+import { readFormerNodes } from '../inventory/read-cluster-status.ts';
 import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';
 
 /** Applies to jobs that don't set a schedule. */
@@ -55,6 +57,8 @@ export interface Replication {
   readonly isOfHaGuest?: boolean;
   /** When the target node last booted, if it is online. */
   readonly targetBootedAt?: number;
+  /** Those of its source and target that were renamed, or removed from the cluster. */
+  readonly formerNodes?: readonly string[];
   /** Set if HA has recovered the guest, and the job hasn't synced since. read-recoveries.ts adds it. */
   readonly recovery?: Recovery;
 }
@@ -83,7 +87,7 @@ export async function readReplication(
   const wanted = mergeJobs(jobs ?? [], nodeStates.data).filter(({ job }) => onlyNode === undefined || job.source === onlyNode);
   return withGaps(
     {
-      jobs: wanted.map((jobAndState) => toReplication(jobAndState, inventory)).sort((a, b) => byText(a.job.id, b.job.id)),
+      jobs: (await toReplications(call, wanted, inventory)).sort((a, b) => byText(a.job.id, b.job.id)),
       clockOffset: nodeStates.data[0]?.clockOffset ?? 0,
     },
     configured,
@@ -92,8 +96,26 @@ export async function readReplication(
   );
 }
 
-/** Adds what the job's schedule and the inventory say about it. */
-export function toReplication({ job, state }: JobAndState, { guests, nodes, readAt }: Inventory): Replication {
+/** Returns a job's source and target, as far as they are known. */
+export function nodesOf({ source, target }: ReplicationJob): readonly string[] {
+  return [source, target].filter((node) => node !== undefined);
+}
+
+/** Adds what each job's schedule and the inventory say about it. It makes a request only if a job's node isn't listed. */
+export async function toReplications(call: Call, jobs: readonly JobAndState[], inventory: Inventory): Promise<Replication[]> {
+  const formerNodes = await readFormerNodes(
+    call,
+    inventory,
+    jobs.flatMap(({ job }) => nodesOf(job)),
+  );
+  return jobs.map((jobAndState) => toReplication(jobAndState, inventory, formerNodes));
+}
+
+function toReplication(
+  { job, state }: JobAndState,
+  { guests, nodes, readAt }: Inventory,
+  formerNodes: readonly string[],
+): Replication {
   const targetUptime = nodes.find(({ node, status }) => node === job.target && status === 'online')?.uptime;
   return {
     job,
@@ -101,6 +123,7 @@ export function toReplication({ job, state }: JobAndState, { guests, nodes, read
     interval: longestPause(job.schedule),
     isOfHaGuest: guests.find(({ vmid }) => vmid === job.vmid)?.haState !== undefined,
     targetBootedAt: targetUptime === undefined ? undefined : readAt - targetUptime,
+    formerNodes: nonEmpty(nodesOf(job).filter((node) => formerNodes.includes(node))),
   };
 }
 

@@ -69,7 +69,7 @@ export async function discountSilentMembers(call: Call): Promise<Gaps> {
 }
 
 function hostNodesOf(guests: Inventory['guests']): readonly string[] {
-  return unique(guests.map(({ node }) => node));
+  return unique(guests.flatMap(({ node, isOnFormerNode }) => (isOnFormerNode ? [] : node)));
 }
 
 /**

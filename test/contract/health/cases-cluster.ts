@@ -1,8 +1,9 @@
 import type { FactData } from '../../../src/health/all-facts.ts';
-import { iface, node } from '../../support/health-facts.ts';
+import { guest, iface, node } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 
 type Quorum = FactData['quorum'];
+const leftBehind = (vmid: number) => guest(vmid, { node: 'old', status: 'unknown', isOnFormerNode: true });
 const links = (...numbers: number[]) => new Map(numbers.map((n) => [n, `10.0.${n}.1`]));
 const corosync = (name: string, part: Partial<Quorum['nodes'][number]> = {}) => ({
   node: name,
@@ -73,6 +74,13 @@ export const cases: Cases = {
     second: { nodes: [node('n1'), node('n2', { status: 'offline' }), node('n3', { status: 'offline' })] },
     // n3 reports no usage data, but still has its vote.
     near: [{ nodes: [node('n1'), node('n3', { reports: false })] }],
+  },
+  'PVE-Q14': {
+    fires: { nodes: [node('n1')], guests: [leftBehind(100)] },
+    on: ['100'],
+    second: { nodes: [node('n1')], guests: [leftBehind(100), leftBehind(101)] },
+    near: [{ nodes: [node('n1'), node('old', { status: 'offline' })], guests: [guest(100, { node: 'old', status: 'unknown' })] }],
+    repaired: { nodes: [node('n1')], guests: [guest(100)] },
   },
   'PVE-Q03': {
     fires: { membership: membership(true), quorum: quorum(three, votes(3, 2)) },

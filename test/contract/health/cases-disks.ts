@@ -3,6 +3,7 @@ import type { DemoDisk } from 'fake-proxmox/world/types.ts';
 import { parseDisks } from '../../../src/pve/nodes/read-disks.ts';
 import { parseSmart } from '../../../src/pve/nodes/read-smart.ts';
 import { parseZfsDetail, parseZfsPools } from '../../../src/pve/nodes/read-zfs.ts';
+import { detail, details, guest } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 
 export function disks(...given: readonly DemoDisk[]) {
@@ -21,6 +22,13 @@ export function pool({ row, detail } = zfsPool([mirror()]), figures = {}) {
 const scrubbed = (day: string) => pool(zfsPool([mirror()], { scan: `scrub repaired 0B in 00:10:00 with 0 errors on ${day}` }));
 const group = (...devices: string[]) => ({
   volumeGroups: new Map([['n1', [{ name: 'vg', size: 9, free: 1, volumes: 1, devices }]]]),
+});
+
+const SDB_AND_SDC = zfsPool([vdev('mirror-0', {}, vdev('/dev/sdb1'), vdev('/dev/sdc1'))]);
+/** A pool, and VMs from 100 up that each have one of these drives. */
+const sharing = (...drives: string[]) => ({
+  ...pool(SDB_AND_SDC),
+  details: details(...drives.map((scsi1, i) => detail(guest(100 + i), { scsi1 }))),
 });
 
 export const cases: Cases = {
@@ -105,5 +113,11 @@ export const cases: Cases = {
     on: ['n1 vg'],
     second: group('/dev/sdc', '[unknown]', '[unknown]'),
     near: [group('/dev/sdc', '/dev/sdd')],
+  },
+  'PVE-D14': {
+    fires: sharing('/dev/sdb'),
+    on: ['n1 tank'],
+    second: sharing('/dev/sdb', '/dev/sdc1'),
+    near: [sharing('/dev/sdd'), sharing('/dev/sdb2'), sharing('/dev/sdb,ro=1')],
   },
 };

@@ -1,0 +1,81 @@
+/** A ZFS pool that the node has imported, while a VM has its disks. */
+import { vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
+import { expect, test } from 'vitest';
+import { rows } from '../../../src/view/answers.ts';
+import { DAY } from '../../support/home-lab.ts';
+import { ReplicatedLab } from '../../support/replicated-lab.ts';
+
+const BY_ID = '/dev/disk/by-id/ata-WDC_WD40_WD-B2';
+const DISKS = [
+  { devpath: '/dev/sdb', type: 'hdd', serial: 'WD-B2', wwn: '0x50014ee2', by_id_link: BY_ID, used: 'ZFS', health: 'UNKNOWN' },
+  { devpath: '/dev/nvme0n1', type: 'nvme', serial: 'N1', used: 'ZFS', health: 'UNKNOWN' },
+];
+
+function labWith(member, drive, { state = 'ONLINE', guest = {} } = {}) {
+  const lab = new ReplicatedLab(['pve1']);
+  lab.disks.push(...DISKS);
+  lab.responses['/nodes/{node}/disks/zfs/{name}'] = zfsPool([
+    vdev('mirror-0', {}, vdev(member, { state }), vdev('/dev/sda1')),
+  ]).detail;
+  lab.addGuest(100, { config: { scsi1: drive }, row: { node: 'pve1' }, ...guest });
+  return lab;
+}
+
+async function severitiesOf(lab, tool = 'check_health', args = {}) {
+  const { viewData } = await lab.ask(tool, args);
+  const found = rows(viewData, tool === 'check_health' ? 'details' : 'findings');
+  return found.filter((row) => (row.check ?? row.id) === 'PVE-D14').map(({ severity }) => severity);
+}
+
+test.each([
+  [`${BY_ID}-part1`, BY_ID],
+  [`${BY_ID}-part1`, `${BY_ID}-part1`],
+  ['/dev/sdb1', BY_ID],
+  ['/dev/sdb', `${BY_ID}-part2`],
+  ['/dev/disk/by-id/wwn-0x50014ee2-part1', '/dev/sdb'],
+  ['/dev/nvme0n1p3', '/dev/nvme0n1'],
+  ['/dev/disk/by-partuuid/0a1b-02', '/dev/disk/by-partuuid/0a1b-02'],
+])('the member %s is in a VM that has %s', async (member, drive) => {
+  expect(await severitiesOf(labWith(member, drive))).toEqual(['critical']);
+});
+
+test.each([
+  ['another partition', '/dev/sdb1', `${BY_ID}-part2`, {}],
+  ['another partition of an NVMe disk', '/dev/nvme0n1p3', '/dev/nvme0n1p4', {}],
+  ['another disk', '/dev/sdb1', '/dev/sdbb', {}],
+  ['a read-only drive', '/dev/sdb1', `${BY_ID},ro=1`, {}],
+  ['a drive of a template', '/dev/sdb1', BY_ID, { guest: { status: 'stopped', row: { node: 'pve1', template: 1 } } }],
+  ...['REMOVED', 'UNAVAIL', 'FAULTED', 'OFFLINE', 'AVAIL'].map((state) => [
+    `a disk that is ${state}`,
+    '/dev/sdb1',
+    BY_ID,
+    { state },
+  ]),
+])('%s is innocent', async (_, member, drive, options) => {
+  expect(await severitiesOf(labWith(member, drive, options))).toEqual([]);
+});
+
+test.each([
+  ['check_health', { vmid: 100 }],
+  ['check_health', { node: 'pve1' }],
+  ['check_health', { area: ['guests'] }],
+  ['check_health', { area: ['storage'] }],
+  ['get_guest', { vmid: 100 }],
+])('%s %j reports it', async (tool, args) => {
+  expect(await severitiesOf(labWith('/dev/sdb1', BY_ID, { state: 'DEGRADED' }), tool, args)).toEqual(['critical']);
+});
+
+test('list_node_disks leads with it', async () => {
+  expect((await labWith('/dev/sdb1', BY_ID).ask('list_node_disks', { node: 'pve1' })).text).toMatch(/^ZFS pool tank .* VM 100/);
+});
+
+test('stopping the VM makes it a warning, which is no good news; taking the disk away resolves it', async () => {
+  const lab = labWith('/dev/sdb1', BY_ID);
+  const newsOf = async () => (await lab.pass(DAY).report()).changes.filter((change) => change.includes('D14'));
+  await lab.report();
+  Object.assign(lab.guest(100), { status: 'stopped', uptime: 0 });
+  expect(await severitiesOf(lab)).toEqual(['warning']);
+  expect(await newsOf()).not.toContainEqual(expect.stringMatching(/resolved|better/));
+  delete lab.guest(100).config.scsi1;
+  expect(await newsOf()).toEqual(['resolved D14 pve1 tank']);
+});
