@@ -98,6 +98,12 @@ export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]
   };
 }
 
+/** Returns the guests that no enabled job selects, and that no job excludes on purpose. */
+export function findForgottenGuests(jobs: readonly BackupJob[], guests: readonly Guest[]): readonly Guest[] {
+  const excluded = new Set(jobs.flatMap(({ selection }) => (selection.kind === 'all' ? selection.exclude : [])));
+  return jobCoverage(jobs, guests).uncovered.filter(({ vmid }) => !excluded.has(vmid));
+}
+
 /** Returns the enabled jobs that back up any of these guests to a storage. A job runs on the nodes that host its guests. */
 export function jobsWritingTo(storage: Storage, jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupJob[] {
   const candidates = jobs.filter((job) => job.enabled && targetStoragesOf(job).includes(storage.storage));

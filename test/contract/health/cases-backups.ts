@@ -108,6 +108,10 @@ const firstFaults: Cases = {
       allGuests: [guest(100, { pool: 'p' })],
     },
     on: ['a'],
+    second: {
+      jobs: ['a', 'b'].map((id) => job(id, { selection: { kind: 'pool', pool: 'empty', hidden: false } })),
+      allGuests: [guest(100, { pool: 'p' })],
+    },
     near: [
       { jobs: [job('a', { selection: { kind: 'pool', pool: 'p', hidden: false } })], allGuests: [guest(100, { pool: 'p' })] },
     ],

@@ -67,7 +67,7 @@ const ACCEPTS_ALL = { options: { enable: 1, policy_in: 'ACCEPT' }, rules: [] };
 const DROP_RULES = [rule({ action: 'DROP' })];
 const NO_NODE_RULES = { nodeFirewalls: new Map([['n1', { options: {}, rules: [] }]]), securityGroups: [] };
 
-const JOB_CHECKS = 'B01 B04 B07 B09 B10 B13 B14 B15 B16 B17 M06 M07 T05 PBS-J02 PBS-J03 PBS-J04';
+const JOB_CHECKS = 'B01 B04 B07 B08 B09 B10 B13 B14 B15 B16 B17 M06 M07 T05 PBS-J02 PBS-J03 PBS-J04';
 const HA_GUEST_CHECKS = 'H01 H02 H10 H13 H14 H15 H17 G16 G18';
 
 /** Each way to switch something off, with the checks whose cases then pass or get milder. */

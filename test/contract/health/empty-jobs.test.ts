@@ -1,0 +1,40 @@
+/** A backup job whose pool is gone or empty starts no task, so only we can tell. */
+import { expect, test } from 'vitest';
+import { rows } from '../../../src/view/answers.ts';
+import { DAY } from '../../support/home-lab.ts';
+import { ReplicatedLab } from '../../support/replicated-lab.ts';
+
+const JOB = { type: 'vzdump', enabled: 1, schedule: '02:00', storage: 'pbs', mode: 'snapshot' };
+
+function labWith(others = [], status = 'running') {
+  const lab = new ReplicatedLab(['pve1']);
+  lab.addGuest(100, { status, row: { node: 'pve1' } });
+  lab.jobs = [{ id: 'pooled', pool: 'gone' }, ...others].map((job) => ({ ...JOB, ...job }));
+  return lab;
+}
+
+test.each([
+  ['a running guest is in no job', labWith(), 'warning'],
+  ["the guest's other job is disabled", labWith([{ id: 'b', all: 1, enabled: 0 }]), 'warning'],
+  ['the guest is stopped', labWith([], 'stopped'), 'info'],
+  ['another job has the guest', labWith([{ id: 'b', vmid: '100' }]), 'info'],
+  ['another job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100' }]), 'info'],
+])('%s', async (_, lab, severity) => {
+  const { viewData } = await lab.ask('check_health', { check: 'B08' });
+  expect(rows(viewData, 'details').find(({ on }) => on === 'pooled')).toMatchObject({ severity });
+});
+
+test.each([
+  ['the guest is stopped', false, (lab) => Object.assign(lab.guest(100), { status: 'stopped', uptime: 0 })],
+  ['the job is disabled', false, (lab) => Object.assign(lab.jobs[0], { enabled: 0 })],
+  ['the job is removed', false, (lab) => lab.jobs.pop()],
+  ['the job gets the guest', true, (lab) => Object.assign(lab.jobs[0], { pool: undefined, vmid: '100' })],
+  ['a job for all guests replaces it', true, (lab) => lab.jobs.splice(0, 1, { ...JOB, id: 'new', all: 1 })],
+])('if %s, that is good news: %s', async (_, isGoodNews, change) => {
+  const lab = labWith();
+  await lab.report();
+  change(lab);
+  const { comparison } = await lab.pass(DAY).report();
+  const kinds = comparison.changes.filter(({ finding }) => finding.check === 'PVE-B08').map(({ kind }) => kind);
+  expect(kinds.some((kind) => kind === 'resolved' || kind === 'better')).toBe(isGoodNews);
+});
