@@ -11,7 +11,7 @@ export const guestOnFormerNodeCheck: Check = defineCheck({
   about: 'guest',
   severity: 'warning',
   what: "Guest on a node that doesn't exist",
-  headline: "Guest <label> is listed under <node>, a node that doesn't exist",
+  headline: "Guest <label> is listed under a node that doesn't exist",
   why: 'the node was renamed or removed, so nothing can start the guest or back it up',
   remark:
     "first copy the old node's folder in /etc/pve/nodes to a place outside /etc/pve, as it holds the guest's only configuration; then, if the guest's disks are here and it runs nowhere else, move its file with mv into the matching folder of an existing node",

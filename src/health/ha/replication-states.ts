@@ -13,7 +13,7 @@ import { unique } from '../../util/collections/unique.ts';
 
 export const RETRIED = 'the job is retried within 30 minutes';
 
-export const REPLACE_JOB = 'replicate to another node, and drop the old job with pvesr delete --force, which deletes no data';
+export const REPLACE_JOB = 'replicate to another, and drop the old job with pvesr delete --force, which deletes no data';
 
 /** The first row that fits decides. */
 const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [
@@ -55,7 +55,7 @@ export function failureAdvice(
   error = '',
   storages: readonly StorageDefinition[] = [],
 ): Pick<Finding, 'command' | 'causedBy'> & { readonly remark?: string } {
-  if (formerNodes !== undefined) return { remark: `its target no longer exists, so ${REPLACE_JOB}` };
+  if (formerNodes !== undefined) return { remark: `its target node no longer exists, so ${REPLACE_JOB}` };
   if (!lacksRoomOnSource(error)) {
     const remark = REMARK_BY_ERROR.find(([wording]) => wording.test(error))?.[1];
     return remark === undefined ? {} : { remark: `${remark}; ${RETRIED}` };

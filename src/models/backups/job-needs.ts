@@ -16,6 +16,8 @@ export interface UnmetNeed {
   readonly storage: string;
   /** Completes "the storage is", e.g. `not on pve3`. */
   readonly why: string;
+  /** True if the storage is only disabled, and the job has a script, which may enable it for each run. */
+  readonly mayBeEnabledByScript?: boolean;
   /** The guests whose backups fail for this reason. */
   readonly guests: readonly Guest[];
 }
@@ -38,6 +40,11 @@ export function findUnmetNeeds(job: BackupJob, guests: readonly Guest[], cluster
   return [...sameNeeds.values()].map((same) => ({ ...same[0], guests: same.flatMap((need) => need.guests) }));
 }
 
+/** Like {@link findUnmetNeeds}, for only those that are sure to make a run fail. */
+export function findFatalNeeds(job: BackupJob, guests: readonly Guest[], cluster: ClusterStorages): readonly UnmetNeed[] {
+  return findUnmetNeeds(job, guests, cluster).filter(({ mayBeEnabledByScript }) => mayBeEnabledByScript !== true);
+}
+
 function judgeTarget(job: BackupJob, node: string, guests: readonly Guest[], cluster: ClusterStorages): readonly UnmetNeed[] {
   const target = cluster.definitions.find(({ storage }) => storage === targetStorageOn(job, node));
   const why = target && whyStorageUnusable({ nodes: target.nodes }, node);
@@ -51,12 +58,14 @@ function judgeFleecing(job: BackupJob, node: string, guests: readonly Guest[], c
   const vms = guests.filter(({ type, template }) => type === 'qemu' && !template);
   if (storage === undefined || vms.length === 0) return [];
   const why = findStorageFault(storage, node, cluster.definitions, cluster.storages ?? []);
-  return why === undefined ? [] : [{ role: 'fleecing', storage, why, guests: vms }];
+  if (why === undefined) return [];
+  const isDisabled = cluster.definitions.some((definition) => definition.storage === storage && !definition.enabled);
+  return [{ role: 'fleecing', storage, why, guests: vms, mayBeEnabledByScript: isDisabled && job.hasHook === true }];
 }
 
-/** For example, `pbs is not on pve3`, or `its fleecing storage fast is not defined`. */
+/** For example, `pbs is not on pve3`, or `the fleecing storage fast is not defined`. */
 export function needText({ role, storage, why }: UnmetNeed): string {
-  return `${role === 'fleecing' ? 'its fleecing storage ' : ''}${storage} is ${why}`;
+  return `${role === 'fleecing' ? 'the fleecing storage ' : ''}${storage} is ${why}`;
 }
 
 /** For example, `pbs is not on pve3, so it can't back up 101`. */

@@ -98,7 +98,7 @@ export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]
   };
 }
 
-/** Returns the guests that no enabled job selects, and that no job excludes on purpose. */
+/** Returns the guests that no enabled job selects, and that no job excludes. Even a disabled job's exclusion shows a choice. */
 export function findForgottenGuests(jobs: readonly BackupJob[], guests: readonly Guest[]): readonly Guest[] {
   const excluded = new Set(jobs.flatMap(({ selection }) => (selection.kind === 'all' ? selection.exclude : [])));
   return jobCoverage(jobs, guests).uncovered.filter(({ vmid }) => !excluded.has(vmid));

@@ -16,8 +16,8 @@ import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from './inventory.ts';
-import { readClusterStatus, readCorosyncNodes } from './read-cluster-status.ts';
-import { correctionsOf, readInventory } from './read-inventory.ts';
+import { readClusterStatus, readConfiguredNodes, readCorosyncNodes } from './read-cluster-status.ts';
+import { correctionsOf, markAsUnknown, readInventory } from './read-inventory.ts';
 
 /** Reads the inventory for an answer about one node, and asks that node if it isn't online. */
 export async function readInventoryAbout(call: Call, node: string): Promise<Inventory> {
@@ -25,6 +25,13 @@ export async function readInventoryAbout(call: Call, node: string): Promise<Inve
   // Probe again, because before the correction the node may have been listed as online, or not at all.
   await probeUnlessOnline(call, node);
   return readInventory(call);
+}
+
+/** Adds a node to the inventory if corosync's configuration names it. A list that can't be read is for the tool to report. */
+export async function addIfUnlistedMember(call: Call, node: string): Promise<void> {
+  const { data: inventory } = await attempt({}, () => readInventory(call));
+  if (inventory === undefined || inventory.nodes.some((listed) => listed.node === node)) return;
+  if ((await readConfiguredNodes(call))?.includes(node) === true) markAsUnknown(call, node);
 }
 
 /**
@@ -85,8 +92,8 @@ export async function discountStaleMembers(call: Call): Promise<Gaps> {
   const entryNode = status.members.find(({ local }) => local)?.node;
   const corrections = correctionsOf(call);
   for (const { node } of [...status.members, ...configuredNodes]) {
-    const correction = node === entryNode ? { lacksCorosync: true } : { status: 'unknown' as const, reports: false };
-    corrections.set(node, { ...corrections.get(node), ...correction });
+    if (node === entryNode) corrections.set(node, { ...corrections.get(node), lacksCorosync: true });
+    else markAsUnknown(call, node);
   }
   return gaps;
 }

@@ -10,7 +10,7 @@ import { type Call, clusterCallIn } from '../../pve/api/call.ts';
 import { allowsChanges } from '../../pve/api/privileges.ts';
 import { pve } from '../../pve/api/product.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
-import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import { addIfUnlistedMember, readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { withGrantedSteps } from '../../pve/inventory/steps.ts';
@@ -58,6 +58,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       const takesStorage = 'storage' in params;
       const argsWithVmid = filtersByVmid ? await withNameResolved(call, givenArgs, takesStorage) : givenArgs;
       const args = await withNamesSpelt(call, argsWithVmid);
+      if (typeof args['node'] === 'string') await addIfUnlistedMember(call, args['node']);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
       const pageRequest = { ...page, isMultiGuest: guests.length > 1 };
 

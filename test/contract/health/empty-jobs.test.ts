@@ -6,10 +6,10 @@ import { ReplicatedLab } from '../../support/replicated-lab.ts';
 
 const JOB = { type: 'vzdump', enabled: 1, schedule: '02:00', storage: 'pbs', mode: 'snapshot' };
 
-function labWith(others = [], status = 'running') {
+function labWith(others = [], status = 'running', selection = { pool: 'gone' }) {
   const lab = new ReplicatedLab(['pve1']);
   lab.addGuest(100, { status, row: { node: 'pve1' } });
-  lab.jobs = [{ id: 'pooled', pool: 'gone' }, ...others].map((job) => ({ ...JOB, ...job }));
+  lab.jobs = [{ id: 'pooled', ...selection }, ...others].map((job) => ({ ...JOB, ...job }));
   return lab;
 }
 
@@ -19,6 +19,8 @@ test.each([
   ['the guest is stopped', labWith([], 'stopped'), 'info'],
   ['another job has the guest', labWith([{ id: 'b', vmid: '100' }]), 'info'],
   ['another job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100' }]), 'info'],
+  ['a disabled job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100', enabled: 0 }]), 'info'],
+  ['the job lists a deleted guest instead of a pool', labWith([], 'running', { vmid: '999' }), 'info'],
 ])('%s', async (_, lab, severity) => {
   const { viewData } = await lab.ask('check_health', { check: 'B08' });
   expect(rows(viewData, 'details').find(({ on }) => on === 'pooled')).toMatchObject({ severity });
@@ -26,6 +28,7 @@ test.each([
 
 test.each([
   ['the guest is stopped', false, (lab) => Object.assign(lab.guest(100), { status: 'stopped', uptime: 0 })],
+  ["the guest's state is unknown", false, (lab) => Object.assign(lab.guest(100), { status: 'unknown', uptime: 0 })],
   ['the job is disabled', false, (lab) => Object.assign(lab.jobs[0], { enabled: 0 })],
   ['the job is removed', false, (lab) => lab.jobs.pop()],
   ['the job gets the guest', true, (lab) => Object.assign(lab.jobs[0], { pool: undefined, vmid: '100' })],

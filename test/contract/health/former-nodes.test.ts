@@ -41,6 +41,19 @@ describe('a guest that is listed under a node which is no member', () => {
     expect(await findingsOf(labWithLeftovers(['pve1']), 'Q14')).toMatchObject([{ on: '101' }]);
   });
 
+  test('is one if the node says that it has no such file', async () => {
+    const lab = labWithLeftovers(['pve1']);
+    refuse(lab, MEMBERS, { status: 500, reason: 'node is not in a cluster, no join info available!' });
+    expect(await findingsOf(lab, 'Q14')).toMatchObject([{ on: '101' }]);
+  });
+
+  test("is named by list_backup_jobs, and isn't blamed on its job's storage", async () => {
+    const lab = labWithLeftovers();
+    lab.storages.find(({ storage }) => storage === 'pbs').nodes = 'pve1,pve2';
+    expect((await lab.ask('list_backup_jobs')).text).toMatch(/^No job can back up 101,/);
+    expect(await findingsOf(lab, 'B04')).toEqual([]);
+  });
+
   test('is resolved once it has moved to a member', async () => {
     const lab = labWithLeftovers(['pve1']);
     await lab.report();
@@ -105,4 +118,28 @@ test('the members are not read while every guest and job is on a listed node', a
   const lab = new ReplicatedLab().addReplicated(100);
   for (const tool of ['list_guests', 'list_replication'])
     expect((await lab.ask(tool)).sent.map(({ path }) => path)).not.toContain(MEMBERS);
+});
+
+describe('while corosync has never started, so that pve1 lists itself alone', () => {
+  function labWithoutCorosync() {
+    const lab = new ReplicatedLab(['pve1']);
+    lab.responses[MEMBERS] = ['pve1', 'pve2'].map((name) => ({ name }));
+    lab.responses['/cluster/ha/status/current'] = [{ type: 'quorum', node: 'pve1', quorate: 0 }];
+    lab.jobs[0].node = 'pve2';
+    lab.storages[1].nodes = 'pve1,pve2';
+    return lab;
+  }
+
+  test.each(['list_guests', 'list_storage', 'list_replication'])('%s knows a member that has no guests', async (tool) => {
+    const lab = labWithoutCorosync();
+    expect((await lab.ask(tool, { node: 'pve2' })).errorKind).not.toBe('not-found');
+    expect((await lab.ask(tool, { node: 'pve3' })).errorKind).toBe('not-found');
+  });
+
+  test("no job or storage is said to name a missing node, if the members can't be read", async () => {
+    const lab = labWithoutCorosync();
+    refuse(lab, MEMBERS, { status: 500, reason: 'ipcc_send_rec[1] failed' });
+    const { viewData } = await lab.ask('check_health');
+    expect(rows(viewData, 'details').filter(({ evidence }) => /no node pve2|pve2 does not exist/.test(evidence))).toEqual([]);
+  });
 });

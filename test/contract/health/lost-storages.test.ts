@@ -1,6 +1,9 @@
 /** Takes each storage of a cluster away in turn, in every way, and expects an alarm for just the guests and jobs that need it. */
 import { describe, expect, test } from 'vitest';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { rows } from '../../../src/view/answers.ts';
+import { changesAfter } from '../../support/changes-after.ts';
+import { definition, detail, details, guest, job, storage } from '../../support/health-facts.ts';
 import { HomeLab } from '../../support/home-lab.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
@@ -40,11 +43,12 @@ const JOBS = [
 ];
 const STORAGES = ['base', 'fast', ...GUESTS.map(({ storage }) => storage)];
 
-/** Each loss changes the storage's definition, or removes it. A hook script is run by its path, so only a removal stops it. */
+/** Each loss changes the storage's definition, or removes it. A hook script is run by its path, so only a removal or an outage stops it. */
 const LOSSES = {
   removed: () => [],
   disabled: (definition) => ({ ...definition, disable: 1 }),
   'limited to another node': (definition) => ({ ...definition, nodes: 'pve2' }),
+  unreachable: (definition) => definition,
 };
 
 function clusterWithout(lost, loss) {
@@ -60,7 +64,8 @@ function clusterWithout(lost, loss) {
   lab.jobs = JOBS.map(({ needs, ...job }) => ({ type: 'vzdump', enabled: 1, schedule: '02:00', mode: 'snapshot', ...job }));
   lab.responses['/nodes/{node}/storage/{storage}/content'] = [{ volid: 'isos:iso/debian.iso', content: 'iso' }];
   lab.responses['/storage'] = lab.storages.flatMap(({ total, used, ...row }) => (row.storage === lost ? LOSSES[loss](row) : row));
-  lab.storages = lab.storages.filter(({ storage }) => storage !== lost);
+  const lostRow = (row) => (loss === 'unreachable' ? { ...row, status: 'unknown' } : []);
+  lab.storages = lab.storages.flatMap((row) => (row.storage === lost ? lostRow(row) : row));
   return lab;
 }
 
@@ -70,7 +75,7 @@ async function alarmsOf(lab, check) {
 }
 
 function guestsThatNeed(lost, loss) {
-  const isStopper = (storage) => storage in NEEDS && (loss === 'removed' || !storage.endsWith('hooks'));
+  const isStopper = (storage) => storage in NEEDS && (loss === 'removed' || loss === 'unreachable' || !storage.endsWith('hooks'));
   return GUESTS.filter(({ storage }) => lost === 'base' || (storage === lost && isStopper(storage))).map(({ vmid }) => vmid);
 }
 
@@ -96,4 +101,72 @@ describe.each(Object.keys(LOSSES))('a storage that is %s', (loss) => {
     const { structured } = await lab.ask('get_node_status', { node: 'pve1', sections: ['reboot'] }, { form: 'structured' });
     expect(structured.reboot.safe).toBe(cannotStart ? 'no' : 'yes');
   });
+});
+
+describe.each([
+  ['pbs', 'limited to another node'],
+  ['fast', 'removed'],
+  ['fast', 'disabled'],
+])('if %s is %s', (lost, loss) => {
+  test('list_backup_jobs leads with the job that will fail', async () => {
+    expect((await clusterWithout(lost, loss).ask('list_backup_jobs')).text).toMatch(new RegExp(`^Job \\S+ will fail: .*${lost}`));
+  });
+
+  test("check_backup_coverage names that among a VM's issues", async () => {
+    const { viewData } = await clusterWithout(lost, loss).ask('check_backup_coverage', { vmid: 100 });
+    expect(rows(viewData, 'guests')[0].issues).toEqual([expect.stringMatching(`will fail: .*${lost} is`)]);
+  });
+});
+
+test("a disabled fleecing storage is no alarm if the job's script may enable it", async () => {
+  const lab = clusterWithout('fast', 'disabled');
+  for (const job of lab.jobs) job.script = '/usr/local/bin/hook';
+  expect(await alarmsOf(lab, 'B04')).toEqual([]);
+  expect((await lab.ask('list_backup_jobs')).text).not.toContain('will fail');
+});
+
+test('a job for templates needs no fleecing storage', async () => {
+  const lab = clusterWithout('fast', 'removed');
+  for (const guest of lab.guests) Object.assign(guest, { status: 'stopped', row: { template: 1 } });
+  expect(await alarmsOf(lab, 'B04')).toEqual([]);
+});
+
+test('an unreachable fleecing storage is not called unused', async () => {
+  const { viewData } = await clusterWithout('fast', 'unreachable').ask('check_health', { check: 'S01' });
+  expect(rows(viewData, 'details').find(({ on }) => on === 'fast').severity).not.toBe('info');
+});
+
+test('the hook script of a container that is off by choice is no alarm, because its backup runs without a start', async () => {
+  const lab = clusterWithout('cthooks', 'removed');
+  const guest = lab.guests.find(({ config }) => config.hookscript?.startsWith('cthooks'));
+  Object.assign(guest, { status: 'stopped', config: { ...guest.config, onboot: 0 } });
+  expect(await alarmsOf(lab, 'G24')).toEqual([]);
+});
+
+test("a storage that the token can't see isn't called missing", async () => {
+  const lab = clusterWithout('fast', 'removed');
+  lab.guests[0].config.hookscript = 'fast:snippets/hook.sh';
+  lab.responses['/access/permissions'] = ({ query: { path = '/' } }) => {
+    const granted = lab.privileges.filter((name) => name !== 'Datastore.Audit' || path.startsWith('/storage/'));
+    return { [path]: Object.fromEntries(granted.map((name) => [name, 1])) };
+  };
+  const reboot = ['get_node_status', { node: 'pve1', sections: ['reboot'] }];
+  for (const [tool, args] of [reboot, ['check_health'], ['list_backup_jobs'], ['check_backup_coverage', { vmid: 100 }]])
+    expect((await lab.ask(tool, args)).text, tool).not.toContain('not defined');
+});
+
+test.each([
+  ['G24', 'hooks'],
+  ['B04', 'fast'],
+])("%s isn't resolved while the state of %s is unknown", (id, name) => {
+  const factsWith = (state) => ({
+    guests: [guest(100)],
+    details: details(detail(guest(100), { hookscript: 'hooks:snippets/hook.sh' })),
+    jobs: [job('a', { fleecingStorage: 'fast' })],
+    allStorages: ['store', 'hooks', 'fast'].map((each) => definition(each)),
+    storages: [storage(name, { state })],
+  });
+  const checks = healthChecks.filter((check) => check.id === `PVE-${id}`);
+  const kindsAfter = (state) => changesAfter(checks, factsWith('inactive'))(factsWith(state)).map(({ kind }) => kind);
+  expect([kindsAfter('unknown'), kindsAfter('available')]).toEqual([['unchecked'], ['resolved']]);
 });

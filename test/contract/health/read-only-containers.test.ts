@@ -35,3 +35,10 @@ test.each([
   const { viewData } = await labWithReadOnly('dm-9').ask('get_guest', { vmid });
   expect(rows(viewData, 'findings').some(({ id }) => id === 'PVE-N18')).toBe(isShown);
 });
+
+test("a running container whose configuration can't be read is named too", async () => {
+  const lab = labWithReadOnly('dm-9');
+  lab.fails = ({ path }) => (path.includes('/lxc/103/') ? { status: 500, reason: 'got timeout' } : undefined);
+  const [{ evidence }] = rows((await lab.ask('check_health', { check: 'N18' })).viewData, 'details');
+  expect(evidence.match(/\b10\d\b/g)).toEqual(['100', '101', '103']);
+});

@@ -8,6 +8,13 @@ import { ReplicatedLab } from '../../support/replicated-lab.ts';
 const BY_ID = '/dev/disk/by-id/ata-WDC_WD40_WD-B2';
 const DISKS = [
   { devpath: '/dev/sdb', type: 'hdd', serial: 'WD-B2', wwn: '0x50014ee2', by_id_link: BY_ID, used: 'ZFS', health: 'UNKNOWN' },
+  // Two disks in one USB enclosure.
+  ...['sde', 'sdf'].map((name) => ({
+    devpath: `/dev/${name}`,
+    type: 'usb',
+    serial: 'X',
+    by_id_link: `/dev/disk/by-id/ata-${name}_X`,
+  })),
   { devpath: '/dev/nvme0n1', type: 'nvme', serial: 'N1', used: 'ZFS', health: 'UNKNOWN' },
 ];
 
@@ -33,6 +40,9 @@ test.each([
   ['/dev/sdb1', BY_ID],
   ['/dev/sdb', `${BY_ID}-part2`],
   ['/dev/disk/by-id/wwn-0x50014ee2-part1', '/dev/sdb'],
+  ['/dev/sdb1', '/dev/disk/by-id/scsi-350014ee2'],
+  ['/dev/sdf1', '/dev/disk/by-id/ata-sdf_X'],
+  ['/dev/md0p1', '/dev/md0'],
   ['/dev/nvme0n1p3', '/dev/nvme0n1'],
   ['/dev/disk/by-partuuid/0a1b-02', '/dev/disk/by-partuuid/0a1b-02'],
 ])('the member %s is in a VM that has %s', async (member, drive) => {
@@ -43,6 +53,9 @@ test.each([
   ['another partition', '/dev/sdb1', `${BY_ID}-part2`, {}],
   ['another partition of an NVMe disk', '/dev/nvme0n1p3', '/dev/nvme0n1p4', {}],
   ['another disk', '/dev/sdb1', '/dev/sdbb', {}],
+  ['a disk with the same serial number', '/dev/disk/by-id/ata-sde_X-part1', '/dev/disk/by-id/ata-sdf_X', {}],
+  ['a logical volume that is named like the disk', '/dev/sdb1', '/dev/vg/sdb', {}],
+  ['a CD drive', '/dev/sdb1', '/dev/sdb,media=cdrom', {}],
   ['a read-only drive', '/dev/sdb1', `${BY_ID},ro=1`, {}],
   ['a drive of a template', '/dev/sdb1', BY_ID, { guest: { status: 'stopped', row: { node: 'pve1', template: 1 } } }],
   ...['REMOVED', 'UNAVAIL', 'FAULTED', 'OFFLINE', 'AVAIL'].map((state) => [
@@ -65,8 +78,20 @@ test.each([
   expect(await severitiesOf(labWith('/dev/sdb1', BY_ID, { state: 'DEGRADED' }), tool, args)).toEqual(['critical']);
 });
 
-test('list_node_disks leads with it', async () => {
-  expect((await labWith('/dev/sdb1', BY_ID).ask('list_node_disks', { node: 'pve1' })).text).toMatch(/^ZFS pool tank .* VM 100/);
+test.each([
+  ['another pool', { type: 'zfspool', pool: 'rpool' }],
+  ['LVM', { type: 'lvmthin', vgname: 'pve', thinpool: 'data' }],
+])('get_guest calls it the fault of a VM that boots from %s', async (_, definition) => {
+  const lab = labWith('/dev/sdb1', BY_ID);
+  lab.storages.push({ ...lab.storages[1], pool: undefined, ...definition, storage: 'boot' });
+  lab.guest(100).config.scsi0 = 'boot:vm-100-disk-0,size=8G';
+  expect(await severitiesOf(lab, 'get_guest', { vmid: 100 })).toEqual(['critical']);
+  expect((await lab.ask('get_guest', { vmid: 100 })).text).not.toMatch(/no problems/i);
+});
+
+test.each([{}, { sections: ['zfs'] }])('list_node_disks %j leads with it', async (args) => {
+  const { text } = await labWith(`${BY_ID}-part1`, BY_ID).ask('list_node_disks', { node: 'pve1', ...args });
+  expect(text).toMatch(/^ZFS pool tank .* VM 100/);
 });
 
 test('stopping the VM makes it a warning, which is no good news; taking the disk away resolves it', async () => {
