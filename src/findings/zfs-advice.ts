@@ -5,9 +5,11 @@ import type { StateAdvice } from './finding.ts';
 /** The name that the installers of both products give the pool that a host boots from. */
 const BOOT_POOL = 'rpool';
 
-/** Whether a pool in this state can be neither read nor written. */
+/** The states in which a pool can be neither read nor written. */
+export const STOPPED_STATES: readonly string[] = ['SUSPENDED', 'FAULTED', 'UNAVAIL'];
+
 export function hasStopped(health: string | undefined): boolean {
-  return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
+  return health !== undefined && STOPPED_STATES.includes(health);
 }
 
 /**
