@@ -61,7 +61,8 @@ export function settleAllClears(
     if (returned !== undefined && isAlarm(returned)) return heldBack.has(returned) ? old : undefined;
     const successor = renamedKeys.get(old.successor ?? '') ?? old.successor;
     if (successor !== undefined && openKeys.has(successor)) return { ...old, successor };
-    const hasImproved = returned !== undefined && statusOf(old).why !== 'object gone';
+    const { state, why } = statusOf(old);
+    const hasImproved = returned !== undefined && why !== 'object gone' && state !== 'not checked';
     if (hasImproved) milder.push({ kind: 'better', finding: returned, was: old.severity });
     else if (hasEnded(old)) ended.push(old);
     else return toOwed(old);

@@ -223,6 +223,16 @@ describe('the daily report', () => {
     expect(days).toEqual([QUIET, QUIET, QUIET, QUIET, QUIET]);
   });
 
+  test('resolves a failed sync that runs on mount once it has worked, even if its next try missed the disk', async () => {
+    const failed = synced([1, FULL]);
+    const onMount: Change = (world) => {
+      const job = world.jobs.find(({ config }) => config.id === 'copy-prod');
+      Object.assign(job, { schedule: undefined, config: { ...job.config, 'run-on-mount': true } });
+    };
+    const [day] = await mornings([onMount, failed], [onMount, unplug, synced([0.1, NO_DISK], [0.5, 'OK'], [1, FULL])]);
+    expect(day.changes).toEqual(['resolved PBS-S01']);
+  });
+
   test('neither resolves nor repeats the alarms of a full disk', async () => {
     const [failed, missed] = [synced([1, FULL]), synced([0.1, NO_DISK], [1, FULL])];
     const days = await mornings([fill, failed], [unplug, failed], [unplug, missed], [fill, missed], [unplug, missed]);

@@ -1,6 +1,6 @@
 /**
- * Good news needs a repair. Each check's firing cases meet each everyday event, and get none. Its repairs get theirs with the next
- * report, also if they came with a reboot. resolved.slow.test.ts does the same for failed reads.
+ * Good news needs a repair. Each check's firing cases meet each everyday event, and get none. A reboot doesn't delay
+ * that of a repair. resolved.slow.test.ts shows that each repair gets its all-clear at once, and that no failed read does.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -38,7 +38,7 @@ describe.each(alarmingChecks)('$id', (check) => {
     );
   });
 
-  test('gets its good news at once, also if the repair came with a reboot', () => {
+  test("gets a repair's good news no later if a reboot came with it", () => {
     for (const later of repaired === undefined ? near : [repaired]) {
       const [news, newsAfterReboot] = [later, restartAll(later)].map((facts) => goodNewsOver([fires, facts]));
       expect(newsAfterReboot).toEqual(expect.arrayContaining(news));
