@@ -200,7 +200,7 @@ test('the headline of list_node_disks names a trouble exactly if check_health ha
         thin: undefined,
         directories: undefined,
       };
-      const { headline, subline } = diskLines([part], NO_GAPS, isOver, true);
+      const { headline, subline } = diskLines([part], NO_GAPS, isOver, true, { configs: [], storages: [] });
       expect(!headline.startsWith('No problems')).toBe(warned.length > 0);
       for (const { on } of warned) expect(`${headline} ${subline}`).toContain(on.object);
     }),

@@ -387,7 +387,8 @@ test.each([
   ['list_replication', {}, ['/cluster/replication', '/cluster/resources', '/nodes/n1/replication']],
   ['list_node_network', { node: 'n1' }, ['/cluster/resources', '/nodes/n1/network', '/nodes/n1/sdn/zones/localnetwork/bridges']],
 ])('while nothing is wrong, %s reads nothing but its list', async (tool, args, paths) => {
-  const cluster = { nodes: { n1: {} }, guests: { 100: { replicas: { n2: {} } } } };
+  const nodes = tool === 'list_replication' ? { n1: {}, n2: {} } : { n1: {} };
+  const cluster = { nodes, guests: { 100: { replicas: { n2: {} } } } };
   expect((await ask(cluster, {}, tool, args)).sent).toEqual(paths);
 });
 

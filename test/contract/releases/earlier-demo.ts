@@ -10,8 +10,5 @@ export function letWeeklyBackupsSucceed(world: DemoWorld): void {
   }
 }
 
-/** Adds the one finding that a corrected rule brings. Up to 0.13.0, only one of the demo's two differing clocks was reported. */
-export function withBothClocks(saved) {
-  const ofPve2 = saved.findings.find(({ check, on }) => check === 'PVE-N11' && on === 'pve2');
-  return { ...saved, findings: [...saved.findings, { ...ofPve2, on: 'pve1', node: 'pve1', label: 'pve1' }] };
-}
+/** Of the demo's two differing clocks, earlier releases blamed pve2's. Today neither is blamed, which sends no message. */
+export const CLOCK_TIE = ['unchecked PVE-N11 pve2', 'held_back PVE-N11 cluster'];

@@ -198,7 +198,7 @@ const SHAPES: readonly Shape[] = [
     keys: 'ctime:s lv:s lv_size:n lv_state:s lv_type:s metadata_size:n metadata_used:n used:n vg:s',
   },
   { path: '/nodes/pve1/disks/zfs', keys: 'alloc:n dedup:n frag:n free:n health:s name:s size:n' },
-  { path: '/nodes/pve1/disks/zfs/tank', keys: 'action:s children:a errors:s leaf:n name:s scan:s see:s state:s status:s' },
+  { path: '/nodes/pve1/disks/zfs/tank', keys: 'action:s children:a errors:s leaf:n name:s scan:s see?:s state:s status:s' },
   {
     path: '/storage',
     where: { type: 'dir' },
