@@ -47,3 +47,11 @@ it("a failed task still has critical findings, although the demo's newest one ha
   const { findings } = await data('get_task', { upid: tasks[0].upid });
   expect(findings.map(({ severity }) => severity)).toContain('critical');
 });
+
+it("a task's findings can still be critical, although the demo's clocks no longer are", async () => {
+  const { tasks } = await data('list_recent_tasks', { state: 'problem' });
+  const answers = await Promise.all(tasks.map(({ upid }) => harness.call('get_task', { upid }, { form: 'structured' })));
+  // The demo has deleted the logs of its older tasks.
+  const findings = answers.flatMap(({ structured }) => structured?.findings ?? []);
+  expect(findings.map(({ severity }) => severity)).toContain('critical');
+});
