@@ -252,9 +252,10 @@ test("the kernel's complaints about a guest's mapped device, and about a disk th
   expect(shown.sort()).toEqual([`kernel: ${complaints[0]}`, `kernel: ${complaints[2]}`]);
 });
 
-// The check of a guest's next start needs to know whether its mapping has an entry for its node.
+// The check of a guest's next start needs to know whether its mapping has an entry for its node. A disk that is passed through
+// may be in one of the node's pools under another name.
 test.each([
-  [{ scsi1: '/dev/disk/by-id/ata-DISK_A1' }, []],
+  [{ scsi1: '/dev/disk/by-id/ata-DISK_A1' }, ['/nodes/pve1/disks/list']],
   [{ hostpci0: '0000:41:00.0' }, []],
   [{ hostpci0: 'mapping=card' }, ['/cluster/mapping/dir', '/cluster/mapping/pci', '/cluster/mapping/usb']],
 ])('while the kernel is quiet, %j is looked up in %j', async (device, expected) => {
