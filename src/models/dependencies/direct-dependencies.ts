@@ -2,7 +2,6 @@
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { writableDevicesOf } from '../storage-map/shared-members.ts';
 import { snippetsToStart } from '../storage-map/storage-map.ts';
 
 export interface DirectDependencies {
@@ -12,8 +11,8 @@ export interface DirectDependencies {
   readonly bridges?: readonly string[];
   /** True if it sends tagged traffic over one of its bridges. */
   readonly hasVlan?: boolean;
-  /** True if it is a VM that can write to one of its node's disks, which any pool there may have too. */
-  readonly hasPassthroughDisk?: boolean;
+  /** Reads all of the node's ZFS pools, and not only those under the storages. */
+  readonly withAllPools?: boolean;
   /** The storages whose settings and route are shown even if they can be reached. */
   readonly withRouteTo?: readonly string[];
   /** Leaves out the node's own state: its memory, load, root file system, services and quorum. */
@@ -28,6 +27,5 @@ export function directDependenciesOf({ node }: Pick<Guest, 'node'>, config: Gues
     storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
     bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
     hasVlan: config.nics.some(({ vlan, trunks }) => vlan !== undefined || trunks !== undefined),
-    hasPassthroughDisk: writableDevicesOf(config).length > 0,
   } satisfies DirectDependencies;
 }

@@ -5,12 +5,14 @@ import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { type Disk, devicesOverlap } from '../../pve/nodes/read-disks.ts';
-import { allDevices, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { devicesOverlap } from '../../pve/nodes/read-disks.ts';
+import type { NodeDisks } from '../../pve/nodes/read-node-disks.ts';
+import { allDevices, type ZfsDevice, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { isDevice } from './storage-map.ts';
 
 /** A VM, with those of its drives that are members of a pool. */
 export interface SharedMembers {
+  readonly pool: string;
   readonly guest: Guest;
   readonly drives: readonly GuestDisk[];
 }
@@ -22,24 +24,29 @@ export function writableDevicesOf({ type, disks }: GuestConfig): readonly GuestD
 }
 
 /**
- * Only a member that ZFS uses counts, because the name of one that has gone may since belong to another disk.
+ * Finds the VMs on a node that can write to a member of one of its pools. The node's disks tie a disk's several names together.
  *
  * Limit: the API doesn't say which disk a name in `/dev/disk/by-path` or `by-partuuid` stands for, so it matches only itself.
- *
- * @param configs of the guests on the pool's node
- * @param disks that node's disks, which tie a disk's names together
  */
 export function findSharedMembers(
-  pool: ZfsPool,
+  { node, zfs = [], disks = [] }: Pick<NodeDisks, 'node' | 'zfs' | 'disks'>,
   configs: ConfigScan['configs'],
-  disks: readonly Disk[],
 ): readonly SharedMembers[] {
-  const members = allDevices(pool.detail?.tree.flatMap(({ children }) => children) ?? []).filter(
-    ({ state, children }) => children.length === 0 && (state === 'ONLINE' || state === 'DEGRADED'),
-  );
-  const isMember = ({ volume }: GuestDisk): boolean => members.some(({ name }) => devicesOverlap(volume, name, disks));
-  return configs.flatMap(({ guest, config }) => {
-    const drives = guest.template ? [] : writableDevicesOf(config).filter(isMember);
-    return drives.length === 0 ? [] : [{ guest, drives }];
+  const writers = configs
+    .filter(({ guest }) => guest.node === node && !guest.template)
+    .map(({ guest, config }) => ({ guest, devices: writableDevicesOf(config) }));
+  return zfs.flatMap((pool) => {
+    const members = membersInUse(pool);
+    const isMember = ({ volume }: GuestDisk): boolean => members.some(({ name }) => devicesOverlap(volume, name, disks));
+    return writers.flatMap(({ guest, devices }) => {
+      const drives = devices.filter(isMember);
+      return drives.length === 0 ? [] : [{ pool: pool.name, guest, drives }];
+    });
   });
+}
+
+/** Returns the pool's disks that ZFS uses. The name of one that has gone may since belong to another disk. */
+function membersInUse({ detail }: ZfsPool): readonly ZfsDevice[] {
+  const devices = allDevices(detail?.tree.flatMap(({ children }) => children) ?? []);
+  return devices.filter(({ state, children }) => children.length === 0 && (state === 'ONLINE' || state === 'DEGRADED'));
 }

@@ -61,8 +61,7 @@ export function settleAllClears(
     if (returned !== undefined && isAlarm(returned)) return heldBack.has(returned) ? old : undefined;
     const successor = renamedKeys.get(old.successor ?? '') ?? old.successor;
     if (successor !== undefined && openKeys.has(successor)) return { ...old, successor };
-    const { state, why } = statusOf(old);
-    const hasImproved = returned !== undefined && why !== 'object gone' && state !== 'not checked';
+    const hasImproved = returned !== undefined && allowsGoodNews(statusOf(old));
     if (hasImproved) milder.push({ kind: 'better', finding: returned, was: old.severity });
     else if (hasEnded(old)) ended.push(old);
     else return toOwed(old);
@@ -78,6 +77,11 @@ export function settleAllClears(
   }
   const changes = [...milder, ...classifyGoneFindings({ ...runs, gone: ended }, statusNow)];
   return { changes, owed: owed.slice(0, MAX_CARRIED) };
+}
+
+/** Whether a milder finding counts as better. It doesn't if its protection is off, or if it can't be checked. */
+function allowsGoodNews({ state, why }: ReturnType<StatusLookup>): boolean {
+  return why !== 'object gone' && state !== 'not checked';
 }
 
 function isAlarm({ severity }: SavedFinding): boolean {
