@@ -29,7 +29,10 @@ interface ClusterStorages {
   readonly storages?: readonly Storage[];
 }
 
-/** Of a target, this finds only that it isn't allowed on a node. Its other faults are graded in health/backups/backup-targets.ts. */
+/**
+ * Returns what the job lacks on the nodes of those guests that it selects. Of a target, this finds only that it isn't allowed on
+ * a node; its other faults are graded in health/backups/backup-targets.ts.
+ */
 export function findUnmetNeeds(job: BackupJob, guests: readonly Guest[], cluster: ClusterStorages): readonly UnmetNeed[] {
   const selected = guests.filter((guest) => guest.isOnFormerNode !== true && jobSelects(job, guest) === true);
   const needsByNode = [...groupBy(selected, ({ node }) => node)].flatMap(([node, guestsOnNode]) => [

@@ -53,7 +53,10 @@ export function nvmeDisk({ warning = 0, celsius = 41, percentUsed = 9, mediaErro
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** A half-empty pool named `tank`, of any shape. `Zpool` simulates one that changes. `headings` maps `logs`, `cache`, `special` or `spares` to their devices. */
+/**
+ * A half-empty pool named `tank`, of any shape. `Zpool` simulates one that changes. `headings` maps `logs`, `cache`, `special` or
+ * `spares` to their devices.
+ */
 export function zfsPool(
   vdevs: readonly Row[],
   fields: Row = {},
