@@ -32,7 +32,7 @@ export async function readCephMap(
   });
   const { pools, tree, crush } = data;
   const rules = crush === undefined ? undefined : parseCrushRules(crush);
-  return withGaps({ status, pools, osds: tree?.osds, rules }, gaps);
+  return withGaps({ status, pools, osds: tree?.osds, flags: tree?.flags, rules }, gaps);
 }
 
 async function readPart<T>(what: string, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {

@@ -54,7 +54,14 @@ describe('a running task', () => {
     async (type) => expect(await safeDuring('pve1', type)).toBe('unknown'),
   );
 
-  test.each(['vzdump', 'vncproxy'])('%s does not', async (type) => expect(await safeDuring('pve1', type)).toBe('yes'));
+  test.each('qmcreate vzcreate qmconfig qmrollback qmsnapshot vzdelsnapshot qmdestroy qmsuspend'.split(' '))(
+    'so does %s, which leaves a lock or half a disk behind',
+    async (type) => expect(await safeDuring('pve1', type)).toBe('unknown'),
+  );
+
+  test.each(['vzdump', 'vncproxy', 'aptupdate', 'download'])('%s does not', async (type) =>
+    expect(await safeDuring('pve1', type)).toBe('yes'),
+  );
 
   test("on another node matters only if it is a migration to this one, or doesn't say where to", async () => {
     expect(await safeDuring('pve2', 'qmigrate', migrationTo('pve1'))).toBe('unknown');

@@ -7,6 +7,7 @@ import { ctime, directory, isPve9, parameter, seconds } from './answers.ts';
 
 /** After this many seconds without a heartbeat, a manager counts as dead. */
 const DEAD_AFTER = 120;
+const LRM_STATES = { active: 'active', maintenance: 'maintenance mode', wait_for_agent_lock: 'idle' } as const;
 const MIGRATED = 'ha groups have been migrated to rules';
 
 /** Handlers for HA resources, groups, rules and manager status. */
@@ -100,7 +101,7 @@ function lastSeen(world: DemoWorld, lrm: LrmState, request: HandlerRequest): num
 function lrmText(world: DemoWorld, lrm: LrmState, request: HandlerRequest): string {
   const timestamp = lastSeen(world, lrm, request);
   const alive = seconds(request) - timestamp <= DEAD_AFTER;
-  const state = !alive ? 'old timestamp - dead?' : lrm.state === 'active' ? 'active' : 'idle';
+  const state = !alive ? 'old timestamp - dead?' : LRM_STATES[lrm.state];
   const watchdog = isAtLeast(request, '9.2.11') ? `, watchdog ${state === 'active' ? 'active' : 'standby'}` : '';
   return `${lrm.node} (${state}${watchdog}, ${ctime(timestamp)})`;
 }

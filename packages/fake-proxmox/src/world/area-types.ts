@@ -130,7 +130,7 @@ export interface HaGroup {
 
 export interface LrmState {
   readonly node: string;
-  readonly state: 'active' | 'wait_for_agent_lock';
+  readonly state: 'active' | 'maintenance' | 'wait_for_agent_lock';
   /** Time of the last heartbeat (epoch seconds); undefined for a live node, whose heartbeat is always a few seconds old. */
   readonly lastSeen: number | undefined;
 }

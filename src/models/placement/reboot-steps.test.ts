@@ -1,0 +1,35 @@
+import { describe, expect, test } from 'vitest';
+import { askSmall } from '../../../test/support/ask-small-cluster.ts';
+import { nodeRule } from '../../../test/support/small-cluster.ts';
+
+describe("under HA's automatic rebalancing", () => {
+  const ON = { ha: 'dynamic', 'ha-auto-rebalance': 1 };
+  const ha = (rest = {}) => ({ ha: 'started', ...rest });
+
+  test.each([
+    ['an HA guest', ON, {}, 'maintenance mode'],
+    ['one with failback off', ON, { guests: { 100: ha({ haRow: { failback: 0 } }) } }, 'maintenance mode'],
+    ['one whose rule likes another node as much', ON, { rules: [nodeRule('vm:100', 'n1,n3')] }, 'maintenance mode'],
+    ['one under the static scheduler', 'ha=static,ha-auto-rebalance=1', {}, 'maintenance mode'],
+    ['one that is exempt', ON, { guests: { 100: ha({ haRow: { 'auto-rebalance': 0 } }) } }, 'migrate live'],
+    ['one under the basic scheduler', { 'ha-auto-rebalance': 1 }, {}, 'migrate live'],
+    ['one while it is switched off', { ...ON, 'ha-auto-rebalance': 0 }, {}, 'migrate live'],
+    ['a guest outside HA', ON, { guests: { 100: {} } }, 'migrate live'],
+    ["one that can't move", ON, { guests: { 100: ha({ config: { usb0: 'host=1-2' } }) } }, 'shut down'],
+  ])('%s', async (_, crs, cluster, action) => {
+    expect(await stepOf({ guests: { 100: ha() }, options: { crs }, ...cluster })).toMatchObject({ action });
+  });
+
+  test('a guest is still migrated by hand, with a warning, if HA would get stuck on another', async () => {
+    const guests = { 100: ha(), 101: ha({ config: { usb0: 'host=1-2' } }) };
+    expect(await stepOf({ guests, options: { crs: ON } })).toMatchObject({
+      action: 'migrate live',
+      why: expect.stringContaining('rebalancing'),
+    });
+  });
+});
+
+async function stepOf(cluster) {
+  const { structured } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
+  return structured.reboot_guests.find(({ vmid }) => vmid === 100);
+}
