@@ -13,7 +13,9 @@ import { unique } from '../../util/collections/unique.ts';
 
 export const RETRIED = 'the job is retried within 30 minutes';
 
-export const REPLACE_JOB = 'replicate to another, and drop the old job with pvesr delete --force, which deletes no data';
+/** `--keep` doesn't contact the target. Neither does `--force`, but that leaves the job's snapshot on the source for good. */
+export const REPLACE_JOB =
+  'replicate to another, and drop the old job with pvesr delete --keep, which deletes only its snapshots';
 
 /** The first row that fits decides. */
 const REMARK_BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [

@@ -177,7 +177,21 @@ test.each([
   const root = { mount: '/', type: 'ext4', used: used * GIB, total: total * GIB, device: undefined };
   const fileSystems = details({ ...vm(), fileSystems: [root] });
   const [found] = findingsOf('S03', { ...full({ plugin: 'lvmthin' }), ...mapOf({}, vm()), fileSystems });
-  expect(String(found?.remark).startsWith('trim')).toBe(isUntrimmed);
+  expect(String(found?.remark).includes('trim the')).toBe(isUntrimmed);
+});
+
+test.each([
+  ['is off', '', undefined, /^switch on Discard .*100.* cold start; then trim/],
+  ['is pending', '', ',discard=on', /^apply the pending Discard of 100 with a cold start; then trim/],
+  ['is off, and another change is pending', '', ',ssd=1', /^switch on Discard/],
+  ['is on', ',discard=on', undefined, /^trim(?!.*cold start)/],
+])('the advice to trim allows for a VM whose Discard %s', (_, options, pendingOptions, advice) => {
+  const disk = 's:vm-100-disk-0,size=90G';
+  const changes = pendingOptions && [{ key: 'scsi0', now: disk, after: disk + pendingOptions, deleted: false }];
+  const owner = { ...detail(guest(100), { scsi0: disk + options }), changes };
+  const fileSystems = details({ ...owner, fileSystems: [{ mount: '/', type: 'ext4', used: 4 * GIB, total: 90 * GIB }] });
+  const [found] = findingsOf('S03', { ...full({ plugin: 'lvmthin' }), ...mapOf({}, owner), fileSystems });
+  expect(found.remark).toMatch(advice);
 });
 
 test.each([

@@ -118,6 +118,15 @@ test('the step that disables the job is offered only while that helps', async ()
   expect([finding.change, finding.remark]).toEqual([undefined, expect.stringContaining('pvesr delete --force')]);
 });
 
+test.each([{}, { disable: 1 }, { remove_job: 'full' }])(
+  'the advice for the job %j also stops the load balancer',
+  async (state) => {
+    const lab = labWith().failOver();
+    Object.assign(lab.job(), state);
+    expect((await findingOf(lab, 'R06')).remark).toContain('rebalancing');
+  },
+);
+
 test("the advice doesn't wait for a node that is back", async () => {
   const lab = labWith().failOver();
   expect((await findingOf(lab, 'R06')).remark).toMatch(/returns/);

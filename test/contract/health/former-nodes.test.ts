@@ -108,7 +108,7 @@ test('no tool calls the node offline, or suggests asking it', async () => {
 test("a job to that node isn't said to be retried, or to wait for it", async () => {
   const lab = labWithLeftovers();
   const advice = [...(await findingsOf(lab, 'R01')), ...(await findingsOf(lab, 'R04'))].filter(({ on }) => on === '102-0');
-  expect(advice.map(({ check, remark }) => [check, /pvesr delete --force/.test(remark), /retried|bring/.test(remark)])).toEqual([
+  expect(advice.map(({ check, remark }) => [check, /pvesr delete --keep/.test(remark), /retried|bring/.test(remark)])).toEqual([
     ['PVE-R01', true, false],
     ['PVE-R04', true, false],
   ]);
