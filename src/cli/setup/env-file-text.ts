@@ -43,7 +43,12 @@ function appendLines(text: string, lines: readonly string[], lineBreak: string):
   return text + missingBreak + lines.join(lineBreak) + lineBreak;
 }
 
-/** Quotes a value if the old one was quoted, or if it contains whitespace, `#`, a backslash or a quotation mark. */
+/**
+ * Quotes a value if the old one was quoted, or if it contains whitespace, `#`, a backslash or a quotation mark.
+ *
+ * Limit: a value can't be saved if it has `'`, a backtick, and either `"` or a backslash. The quoting is meant for this program,
+ * so a shell that reads the file may act on characters such as `$` or `;` in a token ID.
+ */
 function quoteValue(value: string, oldMark?: string): string {
   if (oldMark === undefined && /^[^\s#"'`\\]*$/.test(value)) return value;
   // A shell expands `$` and backticks, except between single quotes.

@@ -38,9 +38,12 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
   const choice = await ui.choose(`Use the saved connection to ${describeConnection(target, variables)}?`, [
     { value: 'test', label: 'Yes', hint: 'tests it, and asks only for what no longer works' },
     ...CHANGE_CHOICES,
-    { value: 'new', label: 'No, set up another' },
+    { value: 'new', label: 'No, replace it', hint: `to use both, see ${target.pageOnSeveral}` },
   ]);
-  if (choice === 'new') return undefined;
+  if (choice === 'new') {
+    warnOfReplacement(ui, target);
+    return undefined;
+  }
 
   let step: Step = choice;
   for (;;) {
@@ -72,6 +75,13 @@ export async function reconnect(ui: Dialog, target: SetupTarget, saved: Settings
     step = await askNextStep(ui, testResult, hasKeptSecret);
     if (step === 'keep') return { target, variables, checked: testResult };
   }
+}
+
+/** A settings file holds one connection of each product, so the daily report would stop covering the saved one. */
+export function warnOfReplacement(ui: Dialog, { pageOnSeveral }: SetupTarget): void {
+  ui.warn(
+    `The new connection replaces what is saved, also in your daily report. To use both, press Ctrl+C, and see ${pageOnSeveral}.`,
+  );
 }
 
 /** Asks for the part of the connection that the step replaces, if any, and returns the resulting variables. */

@@ -9,7 +9,7 @@ import { UnusableFile } from '../replace-file.ts';
 import { type Connected, connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';
 import { offerBackupServer } from './offer-backup-server.ts';
-import { describeConnection, reconnect } from './reconnect.ts';
+import { describeConnection, reconnect, warnOfReplacement } from './reconnect.ts';
 import { readSettingsFile, type SettingsFile, savedAnswers } from './settings-file.ts';
 import { CLUSTER, SERVER, SERVER_ALONE, type SetupTarget } from './setup-targets.ts';
 import { isWorking } from './verify.ts';
@@ -70,7 +70,9 @@ async function reviewSavedConnections(ui: Dialog, file: string, saved: SettingsF
 async function offerConfigFile(ui: Dialog, file: string, saved: SettingsFile): Promise<SavedSetup | undefined> {
   if (!isSet(saved.env['PROXMOX_CONFIG'])) return undefined;
   const isKept = await ui.confirm('Keep the connections in the file that PROXMOX_CONFIG names? To change them, edit that file.');
-  return isKept ? { file, target: CLUSTER, change: 'none', needsTest: true } : undefined;
+  if (isKept) return { file, target: CLUSTER, change: 'none', needsTest: true };
+  warnOfReplacement(ui, CLUSTER);
+  return undefined;
 }
 
 /** Returns whether the backup server was seen to work. */

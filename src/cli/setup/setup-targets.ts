@@ -13,6 +13,8 @@ export interface SetupTarget {
   readonly orElse?: SetupTarget;
   readonly whereQuestion: string;
   readonly exampleUrl: string;
+  /** The manual's page on connecting more than one. */
+  readonly pageOnSeveral: string;
   /** Where the user can look up the certificate's real fingerprint. */
   readonly fingerprintPlaces: readonly string[];
   readonly caChoice: { readonly label: string; readonly hint: string };
@@ -35,6 +37,7 @@ export const SERVER: SetupTarget = {
   host: 'server',
   whereQuestion: 'Where is the backup server, as seen from this machine?',
   exampleUrl: 'https://pbs1.example.com:8007',
+  pageOnSeveral: 'docs/backup-server.md',
   fingerprintPlaces: [`on its console   ${SHOW_FINGERPRINT}`, 'web interface    Dashboard > Show Fingerprint'],
   caChoice: { label: 'Use a CA file', hint: 'if your own authority signed it' },
   exampleCaFile: '~/ca.pem',
@@ -55,6 +58,7 @@ export const CLUSTER: SetupTarget = {
   orElse: SERVER_ALONE,
   whereQuestion: 'Where is the cluster? (one node, several separated by commas, or a Backup Server alone)',
   exampleUrl: 'https://pve1.example.com:8006',
+  pageOnSeveral: 'docs/clusters.md',
   fingerprintPlaces: [
     'on its console   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256',
     '                 (pveproxy-ssl.pem in the same folder, if there is one)',

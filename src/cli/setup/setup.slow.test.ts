@@ -328,3 +328,17 @@ test('a backup server that is off keeps its pin', async () => {
   };
   expect(await visit(settings, answers)).toMatchObject({ settings });
 });
+
+test.each([
+  ['a cluster', cluster(), { 'Use the saved': 'new' }, 'docs/clusters.md'],
+  ['a backup server', backupServer(), { 'Use the saved': 'new' }, 'docs/backup-server.md'],
+  ['a configuration file', 'PROXMOX_CONFIG=clusters.json\n', { 'Keep the connections': false }, 'docs/clusters.md'],
+])('before it asks for what replaces %s, it says so, and where to read about using both', async (_, settings, answers, page) => {
+  const cancel = () => Promise.reject(new Cancelled());
+  const { printed } = await visit(settings, { ...answers, 'Where is': cancel });
+  expect(printed).toMatch(new RegExp(`replaces .*${page}`));
+});
+
+test('with one address for several nodes, it advises running setup again', async () => {
+  expect((await visit(cluster())).shown).toMatch(/only one address for 3 nodes.* setup/);
+});

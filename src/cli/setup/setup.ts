@@ -59,7 +59,8 @@ function showAdvice(ui: Dialog, { file, target, change }: SavedSetup): void {
   if (isNew && target === CLUSTER)
     ui.info(
       'Health checks can wake sleeping disks: they read SMART values and list what is on storages, and the overview lists storages too. ' +
-        `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}`,
+        `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}. ` +
+        'The daily report and the dashboard still list your backups, so schedule the report just after your backup job.',
     );
   if (isVersionedPath(ownLaunch().command))
     ui.warn(
