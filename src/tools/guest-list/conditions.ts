@@ -50,10 +50,10 @@ const COMPARISONS: Partial<Record<Operator, (own: number, limit: number) => bool
 };
 
 export const SYNTAX_HINT =
-  "Write a field, one of = != < <= > >= ~ !~, and a value; | parts alternatives. For example: memory>=16G, ha=none, os~centos|rocky. A shell needs quotes: where='cpus>8'.";
+  "Write a field, one of = != < <= > >= ~ !~, and a value; | separates alternatives. For example: memory>=16G, ha=none, os~centos|rocky. A shell needs quotes: where='cpus>8'.";
 
 const LITERAL_TEXT_HINT =
-  'A value is literal text: ~ finds a part, | parts alternatives, and * may stand at either end. To require two values, give two conditions.';
+  'A value is literal text: ~ finds a part, | separates alternatives, and * may stand at either end. To require two values, give two conditions.';
 
 /**
  * @param now seconds since the epoch
