@@ -50,7 +50,11 @@ function isOnNode(vnet: Vnet | undefined, node: string): boolean {
   return vnet !== undefined && (vnet.zone === undefined || isInZone(vnet.zone, node));
 }
 
-/** Finds a VLAN that can't leave the node: the card's own tag, or that of its VNet. */
+/**
+ * Finds a VLAN that can't leave the node: the card's own tag, or that of its VNet.
+ *
+ * Limit: a card's `trunks` aren't compared with its bridge's VLAN IDs.
+ */
 export function findBlockedVlan(
   nic: GuestNic,
   network: NodeNetwork | undefined,

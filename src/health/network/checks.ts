@@ -121,7 +121,11 @@ interface InterfaceUse {
   readonly isSpare: boolean;
 }
 
-/** Finds what depends on the faulty interface, directly or through others, as a bridge does on its bond. */
+/**
+ * Finds what depends on the faulty interface, directly or through others, as a bridge does on its bond.
+ *
+ * Limit: a guest counts as cut off even if its card on that bridge is disconnected.
+ */
 function findInterfaceUse(
   { iface }: NetworkFault,
   node: string,

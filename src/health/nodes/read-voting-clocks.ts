@@ -12,6 +12,9 @@ import { type Fact, type PerNode, toFactGaps } from '../engine/define-fact.ts';
 /**
  * Returns the node's clock and, if that differs from the entry node's or this machine's, those of the other nodes. One that can't
  * be read leaves a gap only if the node lacks a majority without it.
+ *
+ * Limit: the entry node never differs from itself. With three or more nodes online, a question about it can therefore miss that
+ * the others disagree with it.
  */
 export async function readVotingClocks(
   call: Call,

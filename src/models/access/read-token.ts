@@ -71,6 +71,9 @@ const UNUSED_NAME = '999999999';
  * Reads what objects inherit below each path where a privilege doesn't propagate. A user's role there hides their groups'
  * roles from the list of permissions, but those still apply below it. If that role is NoAccess, the list leaves the path out, so
  * the standard paths that it lacks are read too. Each key is such a path, with `*` for its objects.
+ *
+ * Limit: a NoAccess without Propagate on a single pool or SDN zone isn't on a standard path. `check --check-write-denied` may
+ * therefore miss a role below it.
  */
 function readInheritedPermissions(
   call: Call,

@@ -16,6 +16,8 @@ export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
  * Why a group needs no more backups. While some cluster can't be read, a guest that the others lack is:
  * - `gone earlier` if an earlier report has read them all, and no backup has arrived since
  * - `perhaps gone` otherwise
+ *
+ * Limit: only a report remembers which guests were gone. A question may show a removed guest's stopped backups as PBS-B02.
  */
 export type Retirement = 'gone' | 'gone earlier' | 'perhaps gone' | 'template';
 

@@ -6,6 +6,9 @@ import type { FirewallRule, SecurityGroup } from '../../pve/firewall/read-rules.
  * Sets `errors` on each such rule. The API does that for a missing alias or IP set, but PVE::Firewall takes a missing group for an
  * empty one.
  *
+ * Limit: a rule that names a group in another case, such as `Web` for `web`, isn't marked. Nor are the rules of a VNet checked
+ * for missing groups.
+ *
  * @param groups undefined if they weren't read
  */
 export function markMissingGroups(

@@ -18,6 +18,9 @@ const MAX_JOURNALS = 5;
 /**
  * Reads the last week's fencings, oldest first.
  *
+ * Limit: a fencing that is more than a day old is found only if HA moved a guest. A node that was shut down with HA guests on it
+ * can also show as fenced.
+ *
  * Source: GET /nodes/{node}/journal, and one line of some tasks' logs.
  *
  * @param tasks those of all nodes, newest first

@@ -19,6 +19,8 @@ const MONTH_HISTORY_S = 36 * DAY;
  * Forecasts when the root disks of the fullest of these containers will be full, by VMID. Reads only the nodes' metrics, and
  * doesn't touch the guests.
  *
+ * Limit: only containers get such a forecast. The file systems inside a VM get none.
+ *
  * @param configs the containers' configurations by VMID, as far as they are known
  * @param readCreationTimes says by VMID when those containers began that may be younger than `since`. It is passed in because
  * the models of backups, which judge that, lie above this folder.

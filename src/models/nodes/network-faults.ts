@@ -37,7 +37,11 @@ export interface NetworkFault {
   readonly unnamedPorts?: readonly string[];
 }
 
-/** Names that only NICs get. The API lists every NIC that exists, but no interface defined in another file. */
+/**
+ * Names that only NICs get. The API lists every NIC that exists, but no interface defined in another file.
+ *
+ * Limit: a lost NIC with any other name, such as `lan0`, is no longer reported once the pending changes drop it.
+ */
 const NIC_NAME = /^(?:eth\d+|en[a-z]\w+|nic\d+)$/;
 /** A missing NIC with a name of the administrator's choice has the type `unknown`. */
 const NIC_TYPES: ReadonlySet<string> = new Set(['eth', 'OVSPort', 'unknown']);
@@ -110,6 +114,7 @@ function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | u
   if (iface.active || awaitsChanges(iface.name, network)) return undefined;
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
   if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
+  // Limit: a VLAN interface without an address raises no alarm if it is down while its NIC is up.
   if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
   const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, interfaces) : 'down';
   return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };

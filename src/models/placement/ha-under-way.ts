@@ -65,7 +65,12 @@ function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
   });
 }
 
-/** Another node can have a guest's disks only as a replica, or through a shared storage that still works. */
+/**
+ * Another node can have a guest's disks only as a replica, or through a shared storage that still works.
+ *
+ * Limit: the guest's own disks can't be read while its node is offline. So a guest with local disks passes if any such storage
+ * exists, although HA can't restart it.
+ */
 function mayHaveDisksElsewhere(model: Model, guest: Guest): boolean {
   if (model.replicas.has(guest.vmid)) return true;
   return sharedStoragesFor(model, guest).some((storage) => !isDownWithout(model, guest.node, storage));

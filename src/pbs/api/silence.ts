@@ -12,6 +12,8 @@ import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 /**
  * How long a silent datastore is left alone. The pause doubles each time, because every lost request blocks one of the
  * server's few hundred threads.
+ *
+ * Limit: the server may still be busy with a listing when the pause ends and that listing is retried.
  */
 const PAUSE_MS = { first: 8_000, longest: 3_600_000 };
 /** Stands for the server itself. No datastore can have this name. */

@@ -140,6 +140,7 @@ function expiryOf(value: unknown): number | 'never' | undefined {
   return numberOf(value ?? 0) === 0 ? 'never' : timeOf(value);
 }
 
+/** Limit: Proxmox VE separates a group's members with commas, so a user whose name has a comma is missed among them. */
 export function parseGroups(data: unknown) {
   return listOf(data, 'groups')
     .flatMap((row) => {

@@ -38,7 +38,12 @@ export interface NodeSigns {
   readonly storages: readonly ListedStorage[];
 }
 
-/** Compares the node's live status with what the cluster lists for it. Throws if the node doesn't respond at all. */
+/**
+ * Compares the node's live status with what the cluster lists for it. Throws if the node doesn't respond at all.
+ *
+ * Limit: a token without Sys.Audit can't read the node's uptime. A stuck pvestatd then takes five minutes to notice, and a reboot
+ * goes unnoticed.
+ */
 export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = MAX_SIGN_AGE_MS): Promise<NodeSigns> {
   const [resources, status] = await Promise.all([
     ifReadable(read({ path: '/cluster/resources' }, maxAgeMs)),

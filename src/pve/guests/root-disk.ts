@@ -1,6 +1,8 @@
 /**
  * How full a container's root disk is, as `df` inside shows it. Proxmox VE counts the file system's reserve as free space, so it
  * shows a full container at about 95%.
+ *
+ * Limit: histories, and `boot_disk` in lists, aren't corrected. They show Proxmox VE's size, which includes the reserve.
  */
 
 import { shareOf } from '../../answer/units.ts';

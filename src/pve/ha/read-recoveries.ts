@@ -42,7 +42,12 @@ export async function readUnsyncedRecoveries(
   );
 }
 
-/** Whether the guest has since run on its former node again, or has been deleted. A job without a sync is then a new one. */
+/**
+ * Whether the guest has since run on its former node again, or has been deleted. A job without a sync is then a new one.
+ *
+ * Limit: an old recovery still counts for a new job to the former node, until that job syncs or the guest has run there. It also
+ * counts for a job that was left behind when the guest's disks moved to shared storage.
+ */
 function isOutdated({ vmid, from, time }: Recovery, tasks: readonly Task[]): boolean {
   const laterTasks = tasks.filter((task) => taskVmid(task) === vmid && (task.start ?? 0) > time && hasSucceeded(task));
   return laterTasks.some((task) => isTaskType(task, 'destroy') || (isTaskType(task, 'start') && task.node === from));

@@ -20,6 +20,12 @@ const MAX_PAUSE_S = 10 * MINUTE;
  * Returns when a node's shutdown began, if that is the last thing that it did. A shutdown runs the task `stopall` as root, but
  * so does a bulk stop.
  *
+ * Limit: the cluster keeps only an offline node's newest 25 tasks. A shutdown that stops 25 or more guests can push `stopall` out
+ * of them, and the node is then reported only as offline.
+ *
+ * Limit: after root's Bulk Shutdown, a crash looks like a shutdown until the node runs another task, which can be a day later.
+ * Only an HA heartbeat from more than `MAX_PAUSE_S` after the guests stopped rules that out sooner.
+ *
  * @param tasks the node's tasks
  * @param heartbeat when HA last heard from the node, if it ever did
  */

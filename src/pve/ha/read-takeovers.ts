@@ -21,6 +21,10 @@ const FENCE_DELAY_SECONDS = MINUTE;
 /**
  * Reads the takeovers: the guests that HA started on another node without a migration. It does that only after a fencing.
  *
+ * Limit: a recovery is known only from HA's start of the guest, and the guest's earlier start on its former node. It is missed if
+ * the guest was stopped, if those tasks or their logs are gone, if its configuration was moved by hand, or if somebody asked HA
+ * to start it in the minute before.
+ *
  * @param tasks those of all nodes, newest first
  */
 export async function readTakeovers(

@@ -136,6 +136,7 @@ export function findDeviceChange(entry: MappingEntry, devices: readonly PciDevic
   if (findMappedDevice(entry, devices) !== 'yes') return undefined;
   const device = pciDevicesAt(entry.path ?? '', devices)[0]?.[0];
   // A mapping that was saved without an IOMMU has the group -1.
+  // Limit: such a mapping counts as valid, although Proxmox VE refuses it once the IOMMU is on.
   const { iommuGroup: savedGroup = -1, subsystemIds: savedIds } = entry;
   const group = device?.iommuGroup;
   if (savedGroup >= 0 && group !== savedGroup) return { property: 'IOMMU group', saved: savedGroup, current: group };

@@ -89,6 +89,9 @@ export interface WholeScan<G, T> extends Omit<GuestScan<G, T>, 'stoppedAfter'> {
  * Calls `read` for each guest, for an answer without pages. It keeps all that was read in time, so a slow node costs only its own
  * guests.
  *
+ * Limit: no cursor leads to the guests that time didn't reach, so the answer names a filter instead. If its rows take several
+ * pages, each scans again, and leaves out a newly reached row that belongs on an earlier page.
+ *
  * @param otherFilters the arguments besides `node=` that select fewer guests, such as `pool= or tag=`
  */
 export async function readEachGuest<G extends Guest, T>(

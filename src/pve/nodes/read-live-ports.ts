@@ -1,6 +1,9 @@
 /**
  * Asks a node's kernel which ports its Linux bridges have. The list of interfaces can't say: each worker of pveproxy keeps
  * it, with `active` and `exists`, until the file changes, and the file may have been edited without a reload.
+ *
+ * Limit: the kernel's ports include neither a bond's members nor the bridges of Open vSwitch. Those are judged by the list of
+ * interfaces, which can be out of date.
  */
 
 import { cleaned, namedRows } from '../../answer/shown-text.ts';

@@ -21,7 +21,11 @@ export interface RecentFailures {
   readonly failsOften: boolean;
 }
 
-/** Returns one entry for each enabled job and node on which any of that job's last runs failed. */
+/**
+ * Returns one entry for each enabled job and node on which any of that job's last runs failed.
+ *
+ * Limit: only the tasks that a node still lists are counted.
+ */
 export function findRecentFailures(history: BackupHistory): readonly RecentFailures[] {
   const enabled = history.jobs.filter((job) => job.enabled);
   return enabled.flatMap((job) =>
@@ -54,6 +58,9 @@ function countFailures(
 /**
  * Returns the runs that have a result, and can't be another job's. One without a logged command can also be that of a job which
  * is now disabled or removed. So if this job keeps to its schedule, the schedule must account for the run.
+ *
+ * Limit: after a change of schedule, or to or from summer time, the schedule may no longer account for older runs. The count of
+ * failures then restarts, and the warning can end early.
  */
 function selectOwnRuns(
   history: BackupHistory,
@@ -74,7 +81,12 @@ function selectOwnRuns(
   );
 }
 
-/** Picks the job's run among those that started together. If they all succeeded, it doesn't matter which it is. */
+/**
+ * Picks the job's run among those that started together. If they all succeeded, it doesn't matter which it is.
+ *
+ * Limit: if two jobs start in the same minute, a failed run that fits both isn't counted. The warning that one of them fails
+ * often can then be missed.
+ */
 function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
   const haveAllSucceeded = together.every(({ task }) => hasSucceeded(task));
   return (haveAllSucceeded ? together : together.filter(isCertain)).slice(0, 1);

@@ -52,6 +52,9 @@ function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): read
 /**
  * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are
  * dropped.
+ *
+ * Limit: a task doesn't name its job. A failure that fits several jobs which were due together is therefore reported only as a
+ * failed task.
  */
 function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtStart: BackupRun['dueJobs']): BackupRun {
   const { task, log } = run;

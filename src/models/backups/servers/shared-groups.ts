@@ -2,6 +2,9 @@
  * Finds the groups that this cluster *shares*: another cluster has a guest of the same type and VMID, enabled jobs of both
  * write to the same namespace, and the group's owner lets both. The server takes the two guests for one, so pruning keeps
  * either's backups, and nothing says whose a backup is.
+ *
+ * Limit: once two clusters have stopped sharing a group, the other guest's backups in it count as this guest's until the next
+ * run. Only their notes can show whose they are.
  */
 
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
@@ -67,6 +70,9 @@ function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }:
 /**
  * False for one cluster that is configured twice. No single value decides: many nodes are called `pve`, and a cloned node has
  * the certificate authority of its original.
+ *
+ * Limit: two nodes with the same name, address and certificate authority count as one cluster, except for the guests whose names
+ * differ.
  */
 function isOtherCluster(one: Writer, other: Writer, group: ServerGroup): Truth {
   const guestNameIn = ({ guests }: Writer): string | undefined => guests.get(groupName(group))?.name;

@@ -23,7 +23,11 @@ const LINUX_NAMES: ReadonlyMap<string, string> = new Map([
   ['+pdpe1gb', 'pdpe1gb'],
 ]);
 
-/** Returns the flags as Linux names them. Proxmox VE enforces none for the type `host`, or without KVM. */
+/**
+ * Returns the flags as Linux names them. Proxmox VE enforces none for the type `host`, or without KVM.
+ *
+ * Limit: of the flags that a VM adds, only those in `LINUX_NAMES` count. The flags of a custom CPU model don't count at all.
+ */
 export function requiredFlags({ values }: GuestConfig): readonly string[] {
   const cpu = propertiesOf(values.get('cpu'), 'cputype');
   const type = cpu.get('cputype') ?? '';
@@ -33,7 +37,11 @@ export function requiredFlags({ values }: GuestConfig): readonly string[] {
   return [...new Set([...ofLevel, ...switches.flatMap((flag) => LINUX_NAMES.get(flag) ?? [])])];
 }
 
-/** Whether a processor is known to lack a flag. Every x86 processor has sse2, so a list without it says nothing. */
+/**
+ * Whether a processor is known to lack a flag. Every x86 processor has sse2, so a list without it says nothing.
+ *
+ * Limit: a node whose status lists no flags is therefore taken to have all that a VM needs.
+ */
 export function lacksFlag(cpu: NodeCpu | undefined, flag: string): boolean {
   return cpu?.flags.has('sse2') === true && !cpu.flags.has(flag);
 }

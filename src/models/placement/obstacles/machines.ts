@@ -1,4 +1,8 @@
-/** Whether a node's QEMU has a VM's machine version. Nodes of the same version are taken to have the same QEMU. */
+/**
+ * Whether a node's QEMU has a VM's machine version. Nodes of the same version are taken to have the same QEMU.
+ *
+ * Limit: a node of a lower patch level is also taken to have the same QEMU, if its machine versions can't be read.
+ */
 
 import { type MachineVersion, machineText, whyUnsupported } from '../../../pve/hardware/machine-versions.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';

@@ -24,7 +24,11 @@ function doubtfulAddress({ parsed: { model }, host }: GuestOnTarget): string | u
   return isListedAnywhere(model, network.cidr) ? `${host.node} shows no ${address}; without one, a migration fails` : undefined;
 }
 
-/** A network that no node shows is most likely set up where the API doesn't look, as a routed mesh often is. */
+/**
+ * A network that no node shows is most likely set up where the API doesn't look, as a routed mesh often is.
+ *
+ * Limit: a mistyped migration network looks the same, so it gets only a remark.
+ */
 function unlistedNetwork({ parsed: { model } }: GuestOnTarget): string | undefined {
   const network = model.facts.migrationNetwork;
   if (typeof network !== 'object' || isListedAnywhere(model, network.cidr)) return undefined;

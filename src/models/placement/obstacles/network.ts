@@ -52,9 +52,11 @@ function isUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
 function seesBridges({ parsed, host }: GuestOnTarget): boolean {
   if (host.interfaces === undefined || parsed.model.facts.allBridges !== true) return false;
   // If the guest's own node lists no bridge at all, they are set up where the API doesn't look, such as interfaces.d.
+  // Limit: if the node lists any other bridge, one from interfaces.d counts as missing, also in a reboot plan.
   return host.node !== parsed.guest.node || [...host.interfaces.values()].some(isBridge);
 }
 
+/** Limit: a target whose bridge exists, but has lost its port, isn't ruled out. That node has an alarm of its own (PVE-W06). */
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
   if (link.isDeleted) return `the boot applies the pending deletion of VNet ${link.name}`;
   return isUnlisted(link, onTarget) && seesBridges(onTarget)
