@@ -126,7 +126,11 @@ export function bar(percent: number | undefined, level?: Level): Element {
   return h('svg.bar', ARIA_HIDDEN, h('rect', { class: level, width: `${Math.min(100, percent)}%`, height: 6 }));
 }
 
-/** The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. */
+/**
+ * The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history.
+ *
+ * Limit: a card shows no age that counts up. The ages in its `Read earlier:` note are those at the time of the read.
+ */
 export function clusterAndTimeLine(context: ViewContext, replies: Replies, ...prefix: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   const when = times.length > 0 && [context.cluster && ' · ', timeElement(Math.min(...times), true)];

@@ -10,6 +10,9 @@
  * - With both slots lost, only bounded requests go, one at a time, and only if they are cleared.
  *
  * The `ledger` records which requests hold slots. All our processes share it.
+ *
+ * Limit: since unbounded requests wait for each other, one slow request can keep a node's local storages, disks and services out
+ * of an answer.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../util/time/clock.ts';

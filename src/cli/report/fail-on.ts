@@ -22,6 +22,7 @@ export interface Judgement {
 /** @param cluster the cluster's name in the settings, for the command that accepts a gap */
 export function judgeReport(report: Report, failOn: FailOn, cluster: string | undefined): Judgement {
   const { worst, isBadNews, news } = report;
+  // Limit: a recurring warning counts only on the runs that find it, although the report holds it open in between.
   const hasFinding = { critical: worst === 'critical', warning: hasAlarm(news.saved), new: isBadNews, never: false }[failOn];
   const blindness = describeBlindness(report, failOn, cluster);
   return { code: hasFinding || blindness !== undefined ? EXIT.critical : EXIT.ok, blindness };

@@ -7,7 +7,11 @@ import { DESCRIPTOR_PATH } from '../replace-file.ts';
 const NULL_DEVICE = process.platform === 'win32' ? /^(?:\\\\\.\\)?nul$/i : /^\/dev\/null$/;
 const ENDS_WITH_SEPARATOR = /[/\\]$/;
 
-/** Puts the cluster's name before the extension: `report.html` becomes `report.lab.html`, and `report` becomes `report.lab`. */
+/**
+ * Puts the cluster's name before the extension: `report.html` becomes `report.lab.html`, and `report` becomes `report.lab`.
+ *
+ * Limit: if `--out` has no extension, the page of a cluster called `failed` has the path of the first cluster's failure marker.
+ */
 export function pathForCluster(path: string, cluster: string): string {
   // A folder stays as it is, so that it is refused for every cluster and no page appears beside it.
   if (NULL_DEVICE.test(path) || isFolder(path)) return path;

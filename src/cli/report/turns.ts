@@ -9,7 +9,11 @@ const MIN_STEPS = 10;
 /** Starts the job once the one before it has ended or stalled. A job calls `noteStep` whenever it makes progress. */
 export type TakeTurn = <T>(job: (noteStep: () => void) => Promise<T>) => Promise<T>;
 
-/** A job that has stalled goes on beside the later ones. */
+/**
+ * A job that has stalled goes on beside the later ones.
+ *
+ * Limit: a stalled report and the next one are then in memory together. A cluster that is slow, but responds, keeps its turn.
+ */
 export function createTurns(clock: Clock): TakeTurn {
   let lastTurn: Promise<void> = Promise.resolve();
   return (job) => {

@@ -21,6 +21,9 @@ export function describeMissingParts(outcome: ToolOutcome, args: Arguments, isPi
   return isPiped ? [...describeCutText(outcome, args), ...describeGaps(outcome)] : [];
 }
 
+/**
+ * Limit: if only a value was cut from the JSON of tasks or a log, standard error says nothing. `next` has the call that shows it.
+ */
 function describeMissingJson(outcome: ToolOutcome, args: Arguments): readonly string[] {
   if (args['cursor'] !== undefined) return [];
   if (!wantsAllRows(args)) return outcome.cut === 'rows' ? [ONE_PAGE_OF_JSON] : [];

@@ -83,6 +83,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   let isDraining = false;
 
   // A new MCP server for each request, so that no caller's state leaks into another's request.
+  // Limit: MCP's `notifications/cancelled` therefore can't reach a running call. A client must disconnect to cancel one.
   const mcp = createMcpHandler(
     ({ authInfo }) => {
       const caller = authInfo === undefined ? undefined : callers.get(authInfo);

@@ -40,6 +40,7 @@ export async function judgeReports(
   now: number,
   retired: ServerFacts['retired'],
 ): Promise<Judgement<CheckOn<ServerFacts>>> {
+  // Limit: this tool belongs to no cluster, so it still shows a finding that each cluster has accepted for itself.
   const { acceptances } = await entriesFor(health, undefined);
   const facts: ServerFacts = { reports, unread, retired };
   return runChecks(CHECKS, facts, {

@@ -48,7 +48,11 @@ export function hasText(own: GuestValue, wanted: string, isPart: boolean, column
   return isRedacted(own) ? undefined : falseUnless(own.whyUnknown);
 }
 
-/** A line has its options in any order, and may have others between them: `bridge=vmbr0,firewall=1,tag=20`. */
+/**
+ * A line has its options in any order, and may have others between them: `bridge=vmbr0,firewall=1,tag=20`.
+ *
+ * Limit: only the options that are written in the line are found, and not a default such as `backup=1`.
+ */
 function containsText(text: string, wanted: string, { name }: ComparedColumn): boolean {
   const core = withoutWildcards(wanted);
   if (formOf(name) !== 'options') return hasPiece(text, core);

@@ -77,7 +77,11 @@ export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   };
 }
 
-/** A configured OS type, such as Linux, neither confirms nor rules out a distribution or a release. */
+/**
+ * A configured OS type, such as Linux, neither confirms nor rules out a distribution or a release.
+ *
+ * Limit: `os=unknown` therefore also finds the guests whose OS type is only configured.
+ */
 export function osOf(config: GuestConfig, facts: GuestFacts): GuestValue {
   const os = guestOs(config, facts.selfReport?.os);
   const whyUnknown = config.type === 'lxc' ? 'containers report none' : unreported(facts).whyUnknown;

@@ -1,4 +1,8 @@
-/** Answers `list_guests by=`. */
+/**
+ * Answers `list_guests by=`.
+ *
+ * Limit: with several clusters, each has its own groups, and there is no total across them.
+ */
 
 import type { Answer } from '../../answer/answer.ts';
 import type { Row } from '../../answer/sections.ts';

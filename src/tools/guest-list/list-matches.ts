@@ -157,6 +157,7 @@ async function readRows(
   const hasWhere = plainFilters === undefined;
   const key = (row: Listed['row']) => keyOf(sort, row);
   const { after } = page;
+  // Limit: if the conditions need configurations, each page reads those of all the guests after its cursor.
   const isContinued = after !== undefined && conditions.some(({ column }) => column.needs.length > 0);
   const listed = population.sortedBy(sort).filter(({ row }) => !isContinued || compareSortKeys(key(row), after) > 0);
   const readsFurtherColumns = fields.names.some((name) => !isInInventory(name) && !compared.includes(name));

@@ -33,6 +33,7 @@ export interface Search {
  *   can't list settings by their names, or ask for an OS
  */
 export function parseSearch(query: string, seesSettings = true): Search {
+  // Limit: Unicode isn't normalised, so `é` as one character doesn't match `e` with a combining accent.
   const unquoted = query.trim().toLowerCase().replace(QUOTED, '$2').replace(TRAILING_REMARK, '');
   const address = extractAddress(unquoted);
   const text = address ?? unquoted.replace(OUTER_WILDCARDS, '');
