@@ -170,6 +170,7 @@ function matchesPattern(line: Searchable, pattern: Pattern): boolean {
   return hasPattern(line, pattern, prefixes, quotedText);
 }
 
+/** Limit: only this search, the timeline's, finds several words in any order. Other tools take them as one phrase. */
 function filterForWords(text: string): LineFilter<Searchable> {
   const filters = splitSearchWords(text).map(filterForWord);
   return (line) => filters.every((has) => has(line));
