@@ -15,24 +15,50 @@ beforeAll(async () => {
 });
 afterAll(() => demo.close());
 
-function keepSample(page, lines) {
+function keepSample(page, lines, part = 'sample') {
   const sample = ['```text', ...lines.filter((line) => line !== ''), '```'].join('\n');
   expect(sample).not.toContain('…');
-  keepPart(page, 'sample', sample);
+  keepPart(page, part, sample);
 }
 
+// `explained` has what the page's text says about the sample. If one of these goes, that text needs rewriting.
 it.each([
   {
     page: 'docs/health.md',
     tool: 'check_health',
     args: { area: 'disks' },
     excerpt: { sections: ['findings'], columns: ['severity', 'id', 'what', 'on'] },
+    explained: ['Disk /dev/sdb on pve1 is failing', 'pve3 is offline', '203 pihole'],
+  },
+  {
+    page: 'docs/health.md',
+    part: 'advice',
+    tool: 'check_health',
+    args: { check: 'D01' },
+    excerpt: { sections: ['findings'], columns: ['id', 'on', 'why', 'command', 'remark'] },
+    explained: ['ssh pve1 smartctl'],
   },
   {
     page: 'docs/backups.md',
     tool: 'check_backup_coverage',
     args: { vmid: 100 },
-    excerpt: { sections: ['guests'], columns: ['vmid', 'name', 'state', 'last_backup', 'backup_storage'] },
+    excerpt: { sections: ['guests'], columns: ['vmid', 'name', 'state', 'last_backup', 'max_age', 'backup_storage', 'volid'] },
+    explained: ['lack scsi1', 'is full', 'The best copy', 'incomplete', '1.5 d'],
+  },
+  {
+    page: 'docs/journal.md',
+    tool: 'get_incident_timeline',
+    args: { node: 'pve1', since: '74h', until: '73h' },
+    excerpt: { sections: ['events'], columns: ['time', 'severity', 'what'] },
+    explained: [
+      'without a shutdown',
+      'eno1: PCIe link lost',
+      'no active links',
+      'lost quorum',
+      'watchdog expired',
+      'guests started',
+      'Next:',
+    ],
   },
   {
     page: 'docs/predictions.md',
@@ -40,11 +66,18 @@ it.each([
     args: { node: 'pve1', sections: ['reboot'] },
     excerpt: { sections: ['reboot'], columns: [] },
   },
-  { page: 'docs/reading-answers.md', tool: 'list_nodes', args: {}, excerpt: undefined },
-])('$page opens with a real answer', async ({ page, tool, args, excerpt }) => {
+  {
+    page: 'docs/reading-answers.md',
+    tool: 'list_nodes',
+    args: {},
+    excerpt: undefined,
+    explained: ['pve3 is offline', '83%', '128 GiB'],
+  },
+])('$page shows a real answer of $tool', async ({ page, part, tool, args, excerpt, explained = [] }) => {
   const { text, isError } = await demo.call(tool, args);
   expect(isError, text).toBe(false);
-  keepSample(page, [`$ mcp-proxmox call ${callText(tool, args)} --demo`, ...answerForTerminal(text, WIDTH, excerpt)]);
+  for (const words of explained) expect(text).toContain(words);
+  keepSample(page, [`$ mcp-proxmox call ${callText(tool, args)} --demo`, ...answerForTerminal(text, WIDTH, excerpt)], part);
 });
 
 async function reportOn(lab, previous) {
