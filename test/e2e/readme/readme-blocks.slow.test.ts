@@ -26,7 +26,7 @@ let env: Record<string, string>;
 const IN_CLONE = 'node dist/mcp-proxmox.mjs';
 
 /**
- * The shell code blocks in these pages. The README's first block is a list of separate steps. Those with jq need a healthy
+ * The shell code blocks in these pages. `checkout` stands in for the README's `git clone` and `cd`. Those with jq need a healthy
  * cluster, so script-recipes.slow.test.ts runs them.
  */
 const blocks = ['README.md', 'docs/clients.md', 'docs/shell.md']
@@ -34,7 +34,7 @@ const blocks = ['README.md', 'docs/clients.md', 'docs/shell.md']
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])
   .map(([, text = '']) => text.trim())
   .filter((block) => !block.includes('| jq '))
-  .flatMap((block) => (block.startsWith('npm run demo') ? block.split('\n') : [block]));
+  .map((block) => block.replace(/^git clone \S+ (\S+)\ncd \1\n/, ''));
 
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: 20 });
