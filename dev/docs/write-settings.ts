@@ -19,12 +19,13 @@ export function settingsPage(envExample: string): string {
     '',
     '## Which settings apply',
     '',
-    '- **With `--settings FILE`,** the connection and `PROXMOX_CONFIG` come from that file only, not from the environment.',
-    "- **Without it,** commands read `~/.config/mcp-proxmox.env`. **That whole file is ignored** if the environment sets a URL or token, as a client's `env` block can, or if you pass a [configuration file](#the-configuration-file) that lists clusters or backup servers.",
+    'Commands read `~/.config/mcp-proxmox.env`, which is the file that setup writes. To use another file, pass `--settings FILE`. The address, the token and `PROXMOX_CONFIG` then come from that file only, even if the environment sets them too.',
     '',
-    'For the variables under [Answers](#answers), the environment overrides the settings file.',
+    "Without `--settings`, you can also set a URL or token in the environment, for example in a client's `env` block. **The usual file is then ignored completely,** so set everything else in the environment too. The same happens if you pass a [configuration file](#the-configuration-file) that lists clusters or backup servers.",
     '',
-    'If you come from another Proxmox MCP server, try `check --settings` with its `.env` file. It says which variables to rename or add.',
+    'You can override the variables under [Answers](#answers) for a single command. For example, `PROXMOX_TIMEOUT=30 mcp-proxmox check` uses that timeout, whatever the settings file says.',
+    '',
+    'If you come from another Proxmox MCP server, run `mcp-proxmox check --settings FILE` with its `.env` file. It says which variables to rename or add.',
     ...envExample
       .split(/^# --- (.+?) -+$/m)
       .flatMap((part, i, parts) => (i % 2 === 1 ? variables(part, parts[i + 1] ?? '') : [])),
@@ -52,6 +53,10 @@ export function settingsPage(envExample: string): string {
     '| other fields of `health.ignore[]` | `accept` writes them; leave them as they are. |',
     '',
     '`backupServers.NAME` takes the same fields as `clusters.NAME`, except `toolsets`.',
+    '',
+    '## Limits',
+    '',
+    "- `--env-file` is another name for `--settings`, but it doesn't expand `~/` in a client's entry, because Node.js reads that flag first. Use `--settings`, or give the full path.",
     '',
   ].join('\n');
 }
