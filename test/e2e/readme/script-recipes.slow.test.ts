@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import { DAY, type HomeLab } from '../../support/home-lab.ts';
 import { failReads, labWithPool, limitTo } from '../../support/limited-labs.ts';
@@ -12,8 +13,8 @@ import { GIB } from '../../support/small-cluster.ts';
 const PROGRAM = 'mcp-proxmox() { "$NODE" "$PROGRAM" "$@"; }';
 
 function blockAfter(page: string, heading: string): string {
-  const text = readFileSync(page, 'utf8');
-  return /```sh\n([\s\S]*?)```/.exec(text.slice(text.indexOf(heading)))[1];
+  const markdown = readFileSync(page, 'utf8');
+  return /```sh\n([\s\S]*?)```/.exec(markdown.slice(markdown.indexOf(heading)))[1];
 }
 
 const pipeline = blockAfter('docs/shell.md', '## Tests for scripts');
@@ -24,16 +25,26 @@ const recipes = new Map([
   ['Nagios', blockAfter('docs/shell.md', '### A Nagios check')],
 ]);
 
+async function runWithOutput(recipe: string, lab: HomeLab, variables = {}) {
+  const program = { PATH: process.env.PATH, NODE: process.execPath, PROGRAM: `${DIST}mcp-proxmox.mjs` };
+  const env = { ...(await serveLab(lab)), ...program, ...variables };
+  const shell = spawn('bash', ['--norc', '-c', `${PROGRAM}\n${recipes.get(recipe)}`], {
+    env,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  const [output, [code]] = await Promise.all([text(shell.stdout), once(shell, 'close')]);
+  return { code, lines: output.trimEnd().split('\n') };
+}
+
 async function run(recipe: string, lab: HomeLab): Promise<number> {
-  const env = { ...(await serveLab(lab)), PATH: process.env.PATH, NODE: process.execPath, PROGRAM: `${DIST}mcp-proxmox.mjs` };
-  const shell = spawn('bash', ['--norc', '-c', `${PROGRAM}\n${recipes.get(recipe)}`], { env, stdio: 'ignore' });
-  const [code] = await once(shell, 'close');
-  return code;
+  return (await runWithOutput(recipe, lab)).code;
 }
 
 function healthyLab(): HomeLab {
   const lab = labWithPool();
   lab.nodes = ['pve1', 'pve2', 'pve3'];
+  // No guest can leave its node, so a reboot has no step to wait for.
+  for (const { config } of lab.guests) config.usb0 = 'host=1-2';
   return lab;
 }
 
@@ -51,7 +62,11 @@ const CASES = {
     fault: (lab) => lab.addGuest(103, { backupAges: [9 * DAY] }),
     mainRead: /prunebackups$|content$/,
   },
-  'Is it safe to reboot?': { fault: (lab) => lab.offlineNodes.push('pve3'), mainRead: /\{vmid\}\/(?:config|pending)$/ },
+  'Can I reboot it now?': { fault: (lab) => lab.addGuest(103), mainRead: /\{vmid\}\/(?:config|pending)$/ },
+  'Is a reboot safe after its plan?': {
+    fault: (lab) => lab.offlineNodes.push('pve3'),
+    mainRead: /\{vmid\}\/(?:config|pending)$/,
+  },
   'Does it fit?': { fault: (lab) => Object.assign(lab.memory, { total: 8 * GIB, used: 7 * GIB }), mainRead: /\/resources$/ },
   'For monitoring': { fault: failDisk, mainRead: /disks\/list$/ },
   Nagios: { fault: failDisk, mainRead: /disks\/list$/ },
@@ -82,4 +97,20 @@ it.skipIf(process.platform === 'win32').each([
   ['a cluster that only returns errors', () => failReads(healthyLab(), /./), 3],
 ])("the Nagios check gives Nagios's code for %s", async (_, lab, code) => {
   expect(await run('Nagios', lab())).toBe(code);
+});
+
+describe.skipIf(process.platform === 'win32')('the Nagios check', () => {
+  it('prints each alarm, without the bar that would start performance data', async () => {
+    const lab = healthyLabWith(failDisk);
+    Object.assign(lab.storages[1], { used: 830 * GIB });
+    lab.addGuest(103, { row: { name: 'a|b' }, backupAges: [9 * DAY] });
+    const { lines } = await runWithOutput('Nagios', lab);
+    expect(lines[0]).toMatch(/^CRITICAL: /);
+    for (const name of ['/dev/sda', lab.storages[1].storage, 'a/b']) expect(lines.slice(1).join()).toContain(name);
+  });
+
+  it("says something even if the program can't start", async () => {
+    const outcome = await runWithOutput('Nagios', healthyLab(), { PROXMOX_URL: 'not a URL' });
+    expect(outcome).toEqual({ code: 3, lines: [expect.stringMatching(/^UNKNOWN: /)] });
+  });
 });
