@@ -63,8 +63,21 @@ it.each([
   {
     page: 'docs/predictions.md',
     tool: 'get_node_status',
-    args: { node: 'pve1', sections: ['reboot'] },
-    excerpt: { sections: ['reboot'], columns: [] },
+    args: { node: 'pve2', sections: ['reboot'] },
+    excerpt: { sections: ['reboot', 'reboot_guests'], columns: ['vmid', 'name', 'action', 'to'] },
+    explained: [
+      'quorum would be lost',
+      'fence pve1',
+      '122\tdc01\tmigrate live\tpve1',
+      '121\tmonitoring\tshut down',
+      'GiB to copy',
+    ],
+  },
+  {
+    page: 'docs/shell.md',
+    tool: 'list_guests',
+    args: { node: 'pve2', status: 'running', fields: ['vmid', 'name', 'type', 'memory'] },
+    excerpt: undefined,
   },
   {
     page: 'docs/reading-answers.md',
