@@ -188,7 +188,7 @@ test.each([
 ])('the advice to trim allows for a VM whose Discard %s', (_, options, pendingOptions, advice) => {
   const disk = 's:vm-100-disk-0,size=90G';
   const changes = pendingOptions && [{ key: 'scsi0', now: disk, after: disk + pendingOptions, deleted: false }];
-  const owner = { ...detail(guest(100), { scsi0: disk + options }), changes };
+  const owner = { ...detail(guest(100), { scsi0: disk + options, scsi1: 'other:vm-100-disk-1,size=1G' }), changes };
   const fileSystems = details({ ...owner, fileSystems: [{ mount: '/', type: 'ext4', used: 4 * GIB, total: 90 * GIB }] });
   const [found] = findingsOf('S03', { ...full({ plugin: 'lvmthin' }), ...mapOf({}, owner), fileSystems });
   expect(found.remark).toMatch(advice);

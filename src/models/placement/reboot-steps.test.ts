@@ -14,10 +14,17 @@ describe("under HA's automatic rebalancing", () => {
     ['one that is exempt', ON, { guests: { 100: ha({ haRow: { 'auto-rebalance': 0 } }) } }, 'migrate live'],
     ['one under the basic scheduler', { 'ha-auto-rebalance': 1 }, {}, 'migrate live'],
     ['one while it is switched off', { ...ON, 'ha-auto-rebalance': 0 }, {}, 'migrate live'],
+    ['one that a disarmed HA ignores', ON, { guests: { 100: { ha: 'ignore' } }, armed: 'disarmed' }, 'migrate live'],
     ['a guest outside HA', ON, { guests: { 100: {} } }, 'migrate live'],
     ["one that can't move", ON, { guests: { 100: ha({ config: { usb0: 'host=1-2' } }) } }, 'shut down'],
   ])('%s', async (_, crs, cluster, action) => {
-    expect(await stepOf({ guests: { 100: ha() }, options: { crs }, ...cluster })).toMatchObject({ action });
+    const step = await stepOf({ guests: { 100: ha() }, options: { crs }, ...cluster });
+    expect([step.action, step.why?.includes('rebalancing') === true]).toEqual([action, action === 'maintenance mode']);
+  });
+
+  test('a failback stays the reason, as it is certain', async () => {
+    const step = await stepOf({ guests: { 100: ha() }, rules: [nodeRule('vm:100', 'n1')], options: { crs: ON } });
+    expect(step).toMatchObject({ action: 'maintenance mode', why: expect.stringContaining('back to n1') });
   });
 
   test('a guest is still migrated by hand, with a warning, if HA would get stuck on another', async () => {

@@ -3,9 +3,9 @@ import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { ApiError } from '../../api/errors.ts';
 
 const STAYS = { config: { onboot: 1, usb0: 'host=1-2' } };
-const running = (type: string) => ({
+const running = (type: string, node = 'n1') => ({
   '/cluster/tasks': [
-    { upid: `UPID:n1:00000A00:0000B000:6B000000:${type}:100:root@pam:`, node: 'n1', type, id: '100', starttime: 0x6b000000 },
+    { upid: `UPID:${node}:00000A00:0000B000:6B000000:${type}:100:root@pam:`, node, type, id: '100', starttime: 0x6b000000 },
   ],
 });
 
@@ -20,6 +20,12 @@ test.each([
   ['whose guest can still migrate', { guests: { 100: { config: { onboot: 1 } } } }, {}, 'yes', false],
   ['that runs a backup', { guests: { 100: STAYS } }, running('vzdump'), 'yes', false],
   ['that runs an import', {}, running('qmcreate'), 'unknown', false],
+  ['that a migration may be heading for', {}, running('qmigrate', 'n2'), 'unknown', false],
+  ['whose guest HA has frozen', { guests: { 100: { ha: 'freeze' } } }, {}, 'yes', false],
+  ['whose guest HA has frozen, as it is disarmed', { guests: { 100: { ha: 'freeze' } }, armed: 'disarmed' }, {}, 'yes', true],
+  ['whose HA has no master', { guests: { 100: { ha: 'started' } }, master: 'old timestamp - dead?' }, {}, 'yes', false],
+  ['whose HA guest has to stop with it', { guests: { 100: { ...STAYS, ha: 'started' } } }, {}, 'yes', true],
+  ["whose guest's state is unknown", { guests: { 100: { ...STAYS, status: 'unknown' } } }, {}, 'yes', false],
   ['whose vote is needed', { nodes: { n1: {}, n2: {} } }, {}, 'no', false],
 ])('a node %s', async (_, cluster, responses, safe, ready) => {
   expect((await planOf(cluster, responses)).reboot).toMatchObject({ safe, ready });
@@ -28,6 +34,11 @@ test.each([
 test("a node isn't ready while any part of the answer is missing", async () => {
   const plan = await planOf({}, { '/nodes/n1/dns': new ApiError('upstream', 'broken') }, ['dns']);
   expect([plan.reboot.safe, plan.unexpected_gaps.length, plan.reboot.ready]).toEqual(['yes', 1, false]);
+});
+
+test("a node that is out of the cluster isn't ready", async () => {
+  const nodes = { n2: {}, n3: {}, n4: {}, n1: { offline: true } };
+  expect((await planOf({ nodes })).reboot).toMatchObject({ safe: 'unknown', ready: false });
 });
 
 test.each([

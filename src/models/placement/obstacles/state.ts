@@ -143,7 +143,7 @@ function isHaUnread({ model: { ha }, guest, resource }: Situation): boolean {
   return ha === undefined ? isManaged(guest.haState) : resource !== undefined && ha.constraints === undefined;
 }
 
-function isDisarmed({ model, resource }: Situation): boolean {
+export function isDisarmed({ model, resource }: Pick<Situation, 'model' | 'resource'>): boolean {
   return resource !== undefined && model.ha?.status.armed?.startsWith('disarm') === true;
 }
 
