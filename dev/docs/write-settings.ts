@@ -21,7 +21,7 @@ export function settingsPage(envExample: string): string {
     '',
     'Commands read `~/.config/mcp-proxmox.env`, which is the file that setup writes. To use another file, pass `--settings FILE`. The address, the token and `PROXMOX_CONFIG` then come from that file only, even if the environment sets them too.',
     '',
-    "Without `--settings`, you can also set a URL or token in the environment, for example in a client's `env` block. **The usual file is then ignored completely,** so set everything else in the environment too. The same happens if you pass a [configuration file](#the-configuration-file) that lists clusters or backup servers.",
+    "Without `--settings`, you can also set a URL or token in the environment, for example in a client's `env` block. **The usual file is then ignored completely,** so set everything else in the environment too. The same happens if you pass `--config` with a [configuration file](#the-configuration-file) that lists clusters or backup servers.",
     '',
     'You can override the variables under [Answers](#answers) for a single command. For example, `PROXMOX_TIMEOUT=30 mcp-proxmox check` uses that timeout, whatever the settings file says.',
     '',

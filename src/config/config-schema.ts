@@ -92,7 +92,9 @@ export const acceptanceSchema = z.strictObject({
     .describe('True if "on" is the whole name of one finding, and not also a node or guest with several.'),
   fault: fault
     .optional()
-    .describe('Only this fault of the object, such as scsi1, or "" if the finding names none; if omitted, also all later ones.'),
+    .describe(
+      'Accepts only this part of the object, such as scsi1, or "" if the finding names no part. Leave it out to accept every part, now and later.',
+    ),
   tag: label.optional().describe('Only for guests with this tag.'),
   cluster: label.optional().describe('Only in this cluster: its configured name, or the host in one of its URLs.'),
   clusterIdentity: z
@@ -132,7 +134,7 @@ export const healthSchema = z.strictObject({
   skip: z
     .array(z.enum(HEALTH_SKIP_NAMES))
     .optional()
-    .describe('Reads that health checks leave out, because they can wake disks or enter guests.'),
+    .describe('What health checks skip, to spare sleeping disks or guest agents.'),
 });
 
 function namedEntriesSchema<Entry extends z.ZodType>(entry: Entry, what: string) {
