@@ -254,7 +254,7 @@ describe('conditions in query=', () => {
     ['list_guests', { query: 'cpu=host', list: 'disks', fields: ['cache'] }, 'list_guests where=cpu=host '],
     ['list_guests', { query: 'cpu=host', sort: 'name', fields: ['os'] }, 'list_guests sort=name where=cpu=host fields=os '],
     ['list_guests', { query: 'notes~"a b=c"' }, `list_guests where='notes~"a b=c"' `],
-    ['search_inventory', { query: 'pool=a or pool=b' }, '| parts alternatives'],
+    ['search_inventory', { query: 'pool=a or pool=b' }, '| separates alternatives'],
     ['search_inventory', { query: 'memory>16' }, 'memory>=16G'],
     ['list_guests', { query: 'cache=none ssd=1' }, 'has no field cache'],
     ['search_inventory', { query: 'cpus>8,tag=a' }, "list_guests where='cpus>8',tag=a "],
