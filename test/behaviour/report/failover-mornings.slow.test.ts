@@ -30,7 +30,9 @@ describe('a failover', () => {
     expect(changes).toEqual([...NODE_LOST, 'new R06 100-0', 'no_longer_listed H14 100']);
     // The warning precedes the advice to look after the node, and is in the line that even a phone shows.
     expect(briefText((brief) => brief.length < 400).split('\n')[0]).toMatch(/overwrites .* pve2/);
-    expect(text).toMatch(/disabled.*failback before pve2 returns.*copy its disks to a file on pve2.*Node offline/s);
+    expect(text).toMatch(
+      /disabled.*failback or automatic rebalancing before pve2 returns.*copy its disks to a file on pve2.*Node offline/s,
+    );
 
     expect(await morning(lab)).toEqual([]);
     expect(await morning(lab, () => lab.boot('pve2'))).toEqual(NODE_BACK);
