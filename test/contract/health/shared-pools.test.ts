@@ -94,6 +94,13 @@ test.each([{}, { sections: ['zfs'] }])('list_node_disks %j leads with it', async
   expect(text).toMatch(/^ZFS pool tank .* VM 100/);
 });
 
+test("list_node_disks says so if it has too many VMs to look for one with a pool's disk", async () => {
+  const lab = labWith(`${BY_ID}-part1`, BY_ID);
+  for (let vmid = 101; vmid <= 160; vmid++) lab.addGuest(vmid, { row: { node: 'pve1' } });
+  const { text } = await lab.ask('list_node_disks', { node: 'pve1', sections: ['zfs'] });
+  expect(text).toMatch(/^Not checked: .*pool's disk/m);
+});
+
 test('stopping the VM makes it a warning, which is no good news; taking the disk away resolves it', async () => {
   const lab = labWith('/dev/sdb1', BY_ID);
   const newsOf = async () => (await lab.pass(DAY).report()).changes.filter((change) => change.includes('D14'));
