@@ -247,3 +247,10 @@ describe('causes', () => {
 test('a local storage that is away keeps the name that earlier releases gave it', () => {
   expect(findingsOf('S01', { storages: inactive('zfspool') })).toMatchObject([{ on: { formerNames: ['s'] } }]);
 });
+
+test("a disk's pending removal isn't taken for a pending Discard", () => {
+  const owner = { ...vm(), changes: [{ key: 'scsi0', now: 's:vm-100-disk-0,size=90G', after: undefined, deleted: true }] };
+  const fileSystems = details({ ...owner, fileSystems: [{ mount: '/', type: 'ext4', used: 4 * GIB, total: 90 * GIB }] });
+  const [found] = findingsOf('S03', { ...full({ plugin: 'lvmthin' }), ...mapOf({}, owner), fileSystems });
+  expect(found.remark).toMatch(/^switch on Discard/);
+});
