@@ -3,7 +3,7 @@
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Model } from './model.ts';
 import { isDisarmed } from './obstacles/state.ts';
-import type { Reboot } from './reboot.ts';
+import { guestsThat, type Reboot } from './reboot.ts';
 import { isMigratedByHand, needsMaintenanceMode, type Step } from './reboot-steps.ts';
 
 export type Preparation =
@@ -17,15 +17,15 @@ export type Preparation =
  * Lists the steps that aren't done yet, in their order. A guest that stops with the node is no step, and neither is one that HA
  * moves during the shutdown.
  */
-export function listPreparations({ model, steps, isInMaintenance, needsNoout }: Reboot): readonly Preparation[] {
-  const guestsThat = (applies: (step: Step) => boolean): readonly Guest[] => steps.filter(applies).map(({ guest }) => guest);
+export function listPreparations(reboot: Reboot): readonly Preparation[] {
+  const { model, isInMaintenance, needsNoout } = reboot;
   const isLeaving = ({ action }: Step): boolean => isInMaintenance && action === 'HA moves it';
   const guestSteps = [
-    { kind: 'migrate', guests: guestsThat(isMigratedByHand) },
-    { kind: 'start maintenance mode', guests: guestsThat(needsMaintenanceMode) },
-    { kind: 'await moves', guests: guestsThat(isLeaving) },
-    { kind: 'await HA', guests: guestsThat((step) => isHeldByHa(step, model)) },
-    { kind: 'await state', guests: guestsThat(({ guest }) => guest.status === 'unknown') },
+    { kind: 'migrate', guests: guestsThat(reboot, isMigratedByHand) },
+    { kind: 'start maintenance mode', guests: guestsThat(reboot, needsMaintenanceMode) },
+    { kind: 'await moves', guests: guestsThat(reboot, isLeaving) },
+    { kind: 'await HA', guests: guestsThat(reboot, (step) => isHeldByHa(step, model)) },
+    { kind: 'await state', guests: guestsThat(reboot, ({ guest }) => guest.status === 'unknown') },
   ] as const;
   const openSteps = guestSteps.filter(({ guests }) => guests.length > 0);
   return needsNoout ? [...openSteps, { kind: 'set noout' }] : openSteps;
