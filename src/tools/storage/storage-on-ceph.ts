@@ -16,5 +16,5 @@ export function cephRedundancyNotes(map: CephMap | undefined, definitions: reado
     ([text, group]) => `${text} on ${group.map(({ storage }) => storage).join(', ')}`,
   );
   if (texts.length === 0) return [];
-  return [`Ceph keeps ${texts.join('; ')}. Sizes count the data once, and its pools share their free space.`];
+  return [`Ceph keeps ${texts.join('; ')}. Sizes count the data once, and pools on the same disks share their free space.`];
 }

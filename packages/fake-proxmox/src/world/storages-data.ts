@@ -179,7 +179,8 @@ export function handMadeStorages(sink: CanarySink): DemoStorage[] {
         path: '/mnt/pve/ceph-fs',
         options: `noatime,secret=${cephSecret}`,
       },
-      fill: [1370, 42],
+      // It is on the same OSDs as ceph-rbd, so it has the same 759 GiB free.
+      fill: [801, 42],
     }),
     buildStorage({
       storage: 'pbs-main',
