@@ -149,11 +149,11 @@ function judgeSchedule(
   group: ServerGroup,
   finished: readonly Snapshot[] | undefined,
   { origin }: Copies,
-  { utcOffset }: ServerSurvey,
+  { zone }: ServerSurvey,
   now: number,
 ) {
   const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
-  const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], utcOffset);
+  const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], zone?.offsetAt(now) ?? 0);
   const syncPause = longestPause(origin?.route.job.schedule ?? '') ?? 0;
   const isLastKnown = lastFinishedAt !== undefined && (finished !== undefined || group.mayHaveNewer !== true);
   return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };

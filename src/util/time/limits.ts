@@ -44,8 +44,8 @@ export const LIMIT_MS = {
   clusterOfBackups: 3_000,
   /** Asking another cluster which backups are its own. One that hangs must not hold up this cluster's report. */
   otherCluster: 10_000,
-  /** Reading a backup server's privileges. The server may be down, which must not hold up an answer about the cluster. */
-  backupServerRights: 2_000,
+  /** Reading a backup server's privileges or prune jobs. The server may be down, which must not hold up an answer about the cluster. */
+  backupServerAside: 2_000,
   /** Reading the time zone. A server that hangs must leave the call time for its answer. */
   timeZone: 2_500,
   /**

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { allowedAge, createDueTest, longestPause, runsWithin } from './schedule.ts';
+import { allowedAge, createDueTest, dependsOnZone, longestPause, runsWithin } from './schedule.ts';
 
 const M = 60;
 const H = 60 * M;
@@ -163,4 +163,11 @@ test.each([
   ['now and then', '2026-03-01T00:00Z', '2026-02-01T00:00Z', undefined],
 ])('%s, next at %s, was due at %s: %s', (schedule, next, time, isDue) => {
   expect(createDueTest(schedule, Date.parse(next) / 1000)?.(Date.parse(time) / 1000)).toBe(isDue);
+});
+
+test.each([
+  ...['02:00', 'daily', 'sat', '*/2:00', 'mon..fri *:0/15', '*-01 *:00', '01-* *:00'].map((schedule) => [schedule, true]),
+  ...['*/15', '0/5', '30', 'hourly', '*:0/30', '02:00 UTC', 'none', ''].map((schedule) => [schedule, false]),
+])('%j depends on the time zone: %s', (schedule, isLocal) => {
+  expect(dependsOnZone(schedule)).toBe(isLocal);
 });
