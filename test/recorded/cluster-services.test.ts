@@ -59,7 +59,11 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
     expect(tableOf(guest.text, 'percentages').find((r) => r['series'] === 'pressureiosome')).toMatchObject({ max: '1.3%' });
     const all = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour', series: 'all' });
     expect(linesOf(all.text, 'Note')).toMatchInlineSnapshot(`[]`);
-    expect(linesOf(guest.text, 'Note')).toMatchInlineSnapshot(`[]`);
+    expect(linesOf(guest.text, 'Note')).toMatchInlineSnapshot(`
+      [
+        "A container's disk I/O on ZFS isn't counted, so a low figure proves nothing.",
+      ]
+    `);
     expect((await ask('readonly', 'get_metrics', { vmid: 201, timeframe: 'hour' })).text).toContain(
       'Nothing was recorded for guest 201 (tmpl-alpine) on pve1 over the past 6 min',
     );

@@ -5,6 +5,7 @@ import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
+import { mayHaveUncountedIo, uncountedIoGaps } from '../../models/guests/container-io.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -34,12 +35,13 @@ export async function readLoads(
   const { findings, ioDelay, waitsForDisks, isCpuBusy } = symptoms;
   const guests = activeGuestsOn(node, inventory);
   const diskUse = waitsForDisks ? await readDiskUse(call, inventory, node.node) : NOT_ASKED;
+  const mayMissUser = waitsForDisks && guests.some((guest) => mayHaveUncountedIo(guest, inventory.storages));
   const loads = [
-    ...(diskUse.data === undefined ? [] : [diskLoad(ioDelay, guests, diskUse.data)]),
+    ...(diskUse.data === undefined ? [] : [diskLoad(ioDelay, guests, diskUse.data, mayMissUser)]),
     ...(isCpuBusy || isShortOf('cpu', findings) ? [cpuLoad(node, guests)] : []),
     ...(isShortOf('memory', findings) ? [memoryLoad(guests)] : []),
   ];
-  return withGaps(loads, diskUse);
+  return withGaps(loads, diskUse, uncountedIoGaps(mayMissUser));
 }
 
 /** Returns the loads on a running guest's node. The checks judge an hour's mean, so there can be a load without a finding. */
