@@ -49,6 +49,11 @@ test.each([
   ['a directory and a thin pool', 2, sized(20, 70, dir('/a')), sized(700, 70, { plugin: 'lvmthin' })],
   ['a directory on a large, busy ZFS pool', 1, sized(20, 9000, dir('/a')), sized(700, 9003, zfs('rpool/data'))],
   ['a busy file system', 1, sized(500, 400, dir('/a')), sized(503, 397, dir('/b'))],
+  ['a ZFS pool and a fuller disk under its path', 2, sized(100, 900, zfs('tank')), sized(300, 100, dir('/tank/usb'))],
+  ['a ZFS pool and a larger disk under its path', 2, sized(100, 900, zfs('tank')), sized(10, 4000, dir('/tank/usb'))],
+  ['a busy ZFS pool and its only dataset', 1, sized(900, 100, zfs('tank')), sized(903, 97, dir('/tank/dump'))],
+  ['a dataset with a quota, and a larger one beside it', 1, sized(10, 90, zfs('tank/vm')), sized(300, 900, dir('/tank/dump'))],
+  ['two exports of a nearly full NAS', 1, sized(900, 40, share('nas')), sized(30, 40.6, share('nas'))],
   ['two servers', 2, sized(10, 90, share('nas1')), sized(30, 90, share('nas2'))],
   ['one server, for different nodes', 1, sized(10, 90, share('nas')), sized(30, 90, share('nas', ['pve2']))],
   ['two Ceph clusters', 2, sized(10, 90, ceph('10.0.0.1 10.0.0.2')), sized(30, 90, ceph('10.1.0.1'))],
@@ -63,4 +68,14 @@ test.each([
 test('a busy file system counts once, although its figures differ by more than 1 GiB', () => {
   const storages = [storage('a', sized(500, 400, dir('/a'))), storage('b', sized(503, 397, dir('/b')))];
   expect(sumSpace(storages)).toEqual({ used: 500 * GIB, size: 900 * GIB });
+});
+
+test("a share that two nodes' pools both seem to fit doesn't tie them together", () => {
+  const [first, second] = ['pve1', 'pve2'].map((node) =>
+    storage('vm', sized(10, 90, { ...zfs('tank/vm'), shared: false, nodes: [node] })),
+  );
+  const shared = storage('dump', sized(5, 90, { ...dir('/tank/dump'), shared: true, nodes: ['pve1', 'pve2'] }));
+  const other = storage('iso', sized(2, 90, { ...dir('/srv/iso'), shared: false, nodes: ['pve2'] }));
+  const nodesOf = (pool) => pool.filter((member) => !member.shared).flatMap(({ nodes }) => nodes);
+  expect(groupByPool([first, second, shared, other]).map(nodesOf)).toEqual([['pve1'], ['pve2', 'pve2']]);
 });
