@@ -24,22 +24,23 @@ test('a rise of up to 2% of the memory is no burst', () => {
   expect(highestUseOf(USUAL, [30, 14, 49, 32], USUAL)).toEqual([18, 19, 18]);
 });
 
-test('a burst that squeezes the cache is a peak, also if it falls into two points', () => {
+test('a burst that squeezes the cache is a peak, also in the latest point or in two', () => {
   expect(highestUseOf(USUAL, BURST, USUAL)).toEqual([18, 35, 18]);
-  expect(highestUseOf(USUAL, USUAL, BURST, BURST, USUAL, USUAL)).toEqual([18, 18, 35, 35, 18, 18]);
+  expect(highestUseOf(USUAL, BURST)).toEqual([18, 35]);
+  expect(highestUseOf(USUAL, BURST, BURST, USUAL)).toEqual([18, 33, 33, 18]);
 });
 
+test('the highest use is never below the average, however much the cache shrank', () => {
+  const squeezed = [60, 20, 60, 44];
+  expect(highestUseOf([60, 44], squeezed, [60, 44])).toEqual([18, 42, 18]);
+});
+
+const EMPTY_CACHE = [22, 6];
+const CRASH = [40, 24, 60, 44];
+
 test.each([
-  ['after the cache has grown', [[40, 24], [40, 24], USUAL, [30, 14, 48, 32], [22, 6], [24, 8]]],
-  [
-    'on a full node, at the start of the history',
-    [
-      [60, 44],
-      [40, 24, 60, 44],
-      [22, 6],
-      [24, 8],
-    ],
-  ],
-])('a reboot is no burst in two points %s', (_, figures) => {
+  ['after a backup has filled the cache', [USUAL, USUAL, [54, 38, 60, 44], CRASH, EMPTY_CACHE, EMPTY_CACHE]],
+  ['in the first point', [CRASH, EMPTY_CACHE]],
+])('a reboot %s is no peak', (_, figures) => {
   expect(Math.max(...highestUseOf(...figures))).toBe(18);
 });
