@@ -10,5 +10,8 @@ export function letWeeklyBackupsSucceed(world: DemoWorld): void {
   }
 }
 
+/** Earlier releases didn't read that the demo's backup server prunes its storage. That sends no message. */
+export const SERVER_PRUNES = 'no_longer_reported PVE-B06 pbs-main';
+
 /** Of the demo's two differing clocks, earlier releases blamed pve2's. Today neither is blamed, which sends no message. */
 export const CLOCK_TIE = ['unchecked PVE-N11 pve2', 'held_back PVE-N11 cluster'];
