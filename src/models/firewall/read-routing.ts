@@ -1,9 +1,8 @@
 import { attempt, attemptReading, isNotApplicable } from '../../api/attempt.ts';
-import { boolOf } from '../../api/lenient.ts';
 import { complete, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type FirewallRule, type LevelRules, levelEnabled, readLevelRules } from '../../pve/firewall/read-rules.ts';
+import { type FirewallRule, type LevelRules, levelEnabled, readLevelRules, usesNftables } from '../../pve/firewall/read-rules.ts';
 import { onlineNodes } from '../../pve/inventory/inventory.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -36,7 +35,7 @@ interface RoutingQuestion {
 
 /** Only the nftables firewall has a forward chain, and it is part of the node's own firewall. */
 export function appliesForwardRules({ options }: LevelRules): boolean {
-  return levelEnabled('node', options) && boolOf(options['nftables']) === true;
+  return levelEnabled('node', options) && usesNftables(options);
 }
 
 /**
