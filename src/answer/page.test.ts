@@ -61,5 +61,5 @@ describe('paging pre-sorted rows', () => {
 
 it.each([false, true])('names the rows in the total: ordered %s', (ordered) => {
   const page = pageOf({ rows: [1, 2, 3], key: (row) => [row], ordered, rowsName: 'alarms' }, { limit: 1 });
-  expect(describeProgress(progressOf(page, 1))).toBe('1 of the 3 alarms shown');
+  expect(describeProgress(progressOf(page, 1), 'findings')).toBe('Showing 1 of the 3 alarms.');
 });

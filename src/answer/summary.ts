@@ -10,8 +10,7 @@ export function sentences(parts: readonly (string | false | undefined)[]): strin
   return parts.flatMap((part) => (part ? part.replace(/(?<![.?!…])$/, '.') : [])).join(' ');
 }
 
-/** Adds how many rows are shown, inside the line's last sentence. */
+/** Adds how many rows are shown, as a sentence of its own. */
 export function withProgress(line: string, progress: string | undefined): string {
-  if (progress === undefined) return line;
-  return line.endsWith('.') ? `${line.slice(0, -1)} (${progress}).` : `${line} (${progress})`;
+  return progress === undefined ? line : sentences([line, progress]);
 }

@@ -52,7 +52,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
     expect(node.text).toMatch(
-      /^The history has 1 gap of 3 min.*\nMetrics for node pve1 over the past 13 min: 11 samples at 1 min intervals/,
+      /^Measurements are missing for 3 min.*\nMetrics for node pve1 over the past 13 min: 11 samples at 1 min intervals/,
     );
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });

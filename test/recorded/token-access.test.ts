@@ -26,7 +26,7 @@ const row = (text: string, area: string) =>
 describe('check_token_access with responses recorded from a real 9.2.11 cluster', () => {
   it('an auditor sees everything, though /nodes lists its privileges as held but not inherited', async () => {
     const text = await ask('readonly');
-    expect(text).toContain('mcp@pve!readonly is read-only. It can see all 11 areas that PVEAuditor covers.');
+    expect(text).toContain('mcp@pve!readonly is read-only. It can read everything that the PVEAuditor role can.');
     expect(text).toContain('privilege_separated: yes');
     expect(row(text, 'nodes')[1]).toBe('all');
     // The user has another role on /mapping through a group. The command for the token must not include that role.

@@ -69,7 +69,7 @@ describe('assessToken', () => {
     expect(access).toMatchObject({ canWrite: false, holdsAny: true, excess: [] });
     expect(access.areas.flatMap((a) => a.lacks)).toEqual([]);
     expect(tokenLines(access).headline).toMatchInlineSnapshot(
-      `"mcp@pve!a is read-only. It can see all 11 areas that PVEAuditor covers."`,
+      `"mcp@pve!a is read-only. It can read everything that the PVEAuditor role can."`,
     );
   });
 

@@ -21,7 +21,7 @@ test.each(['mem', 'cpu'])("QEMU's overhead doesn't take a VM's history of %s bey
 const STARVED = { vms: [{ live: { ballooninfo: { actual: GIB / 4, total_mem: GIB / 4, free_mem: GIB / 20 } } }] };
 
 test.each(['get_guest', 'get_guest_status', 'get_metrics'])('%s gives the share of what the balloon leaves', async (tool) => {
-  expect((await askLive({ ...STARVED, form: 'text' }, tool, { vmid: 100 })).text).toContain('uses 80%');
+  expect((await askLive({ ...STARVED, form: 'text' }, tool, { vmid: 100 })).text).toContain('80% of that is in use');
 });
 
 test.each([

@@ -33,8 +33,21 @@ export function migrationBehind(task: Task, tasks: readonly Task[]): Task | unde
     // A migration that died with its node gets the next boot as its end. Assume a short one instead, so that a start by HA's
     // recovery isn't attributed to it.
     const to = move.state === 'unknown' ? from + MIN_RECOVERY_S : end;
-    return isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
+    const isDuringMove = isTaskType(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
+    // A live migration goes on after the start. One that succeeded in the same second was offline, and a script then started the VM.
+    const followsOfflineMove = isVmMigration(move) && hasSucceeded(move) && start === end;
+    return isDuringMove && !followsOfflineMove;
   });
+}
+
+/** Like {@link migrationBehind}, but only for a VM. A container is restarted by its migration. */
+export function liveMigrationBehind(task: Task, tasks: readonly Task[]): Task | undefined {
+  const migration = migrationBehind(task, tasks);
+  return migration !== undefined && isVmMigration(migration) ? migration : undefined;
+}
+
+function isVmMigration({ type }: Task): boolean {
+  return type === 'qmigrate';
 }
 
 /** Finds the takeovers that the tasks show, oldest first for each guest. */

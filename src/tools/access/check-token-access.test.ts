@@ -34,7 +34,7 @@ describe('check_token_access', () => {
   it('auditor: sees every area, holds no other privileges, and is shown the commands to grant more', async () => {
     const { text, data, requests } = await as('auditor');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"mcp@pve!auditor is read-only. It can see all 11 areas that PVEAuditor covers."`,
+      `"mcp@pve!auditor is read-only. It can read everything that the PVEAuditor role can."`,
     );
     expect(text).toContain('can_write: no');
     expect(text).toContain('privilege_separated: yes');
@@ -119,7 +119,7 @@ describe('check_token_access', () => {
     expect(row(text, 'guest agents')).toContain('VM.Monitor on /vms');
     expect(text).not.toContain('MCPMonitorWrite');
     expect(row(text, 'mappings').length > 0).toBe(release === '8.4');
-    expect(text.split('\n')[0]).toContain(`can see all ${release === '8.4' ? 10 : 9} areas`);
+    expect(text.split('\n')[0]).toContain('can read everything that the PVEAuditor role can');
   });
 
   it('still returns an answer if the roles and the user cannot be read, and reports what failed', async () => {

@@ -59,7 +59,7 @@ export function tokenLines(access: TokenAccess) {
   const limitedAreas = coreAreas.filter((area) => area.lacks.length > 0).map((area) => area.area);
   const visibility =
     limitedAreas.length === 0
-      ? `It can see all ${coreAreas.length} areas that PVEAuditor covers`
+      ? 'It can read everything that the PVEAuditor role can'
       : `It lacks full read access to ${limitedAreas.length} of ${coreAreas.length} areas: ${inSentence(limitedAreas, 'and', 3)}`;
   const optionalAreas = access.areas
     .filter((area) => !isCore(area) && area.sees !== 'all')

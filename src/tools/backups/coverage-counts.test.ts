@@ -21,7 +21,7 @@ test("joined pages count a guest once, by its last page, and have every page's a
 test.each([
   ['doubtful', "Found no guest tagged prod with a backup that is in doubt, but 1 guest wasn't read"],
   ['hidden', "Found no guest tagged prod with backups that couldn't be checked, but 1 guest wasn't read"],
-  ['covered', "2 of 3 guests tagged prod have a fresh and complete backup: 100 and 101, but 1 guest wasn't read"],
+  ['covered', "2 of 3 guests tagged prod have a fresh and complete backup (100 and 101), but 1 guest wasn't read"],
 ])('the first sentence about state=%s counts the unread guests', (state, sentence) => {
   expect(coverageSentences([fresh(100), fresh(101), unread(102)], WORDS, state)[0]).toBe(sentence);
 });

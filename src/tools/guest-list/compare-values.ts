@@ -18,6 +18,22 @@ export function meetsKeyword(own: GuestValue, keyword: string, { scale }: Compar
   return keyword === UNKNOWN ? own.whyUnknown !== undefined : isUnset(own);
 }
 
+/** Whether a word asks how many snapshots a guest has (`0`, `3`, `yes`), or whether it has an ISO image (`yes`, `no`). */
+export function isQuantity(wanted: string, { name }: ComparedColumn): boolean {
+  if (name === 'snapshots') return /^\d+$/.test(booleanToDigit(wanted));
+  return name === 'iso' && /^[01]$/.test(booleanToDigit(wanted));
+}
+
+/** `snapshots=1` is a count, so only a word means "any". Like a keyword, the word also finds a snapshot of that name. */
+export function meetsQuantity(own: GuestValue, wanted: string, { name }: ComparedColumn): Verdict {
+  if (own.whyUnknown !== undefined) return undefined;
+  if (someText(own.items, (text) => text === wanted)) return true;
+  const count = own.items.filter((item) => item !== undefined).length;
+  const isCount = name === 'snapshots' && /^\d+$/.test(wanted);
+  if (isCount) return count === Number(wanted);
+  return booleanToDigit(wanted) === '1' ? count > 0 : count === 0;
+}
+
 function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
   if ([...items, ...synonyms].includes(undefined)) return true;
   if (mayBeUnset) return undefined;

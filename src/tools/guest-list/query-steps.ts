@@ -36,3 +36,8 @@ export function storageSteps(conditions: readonly Condition[], { storages }: Inv
       suggestCall('search_inventory', { depends_on: `storage:${name}` }, 'also finds ISO images and snippets on it.'),
     );
 }
+
+/** @param vmids the VMs that are listed as running, but report no disk activity */
+export function unconfirmedSteps(vmids: readonly number[]): readonly Words[] {
+  return vmids.slice(0, 1).map((vmid) => suggestCall('get_guest', { vmid }, 'checks whether it responds'));
+}

@@ -210,7 +210,7 @@ describe('get_guest', () => {
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104, sections: ['backups'] });
     expect(text.split('\n')[0]).toMatch(
-      /\. Its newest logged backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/,
+      /\. Its newest backup in the task logs is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/,
     );
   });
 
@@ -229,7 +229,9 @@ describe('get_guest', () => {
     expect(text).toMatch(/^Problem: storage pbs-offsite/m);
     expect(text).toMatch(/^Not checked\b.*other nodes' local storages/m);
     const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
-    expect(headlineOf(thorough.text)).toMatch(/No backup found on the \d storages checked \(2 other storages couldn't be read\)/);
+    expect(headlineOf(thorough.text)).toMatch(
+      /No backup was found on the \d storages checked, but 2 other storages may hold one/,
+    );
     expect(thorough.text).toContain('local (pve2)');
     const scoped = await openHarness({ demo: older.demo, role: 'scoped' });
     try {
@@ -239,7 +241,7 @@ describe('get_guest', () => {
         expect(short.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
       }
       const seen = await scoped.call('get_guest', { vmid: 105, sections: ['backups'] });
-      expect(headlineOf(seen.text)).toContain('No backup found on local (pve1) or local (pve2)');
+      expect(headlineOf(seen.text)).toContain('No backup was found on local (pve1) or local (pve2)');
       expect(seen.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
     } finally {
       await scoped.close();
@@ -274,7 +276,7 @@ describe('get_guest', () => {
     const before = h.demo.requests.length;
     const { text } = await h.call('get_guest', { vmid: 122 });
     expect(h.demo.requests.slice(before).filter((r) => r.path.includes('/agent/')).length).toBe(1);
-    expect(recordOf(text, 'guest')).toMatchObject({ agent: 'not responding', os: 'win11' });
+    expect(recordOf(text, 'guest')).toMatchObject({ agent: 'not responding', os: 'win11 (Windows 11/2022/2025)' });
     expect(tableOf(text, 'disks').length).toBe(3);
   });
 

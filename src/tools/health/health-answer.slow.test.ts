@@ -5,7 +5,7 @@ test('the text says what its total counts, and which data was read only in part'
   const harness = await openHarness();
   onTestFinished(() => harness.close());
   const { text } = await harness.call('check_health', { limit: 4 });
-  expect(text).toMatch(/\(4 of the \d+ critical findings and warnings shown\)/);
+  expect(text).toMatch(/Showing 4 of the \d+ critical findings and warnings\./);
   expect(text).toContain('some file systems of running VMs');
-  expect((await harness.call('check_health', { limit: 4, severity: 'info' })).text).toMatch(/\(4 of \d+ shown\)/);
+  expect((await harness.call('check_health', { limit: 4, severity: 'info' })).text).toMatch(/Showing 4 of \d+ findings\./);
 });

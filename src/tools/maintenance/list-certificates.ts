@@ -135,5 +135,10 @@ function expirySentences(rows: readonly Row[], now: number, warnDays: number): r
     return [...named, dueCount > named.length && `In all, ${dueCount} have expired or will within ${warnDays} days`];
   }
   if (dated.length < rows.length) return [`The expiry of ${counted(rows.length - dated.length, 'certificate')} is unknown`];
-  return dated.length === 0 ? [] : [`No certificate expires within ${warnDays} days`, `${expiryTexts[0]}, which is the soonest`];
+  const [next] = dated;
+  if (next === undefined) return [];
+  return [
+    `No certificate expires within ${warnDays} days`,
+    `The next to expire is ${next.name}, ${formatAge(next.expires, now * 1000)}`,
+  ];
 }

@@ -51,7 +51,7 @@ describe('get_metrics', () => {
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
     expect(text).toMatch(
-      /^The history has 1 gap of 4[45] min.*\nMetrics for node pve2 over the past day: 139[45] samples at 1 min intervals/,
+      /^Measurements are missing for 4[45] min.*\nMetrics for node pve2 over the past day: 139[45] samples at 1 min intervals/,
     );
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');

@@ -105,7 +105,7 @@ describe('list_hardware', () => {
   test('without privileges, devices and mappings are reported as hidden', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_hardware');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"PCI devices could not be read. Found 0 visible mapping entries. pve3 is offline. This token has no permissions, so it can't see PCI devices, PCI mappings, USB mappings or directory mappings."`,
+      `"PCI devices could not be read. Found no visible resource mappings. pve3 is offline. This token has no permissions, so it can't see PCI devices, PCI mappings, USB mappings or directory mappings."`,
     );
     expect(text).not.toContain('## pci');
     expect(text).toContain('Hidden: PCI devices: needs Sys.Audit or Sys.Modify on /');

@@ -27,7 +27,7 @@ describe('list_node_disks', () => {
       `
       [
         "ZFS pool tank on pve1 is degraded.",
-        "Also, thin pool pve/data on pve1 has used 96% of its metadata. Found 6 disks on pve1. SMART wasn't read: health=true does that, and may wake disks.",
+        "Also, thin pool pve/data on pve1 has used 96% of its metadata. Found 6 disks on pve1. SMART wasn't read. Pass health=true to read it, which may wake disks.",
       ]
     `,
     );

@@ -57,7 +57,9 @@ function found(entries: readonly AddressEntry[], query: string): readonly string
 }
 
 describe('configurations', () => {
-  const entries = entriesOfConfig(100, machine, [{ vnet: 'office', zone: 'campus', vlan: 40 }]);
+  const entries = entriesOfConfig({ vmid: 100, node: 'pve1' }, machine, {
+    vnets: [{ vnet: 'office', zone: 'campus', vlan: 40 }],
+  });
   test.each([
     ['192.0.2.10', ['192.0.2.10/24: cloud-init net0']],
     ['192.0.2.1', []],
@@ -73,7 +75,7 @@ describe('configurations', () => {
     expect(found(entries, query)).toEqual(words);
   });
   test("a container's address comes from its network interface", () => {
-    expect(found(entriesOfConfig(203, container), '10.20.0.53')).toEqual(['10.20.0.53/24: config net0']);
+    expect(found(entriesOfConfig({ vmid: 203, node: 'pve1' }, container), '10.20.0.53')).toEqual(['10.20.0.53/24: config net0']);
   });
   test('a guest with DHCP has addresses that its configuration does not show', () => {
     expect(hasUnknownAddresses(machine)).toBe(true);
@@ -108,7 +110,7 @@ describe('addresses reported by a guest', () => {
     ]);
   });
   test('the same address from two sources is listed once, with both sources', () => {
-    const all = [...entriesOfConfig(100, machine), ...entriesOfLive(100, machine, agent)];
+    const all = [...entriesOfConfig({ vmid: 100, node: 'pve1' }, machine), ...entriesOfLive(100, machine, agent)];
     expect(found(all, '192.0.2.10')).toEqual(['192.0.2.10/24: cloud-init net0, agent ens18 (net0)']);
   });
   test('without a configuration, interfaces are classified by name', () => {
@@ -145,9 +147,9 @@ test('finds addresses of nodes, VNets and the IPAM', () => {
 });
 
 describe('duplicates', () => {
-  const copy = entriesOfConfig(101, machine);
+  const copy = entriesOfConfig({ vmid: 101, node: 'pve1' }, machine);
   test('each address that two guests share is reported once', () => {
-    const duplicates = duplicatesOf([...entriesOfConfig(100, machine), ...copy]);
+    const duplicates = duplicatesOf([...entriesOfConfig({ vmid: 100, node: 'pve1' }, machine), ...copy]);
     expect(duplicates.map((d) => d.value)).toEqual([
       '192.0.2.10',
       '2001:db8::10',
@@ -176,20 +178,22 @@ describe('duplicates', () => {
   });
   test('detects an address used by both a guest and a node', () => {
     const guest = parseGuestConfig({ net0: 'virtio=BC:24:11:00:00:09,bridge=b', ipconfig0: 'ip=10.0.0.11/24' }, 'qemu');
-    const [one] = duplicatesOf([...entriesOfSources(sources), ...entriesOfConfig(7, guest)]);
+    const [one] = duplicatesOf([...entriesOfSources(sources), ...entriesOfConfig({ vmid: 7, node: 'pve1' }, guest)]);
     expect(one?.holders.map((h) => h.holder)).toEqual([
       { kind: 'node', node: 'n1' },
       { kind: 'guest', vmid: 7 },
     ]);
   });
   test('not duplicates: one guest in two sources, internal networks, VLANs, gateways', () => {
-    expect(duplicatesOf([...entriesOfConfig(100, machine), ...entriesOfLive(100, machine, agent)])).toEqual([]);
+    expect(
+      duplicatesOf([...entriesOfConfig({ vmid: 100, node: 'pve1' }, machine), ...entriesOfLive(100, machine, agent)]),
+    ).toEqual([]);
     const inner = [...entriesOfLive(100, machine, agent), ...entriesOfLive(101, undefined, agent)].filter((e) =>
       e.value.startsWith('172.'),
     );
     expect(inner).toHaveLength(2);
     expect(duplicatesOf(inner)).toEqual([]);
-    const vlans = [...entriesOfConfig(100, machine), ...copy].filter((e) => e.what === 'vlan');
+    const vlans = [...entriesOfConfig({ vmid: 100, node: 'pve1' }, machine), ...copy].filter((e) => e.what === 'vlan');
     expect(duplicatesOf(vlans)).toEqual([]);
     expect(describeDuplicates([])).toEqual([]);
   });

@@ -16,7 +16,7 @@ async function retentionWith(job: Record<string, unknown>, privilege = 'Sys.Audi
 test("the retention is the job's own, or else the storage's", async () => {
   expect([...(await retentionWith({})), ...(await retentionWith({ 'prune-backups': 'keep-last=3' }))]).toMatchInlineSnapshot(`
     [
-      "Retention: job nightly keeps every backup, unless /etc/vzdump.conf prunes them.",
+      "Retention: job nightly keeps every backup, unless /etc/vzdump.conf prunes the storage.",
       "Retention: job nightly has keep-last=3.",
     ]
   `);

@@ -43,7 +43,7 @@ describe('list_storage_content', () => {
     expect(text.length).toBeLessThan(3_000);
     // The default token can't see backup sizes, so the answer must not claim that any backup is intact.
     expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(
-      /^.* Their size and verification state are hidden\./,
+      /^.* Their size and verification state aren't visible to this token\./,
     );
     const one = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup', vmid: 220 });
     expect(tableOf(one.text).map((r) => r['size'])).toContain('161 B');
@@ -87,7 +87,7 @@ describe('list_storage_content', () => {
     '%j as auditor: the first lines count visible volumes, as others are hidden',
     async (args) => {
       const { text } = await h.call('list_storage_content', args);
-      expect(text).toMatch(/^(?:Going by|Can't tell|Found at least) /);
+      expect(text).toMatch(/^(?:.*, according to their configurations\.|Can't tell|Found at least) /);
       expect(text).toContain('Hidden: ');
     },
   );
@@ -97,7 +97,7 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "Going by 24 guest configurations, local-lvm holds 17 VM disks of 11 guests, 848 GiB configured. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
+        "11 guests have 17 VM disks of 848 GiB in all on local-lvm, according to their configurations. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
         "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);
@@ -164,7 +164,7 @@ describe('list_storage_content', () => {
 
   test.each([
     [{ storage: 'nope' }, 'There is no storage "nope"'],
-    [{ storage: 'loca' }, 'Did you mean local?'],
+    [{ storage: 'loca' }, 'Did you mean local or local-lvm?'],
     [{ storage: 'nas-media' }, 'not reachable from'],
     [{ storage: 'old-smb' }, 'is disabled'],
     [{ storage: 'local', node: 'pve3' }, 'is offline'],

@@ -33,7 +33,7 @@ export function jobBackupEvents(events: BackupEvents, vmid: number, span: Period
   return [
     ...(running === undefined ? [] : [toEvent(running, 'info', `a job is still backing up ${vmid}`)]),
     ...failedRuns.map(({ task, why }) => ({
-      ...toEvent(task, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`),
+      ...toEvent(task, 'error', `the backup of ${vmid} ${why === undefined ? "didn't finish" : `failed: ${why}`}`),
       reason: why,
     })),
     ...(longest === undefined ? [] : [toEvent(longest.task, 'info', describeSuccesses(vmid, longest, successfulRuns))]),

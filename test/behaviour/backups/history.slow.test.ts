@@ -262,7 +262,7 @@ test.each([
   world.addTask('n1', 'vzdump', '', [`INFO: Starting Backup of VM ${vmid} (lxc)`], { status: 'unexpected status' });
   world.now += 2 * DAY;
   guest.lock = 'backup';
-  expect((await findings('G01'))[0].evidence.includes('the backup task')).toBe(isBlamed);
+  expect((await findings('G01'))[0].evidence.includes('a backup was interrupted')).toBe(isBlamed);
 });
 
 test.each([

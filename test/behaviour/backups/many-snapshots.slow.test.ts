@@ -50,7 +50,9 @@ describe('a slow server', { timeout: 120_000 }, () => {
     const { h } = await open(SLOW);
     const first = (await pagesOf(h, {})(undefined)).structured;
     const whole = (await h.call('check_backup_coverage', {}, WHOLE)).structured;
-    const [undecided, allUndecided] = [first, whole].map(({ summary }) => /Can't tell for [^.]*/.exec(summary)[0]);
+    const [undecided, allUndecided] = [first, whole].map(
+      ({ summary }) => /The backups of [^.]* can't be confirmed/.exec(summary)[0],
+    );
     expect(undecided).toBe(allUndecided);
     const [fresh, allFresh] = [first, whole].map(({ summary }) => Number(/In all, (\d+) of/.exec(summary)[1]));
     expect(fresh + Number(UNREAD.exec(first.summary)[1])).toBe(allFresh);

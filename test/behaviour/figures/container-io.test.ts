@@ -44,3 +44,14 @@ test("a node's IO delay clears its guests only if all their I/O is counted", asy
   expect([onZfs, onLvm].map((text) => text.includes('none of the 1 guest'))).toEqual([false, true]);
   expect([onZfs, onLvm].map(isAboutZfs)).toEqual([true, false]);
 });
+
+test.each([
+  ['is stopped', (lab: HomeLab) => Object.assign(lab.guests[0], { status: 'stopped', uptime: 0 })],
+  ["can't use the ZFS storage", (lab: HomeLab) => Object.assign(lab.storages[1], { content: 'images' })],
+  ['is on a node without ZFS', (lab: HomeLab) => Object.assign(lab.storages[1], { node: 'pve2' })],
+])('list_guests says nothing if the container %s', async (_, change) => {
+  const lab = labWith();
+  lab.nodes = ['pve1', 'pve2'];
+  change(lab);
+  expect(linesOf((await lab.ask('list_guests', { sort: 'disk_written' })).text, 'Note').filter(isAboutZfs)).toEqual([]);
+});

@@ -29,6 +29,12 @@ describe('the ZFS cache', () => {
     expect(sent.filter(({ path }) => path.endsWith('/rrddata'))).toEqual([]);
   });
 
+  test('check_capacity names only the node that it was asked about', async () => {
+    const lab = labUsing(56, 48);
+    lab.nodes = ['pve1', 'pve2'];
+    expect(await notesAbout('ZFS cache', lab, 'check_capacity', { node: 'pve2' })).toEqual([expect.not.stringContaining('pve1')]);
+  });
+
   test("list_nodes doesn't name it if it shows no memory", async () => {
     expect(await notesAbout('ZFS cache', labUsing(56, 48), 'list_nodes', { fields: ['node', 'kernel'] })).toEqual([]);
   });
@@ -65,6 +71,12 @@ describe('assigned memory', () => {
     expect(await notesAbout('mem_allocated', labWithStopped(46), 'get_cluster_overview')).toEqual([
       expect.stringContaining('75%'),
     ]);
+  });
+
+  test("leaves out an offline node's guests, like its memory", async () => {
+    const lab = labWithStopped(46, { node: 'pve2' });
+    Object.assign(lab, { nodes: ['pve1', 'pve2', 'pve3'], offlineNodes: ['pve2'] });
+    expect(await notesAbout('mem_allocated', lab, 'get_cluster_overview')).toEqual([]);
   });
 
   test('needs no note for a small stopped guest, or for a template', async () => {

@@ -11,5 +11,5 @@ test.each([
   for (let night = 0; night < 12; night += 1) lab.addTask('aptupdate', '', night * DAY + 2 * HOUR, 'apt-get failed');
   const { text } = await lab.ask('list_recent_tasks', { state: 'problem', since });
   expect(tableOf(text)[0]?.['times']).toBe('12');
-  expect(linesOf(text, 'Note').some((note) => note.startsWith('times '))).toBe(isSaid);
+  expect(linesOf(text, 'Note').some((note) => note.includes('before this period'))).toBe(isSaid);
 });

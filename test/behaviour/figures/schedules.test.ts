@@ -54,3 +54,12 @@ test('a backup server has a zone of its own', async () => {
   onTestFinished(() => h.close());
   expect(zoneNotesIn((await h.call('get_backup_server')).text)).toEqual([expect.stringMatching(/server's.*Europe\/Berlin/)]);
 });
+
+test('a backup server whose jobs all run hourly needs no note', async () => {
+  const h = await openHarness({ backupServer: {} });
+  onTestFinished(() => h.close());
+  const { jobs, datastores } = h.backupServer().world;
+  for (const job of jobs) job.schedule = 'hourly';
+  for (const datastore of datastores.values()) datastore.gc.schedule = 'hourly';
+  expect(zoneNotesIn((await h.call('get_backup_server')).text)).toEqual([]);
+});

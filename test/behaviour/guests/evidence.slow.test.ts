@@ -2,7 +2,7 @@ import { afterAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { worldOf } from '../../support/demo-world.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
-import { recordOf, sectionsOf, tableOf } from '../../support/read-answer.ts';
+import { recordOf, sectionsOf } from '../../support/read-answer.ts';
 
 const h = await openHarness();
 afterAll(() => h.close());
@@ -50,7 +50,8 @@ test('get_node_status names the container that thrashes, and the IO delay', asyn
   });
   const { text } = await busy.call('get_node_status', { node: 'pve1' });
   expect(recordOf(text, 'status')).toMatchObject({ io_delay: '45%' });
-  const loads = tableOf(text, 'strain').map((row) => row['what']);
+  const { structured } = await busy.call('get_node_status', { node: 'pve1' }, { form: 'structured' });
+  const loads = structured.strain.map(({ what }) => what);
   expect(loads).toContainEqual(expect.stringMatching(`^container ${container?.vmid} .* memory limit`));
   expect(loads).toContainEqual(expect.stringContaining('IO delay 45%'));
   await busy.close();

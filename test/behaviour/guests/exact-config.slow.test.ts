@@ -124,6 +124,7 @@ function isInSummary(summary, key, value) {
   const bare = value.replace(/^(?:current|enabled)=/, '');
   if (bare.includes(',') && shown !== value) return false;
   if (['memory', 'swap', 'balloon'].includes(key)) return bytesIn(shown ?? summary.balloon_min) === bytesIn(bare, 'M');
+  if (key === 'ostype') return shown?.split(' ')[0] === value;
   const topology = summary.topology ?? `1 socket x ${summary.cpus} core`;
   const word = { sockets: 'socket', cores: 'core', vcpus: 'vCPU' }[key];
   if (word !== undefined) return new RegExp(`\\b${value} ${word}`).test(topology);

@@ -76,7 +76,7 @@ test('storage= narrows the groups', async () => {
 test('guests that report no OS are grouped by their OS type, and the first line says so', async () => {
   const { groups, summary } = await ask({ by: 'os' });
   expect(groups[0]).toMatchObject({ value: 'Linux (configured)', guests: 3 });
-  expect(summary).toContain('for 4, only the configuration is known');
+  expect(summary).toContain('only the configured value is known for 4 guests');
 });
 
 test('if time runs out, the counts are lower bounds, and the answer says how to narrow it', async () => {

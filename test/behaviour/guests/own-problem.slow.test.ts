@@ -72,9 +72,9 @@ test.each([
   ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
   ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm is down on mill3\.\n(?!.*LRM)/, mill],
-  ['list_recent_tasks', {}, /^Found 275 tasks from the last \d+ d: .*\n.*443\] \(tasks: /, office],
+  ['list_recent_tasks', {}, /^Found 275 tasks from the last \d+ d: .*\n.*443\]\. Showing /, office],
   ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no disks on mill1\./, mill],
-  ['list_storage_content', { content: 'images' }, /^Going by.*\n## /, barn],
+  ['list_storage_content', { content: 'images' }, /^13 guests have.*\n## /, barn],
 ])('%s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {
   expect((await linesOf(tool, args, from)).slice(0, 2).join('\n')).toMatch(lines);
 });

@@ -161,7 +161,7 @@ test.each([
 ])('an empty result for %s says what was compared', async (query, deep) => {
   const { ids, notes } = await search(query, deep);
   expect(ids).toBe('');
-  expect(notes.filter((note) => note.startsWith('Compared '))).toHaveLength(1);
+  expect(notes.filter((note) => note.startsWith('Searched '))).toHaveLength(1);
 });
 
 test('an empty result for a setting names the values that it has', async () => {
@@ -179,7 +179,7 @@ test("a configuration's hash, which covers its secrets, is neither found nor sho
 });
 
 test('an OS that a plain search finds as a tag is not passed off as the whole answer', async () => {
-  expect(await search('windows')).toMatchObject({ ids: '100', notes: [expect.stringMatching(/^Compared /)] });
+  expect(await search('windows')).toMatchObject({ ids: '100', notes: [expect.stringMatching(/^Searched /)] });
 });
 
 test.each(['%', 'cipassword=%', 'cipassword: %*', 'password=%', 'args=%*', 'notes: %', 'cipassword %'])(

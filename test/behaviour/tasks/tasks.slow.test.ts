@@ -204,7 +204,7 @@ test("get_task's headline counts the warnings", async () => {
   const harness = await openHarness();
   const [task] = tableOf((await harness.call('list_recent_tasks', { vmid: 204, type: 'vzcreate' })).text);
   expect((await harness.call('get_task', { upid: task?.['upid'] })).text).toMatch(
-    /^The creation of 204 docker-host on pve1 ended with 2 warnings: Systemd 257 detected/,
+    /^The creation of 204 \(docker-host\) on pve1 ended with 2 warnings: Systemd 257 detected/,
   );
   await harness.close();
 });

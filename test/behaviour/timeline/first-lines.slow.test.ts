@@ -40,5 +40,5 @@ test("a journal's first line says whether its lines report trouble", async () =>
 
 test('a gap in the history leaves room for the verdict', async () => {
   const [headline] = await linesOfRecorded('barn', 'get_metrics', { vmid: 101, timeframe: 'hour' });
-  expect(headline).toMatch(/^The history has 1 gap of 2 min\. No peak or change stands out\./);
+  expect(headline).toMatch(/^Measurements are missing for 2 min\. No peak or change stands out\./);
 });

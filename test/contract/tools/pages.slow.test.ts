@@ -14,8 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => harness.close());
 
-const Shown =
-  /^(.*?(?:\n.*?)??) \((?:\w+: )?(?:(\d+) of (?:the )?(\d+) (?:critical findings and warnings )?shown)?(?:, )?(?:starting at row (\d+))?\)\.?(?:\n|$)/;
+const Shown = /^(.*?(?:\n.*?)??)\.? Showing (\d+) of (?:the )?(\d+) [\w ]+(?:, starting at row (\d+))?\.(?:\n|$)/;
 
 /** Parses a page's first two lines into the total, the number of rows shown and the position of the first row. */
 function pageOf(text: string): { what: string; shown: number; of: number; from: number } {
