@@ -41,8 +41,8 @@ function isStep(a: number, b: number): boolean {
   return Math.abs(a - b) > Math.max(a, b) * MIN_STEP_SHARE;
 }
 
-/** For example, `its total size had fallen from 1.8 TiB to 93.9 GiB by 2026-11-27`. */
+/** For example, `the storage's capacity fell from 1.8 TiB to 93.9 GiB around 2026-11-27`. */
 export function sizeChangeText({ time, before, after }: SizeChange): string {
   const day = isoTime(time)?.slice(0, 10);
-  return `its total size had ${after < before ? 'fallen' : 'risen'} from ${formatBytes(before)} to ${formatBytes(after)} by ${day}`;
+  return `the storage's capacity ${after < before ? 'fell' : 'rose'} from ${formatBytes(before)} to ${formatBytes(after)} around ${day}`;
 }

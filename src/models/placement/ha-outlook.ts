@@ -32,13 +32,15 @@ export function haOutlookOf(review: HaReview): HaOutlook {
   const quorumLosses = losses.filter(({ quorum }) => quorum === 'lost');
   const cephStalls = losses.filter(({ ceph }) => ceph?.isCertain === true);
   const strayVerb = strayVmids.length === 1 ? 'is' : 'are';
+  const outcomes = OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
+    const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
+    return vmids === undefined ? [] : [phrase(shortList(vmids))];
+  });
   const clauses = [
     ...failureClause(quorumLosses, 'quorum is lost and HA recovers nothing'),
     ...failureClause(cephStalls, 'Ceph stops'),
-    ...OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
-      const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
-      return vmids === undefined ? [] : [phrase(shortList(vmids))];
-    }),
+    // After "HA recovers nothing", "502 would start" alone would be a contradiction.
+    ...outcomes.map((clause, index) => (index === 0 && quorumLosses.length > 0 ? `even with quorum, ${clause}` : clause)),
     ...failureClause(findMemoryShortages(review), 'memory is short for its HA guests'),
     ...(strayVmids.length === 0 ? [] : [`${shortList(strayVmids)} ${strayVerb} off the preferred node`]),
   ];

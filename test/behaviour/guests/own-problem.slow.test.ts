@@ -13,10 +13,10 @@ const linesOf = async (tool: string, args: Record<string, unknown>, from = mill)
 
 test.each([
   ['get_guest', { vmid: 107 }, /No task has stopped it/, /HA state is "ignored"/],
-  ['get_guest', { vmid: 108 }, /waits for that node's LRM/, /pve-ha-lrm/],
+  ['get_guest', { vmid: 108 }, /waits for the LRM on mill3/, /pve-ha-lrm/],
   ['get_guest', { vmid: 104 }, /backup failed/, /^Its settings were changed 21 min ago by desk1@pve: -net0 \S+tag=3\./],
   ['get_guest', { vmid: 105 }, /is running/, /migrated 22 min ago by HA with no request/],
-  ['get_guest', { vmid: 103 }, /No problems of its own/, /pve-ha-lrm/],
+  ['get_guest', { vmid: 103 }, /The guest itself shows no problems/, /pve-ha-lrm/],
   ['get_guest', { vmid: [100, 107] }, /1 stopped with a problem \(107\)/, /guests/],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm/, /ceph-archive/],
   ['list_storage', {}, /^Storage ceph-archive is inactive/, /rados_connect failed - Permission denied/],

@@ -25,10 +25,12 @@ describe('list_recent_tasks and get_task', () => {
 
   test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
-    expect(await about('failed')).toMatch(/^\d+ tasks failed in [\d.]+ d on the nodes that responded\. The latest to fail /);
+    expect(await about('failed')).toMatch(
+      /^\d+ tasks failed in the last [\d.]+ d on the nodes that responded\. The latest to fail /,
+    );
     expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in [\d.]+ d on the nodes that responded\./);
     expect(await about('problem')).toMatch(
-      /^\d+ tasks had problems in [\d.]+ d on the nodes that responded: \d+ failed and \d+ without a result\./,
+      /^\d+ tasks had problems in the last [\d.]+ d on the nodes that responded: \d+ failed and \d+ without a result\./,
     );
   });
 
