@@ -51,6 +51,7 @@ test.each([
   ['a busy file system', 1, sized(500, 400, dir('/a')), sized(503, 397, dir('/b'))],
   ['a ZFS pool and a fuller disk under its path', 2, sized(100, 900, zfs('tank')), sized(300, 100, dir('/tank/usb'))],
   ['a ZFS pool and a larger disk under its path', 2, sized(100, 900, zfs('tank')), sized(10, 4000, dir('/tank/usb'))],
+  ['a ZFS pool and a fuller directory with its free space', 1, sized(100, 900, zfs('tank')), sized(300, 900, dir('/tank/a'))],
   ['a busy ZFS pool and its only dataset', 1, sized(900, 100, zfs('tank')), sized(903, 97, dir('/tank/dump'))],
   ['a dataset with a quota, and a larger one beside it', 1, sized(10, 90, zfs('tank/vm')), sized(300, 900, dir('/tank/dump'))],
   ['two exports of a nearly full NAS', 1, sized(900, 40, share('nas')), sized(30, 40.6, share('nas'))],

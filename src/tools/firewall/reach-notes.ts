@@ -3,7 +3,7 @@
  * gets in too, and no guest may be filtered at all.
  */
 
-import { type FirewallLevel, type FirewallOptions, policies } from '../../pve/firewall/read-rules.ts';
+import { type FirewallLevel, type FirewallOptions, policies, usesNftables } from '../../pve/firewall/read-rules.ts';
 
 const WHOM_RULES_PROTECT: Partial<Record<FirewallLevel['scope'], string>> = {
   cluster:
@@ -11,19 +11,27 @@ const WHOM_RULES_PROTECT: Partial<Record<FirewallLevel['scope'], string>> = {
   node: "The datacenter's rules and policies apply to this node too, after its own.",
 };
 
+const BUILT_IN_RULES =
+  "Built-in rules, which aren't listed, open the nodes' SSH, web interface and consoles to local_network and the IP set management.";
+
 /**
  * For the rules of the datacenter or a node, while they are in force.
  *
+ * @param options those of the level itself
  * @param datacenter its options, whose `policy_in` applies to every node
  */
-export function reachNotes({ scope }: FirewallLevel, datacenter: FirewallOptions): readonly string[] {
+export function reachNotes({ scope }: FirewallLevel, options: FirewallOptions, datacenter: FirewallOptions): readonly string[] {
   const whom = WHOM_RULES_PROTECT[scope];
   if (whom === undefined) return [];
   // Naming a few ports and sources would suggest that the rest are closed.
   if (policies('cluster', datacenter).in === 'ACCEPT')
     return [whom, "The datacenter's policy_in is ACCEPT, so a node lets in whatever no rule blocks."];
-  return [
-    whom,
-    "Built-in rules, which aren't listed, open the nodes' SSH, web interface and consoles to local_network and the IP set management.",
-  ];
+  return [whom, scope === 'node' ? `${BUILT_IN_RULES} ${describeOrder(options)}` : BUILT_IN_RULES];
+}
+
+/** Whether the owner's rule that drops port 22 closes SSH depends on the node's kind of firewall. */
+function describeOrder(nodeOptions: FirewallOptions): string {
+  return usesNftables(nodeOptions)
+    ? 'With nftables, they come before all others.'
+    : 'They come last, so a listed rule can override them.';
 }

@@ -66,6 +66,8 @@ test('a long reason moves to the second line, whole', async () => {
 
 test.each([
   ['get_guest', { vmid: 109 }, /is running\. It has a stale lock/, barn],
+  ['get_guest', { vmid: 109 }, /\nCeph mon\.hv2 is out of quorum\.$/, barn],
+  ['get_guest', { vmid: 106 }, /went down without a shutdown.*\n(?!.*without a shutdown)/, barn],
   ['get_guest', { vmid: 532 }, /It can't start.*\n.*1 more finding/, office],
   ['get_guest', { vmid: 560 }, /is running\. It has no backup.*\nNo other problems/, office],
   ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],

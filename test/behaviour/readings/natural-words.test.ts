@@ -26,6 +26,14 @@ test.each([
   expect(linesOf(text, 'Note').filter((note) => note.includes('values'))).toEqual([]);
 });
 
+test.each(['snapshots=0', 'iso=no'])("a guest whose settings can't be read doesn't meet %s", async (condition) => {
+  const lab = new HomeLab();
+  lab.addGuest(100);
+  lab.fails = ({ path }) => (path.includes('/qemu/') ? { status: 500, reason: 'failed' } : undefined);
+  const { structured } = await lab.ask('list_guests', { where: [condition] }, { form: 'structured' });
+  expect(structured).toMatchObject({ guests: [], unknown: [expect.anything()] });
+});
+
 test('a part of a name offers the names that contain it, and chooses none', async () => {
   const lab = new HomeLab();
   for (const [at, name] of ['adguard', 'Zigbee2mqtt', 'old-zigbee-bridge'].entries()) lab.addGuest(100 + at, { row: { name } });
@@ -46,6 +54,12 @@ describe('a search for VLAN 20', () => {
     ['over its interface', [VLAN, bridge('bond0.20')], [], ['100']],
     ['over a port without an entry of its own', [bridge('bond0.20')], [], ['100']],
     ['over a named interface', [{ iface: 'iot', type: 'vlan', 'vlan-id': '20' }, bridge('iot')], [], ['100']],
+    [
+      'over a tagged port that is no VLAN interface',
+      [{ iface: 'bond0.20', type: 'OVSIntPort', ovs_tag: 20 }, bridge('bond0.20')],
+      [],
+      [],
+    ],
     ['over another VLAN', [VLAN, bridge('bond0.200')], [], []],
     ['that is on it only on another node', [bridge('eno2')], [VLAN, bridge('bond0.20')], []],
     ['of Open vSwitch, with a tagged port', OPEN_VSWITCH, [], []],

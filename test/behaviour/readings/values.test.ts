@@ -62,6 +62,8 @@ describe.each(['get_guest_network', 'get_guest'])('%s and the address 169.254.7.
   test.each([
     ['alone on a card', [card('169.254.7.9')], 1],
     ['beside a good one', [card('169.254.7.9', '10.0.0.100')], 0],
+    ["beside Docker's bridge", [card('169.254.7.9'), { name: 'docker0', 'ip-addresses': addresses('172.17.0.1') }], 1],
+    ['with words after it', [card('169.254.7.9 and more')], 0],
     ['on a dummy interface', [card(), dummy], 0],
   ])('%s', async (_, result, count) => {
     const lab = labWith({});
@@ -83,6 +85,12 @@ test.each([
   lab.addTask('vzstart', 100, 300, status);
   lab.responses['/nodes/{node}/tasks/{upid}/log'] = [...lines, `TASK ERROR: ${status}`].map((t, at) => ({ n: at + 1, t }));
   expect(await notesAbout('pct start 100 --debug', lab, 'get_guest', { vmid: 100 })).toHaveLength(count);
+});
+
+test('an address in that range is not self-assigned if the owner has configured it', async () => {
+  const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:64,ip=169.254.7.9/16';
+  const lab = labWith({ type: 'lxc', address: '169.254.7.9', config: { net0 } });
+  expect(await notesAbout('gave itself', lab, 'get_guest_network', { vmid: 100 })).toEqual([]);
 });
 
 test('a VM that reports no disk activity leads to the call that checks it', async () => {
