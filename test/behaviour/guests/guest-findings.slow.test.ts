@@ -131,7 +131,7 @@ describe('what it rests on', () => {
     const { text, alarms } = await ask({ guests: { 100: onTank } }, changes);
     expect(alarms).toEqual(ids);
     // Load slows the guest, and a degraded pool doesn't.
-    expect(headlineOf(text).includes('No problems')).toBe(!ids.includes('PVE-N06'));
+    expect(/no problems/i.test(headlineOf(text))).toBe(!ids.includes('PVE-N06'));
     expect(sublineOf(text).includes('tank is degraded')).toBe(ids.includes('PVE-D03'));
   });
 

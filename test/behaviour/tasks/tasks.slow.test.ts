@@ -28,7 +28,7 @@ describe('list_recent_tasks and get_task', () => {
     expect(await about('failed')).toMatch(
       /^\d+ tasks failed in the last [\d.]+ d on the nodes that responded\. The latest to fail /,
     );
-    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in [\d.]+ d on the nodes that responded\./);
+    expect(await about('warning')).toMatch(/^\d+ tasks? had warnings in the last [\d.]+ d on the nodes that responded\./);
     expect(await about('problem')).toMatch(
       /^\d+ tasks had problems in the last [\d.]+ d on the nodes that responded: \d+ failed and \d+ without a result\./,
     );
