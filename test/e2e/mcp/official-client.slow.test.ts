@@ -4,7 +4,7 @@
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { DEFAULT_TOOLSETS } from '../../../src/config/toolsets.ts';
 import { INSTRUCTIONS } from '../../../src/server/instructions.ts';
@@ -78,14 +78,21 @@ describe.each(ERAS)('protocol %s', (era) => {
   });
 
   it('a cancelled call stops, and the server keeps running', async () => {
+    // The shared server may still have the status in its cache, and would then answer before the call is cancelled.
+    const { client, stderr, close } = await connectClient(serverEnv(demo), [], era);
+    onTestFinished(close);
+    const earlierCount = demo.requests.length;
     const off = demo.faults.add({ kind: 'hang', match: '/nodes/pve1/status' });
     const abort = new AbortController();
-    const call = connected.client.callTool({ name: 'get_node_status', arguments: { node: 'pve1' } }, { signal: abort.signal });
-    setTimeout(() => abort.abort('enough'), 200);
+    const call = client.callTool({ name: 'get_node_status', arguments: { node: 'pve1' } }, { signal: abort.signal });
+    const isHanging = () => demo.requests.slice(earlierCount).some(({ path }) => path.endsWith('/nodes/pve1/status'));
+    await expect.poll(isHanging, { timeout: 20_000 }).toBe(true);
+    abort.abort('enough');
     await expect(call).rejects.toThrow();
     off();
-    const next = await connected.client.callTool({ name: 'list_nodes', arguments: {} });
+    const next = await client.callTool({ name: 'list_nodes', arguments: {} });
     expect(next.isError).not.toBe(true);
+    expect(stderr()).toBe('');
   });
 
   it('prints nothing on standard error if all is well', () => {
