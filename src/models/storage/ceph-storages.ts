@@ -11,6 +11,7 @@ import type { CephPool, CephStatus } from '../../pve/ceph-map/parse-ceph.ts';
 import { NO_QUORUM, type Stoppage, stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { monitorsOf } from '../../pve/inventory/storage-kinds.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 const MAX_GUESTS = 60;
@@ -43,7 +44,7 @@ export function hasExternalMonitors(definitions: readonly CephDefinition[]): boo
 /** Places a storage on this Ceph if it names one of its monitors, as the storages of early releases all did. */
 export function withOwnMonitors(definition: CephDefinition, { monitors, monitorAddresses = [] }: CephStatus): CephDefinition {
   const ownMonitors = [...monitors, ...monitorAddresses].map(withoutPort);
-  const namedMonitors = definition.externalMonitors?.split(/[\s,;]+/).map(withoutPort) ?? [];
+  const namedMonitors = monitorsOf(definition).map(withoutPort);
   return namedMonitors.some((host) => ownMonitors.includes(host)) ? { ...definition, ceph: definition.cephIfOwn } : definition;
 }
 

@@ -9,7 +9,7 @@ import { unique } from '../../util/collections/unique.ts';
 import type { Guest } from '../inventory/inventory.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import type { Storage } from '../storage/read-storage.ts';
-import { type BackupJob, targetStoragesOf } from './read-jobs.ts';
+import { type BackupJob, enabledJobsOn } from './read-jobs.ts';
 
 type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
 
@@ -106,7 +106,7 @@ export function findForgottenGuests(jobs: readonly BackupJob[], guests: readonly
 
 /** Returns the enabled jobs that back up any of these guests to a storage. A job runs on the nodes that host its guests. */
 export function jobsWritingTo(storage: Storage, jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupJob[] {
-  const candidates = jobs.filter((job) => job.enabled && targetStoragesOf(job).includes(storage.storage));
+  const candidates = enabledJobsOn(storage.storage, jobs);
   return candidates.filter((job) =>
     guests.some((guest) => storage.nodes.includes(guest.node) && jobSelects(job, guest) === true),
   );

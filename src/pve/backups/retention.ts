@@ -1,5 +1,5 @@
 import type { StorageDefinition } from '../storage/read-storage.ts';
-import { type BackupJob, targetStoragesOf } from './read-jobs.ts';
+import { type BackupJob, enabledJobsOn } from './read-jobs.ts';
 
 /** The retention that applies to a job's backups on a storage: its own, or else the storage's. */
 export function retentionOf(job: BackupJob, storage: string, definitions: readonly StorageDefinition[]): string | undefined {
@@ -17,6 +17,5 @@ export function findJobsKeepingAll(
   jobs: readonly BackupJob[],
   definitions: readonly StorageDefinition[],
 ): readonly BackupJob[] {
-  const jobsOnStorage = jobs.filter((job) => job.enabled && targetStoragesOf(job).includes(storage));
-  return jobsOnStorage.filter((job) => keepsAll(retentionOf(job, storage, definitions)));
+  return enabledJobsOn(storage, jobs).filter((job) => keepsAll(retentionOf(job, storage, definitions)));
 }

@@ -14,3 +14,8 @@ export function labelInSentence({ vmid, name }: Pick<Guest, 'vmid' | 'name'>): s
 export function labelled(vmid: number, guests: readonly Guest[]): string {
   return labelOf(guests.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined });
 }
+
+/** Formats a VMID as `122 (dc01)`, or just `122` if the guest isn't in the list. */
+export function labelledInSentence(vmid: number, guests: readonly Guest[]): string {
+  return labelInSentence(guests.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined });
+}

@@ -46,7 +46,8 @@ export function liveMigrationBehind(task: Task, tasks: readonly Task[]): Task | 
   return migration !== undefined && isVmMigration(migration) ? migration : undefined;
 }
 
-function isVmMigration({ type }: Task): boolean {
+/** Whether a task migrates a VM, and not a container. */
+export function isVmMigration({ type }: Task): boolean {
   return type === 'qmigrate';
 }
 
