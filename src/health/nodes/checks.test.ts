@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { findingsOf } from '../../../test/support/findings-of.ts';
 import { factsOf, NOW, node } from '../../../test/support/health-facts.ts';
 import { checkContext } from '../../findings/check.ts';
 import { nodeChecks } from './checks.ts';
@@ -21,4 +22,17 @@ test.each([
   const facts = factsOf({ crashes: new Map([['n1', [NOW, NOW - apart]]]) });
   const found = nodeChecks.find(({ id }) => id === 'PVE-N17')?.judge(facts, checkContext(NOW * 1000, {}));
   expect(found?.map(({ causedBy }) => causedBy?.length)).toEqual([causes, 1]);
+});
+
+const MIB = 2 ** 20;
+
+test.each([
+  [96_000, 0, 'all'],
+  [96_000, 16, 'all'],
+  [96_000, 32, undefined],
+  [400, 8, 'all'],
+  [400, 20, undefined],
+])('a root file system of %i MiB with %i unused stops these writes: %s', (size, unused, stopsWrites) => {
+  const figures = [node('n1', { maxDisk: size * MIB, disk: (size - unused) * MIB })];
+  expect(findingsOf('N02', { figures }).map((finding) => finding.stopsWrites)).toEqual([stopsWrites]);
 });

@@ -254,3 +254,11 @@ test("a disk's pending removal isn't taken for a pending Discard", () => {
   const [found] = findingsOf('S03', { ...full({ plugin: 'lvmthin' }), ...mapOf({}, owner), fileSystems });
   expect(found.remark).toMatch(/^switch on Discard/);
 });
+
+test.each([
+  ['dir', 'all'],
+  ['lvmthin', undefined],
+])('a %s storage with 16 MiB unused stops these writes: %s', (plugin, stopsWrites) => {
+  const storages = [storage('vms', { plugin, total: 500 * GIB, used: 500 * GIB - 2 ** 24 })];
+  expect(findingsOf('S03', { storages, nodes: [node('n1')] }).map((finding) => finding.stopsWrites)).toEqual([stopsWrites]);
+});

@@ -29,6 +29,12 @@ export const THIN_POOL_FULL: StateAdvice = {
   stopsWrites: 'all',
 };
 
+export const NON_STORAGE_THIN_POOL_FULL: StateAdvice = {
+  ...THIN_POOL_FULL,
+  happened: 'Thin pool full (not configured as a storage)',
+  headline: 'Thin pool <name> on <node> is full',
+};
+
 /**
  * Returns the advice for a thin pool whose metadata is full or nearly so.
  *
@@ -43,6 +49,7 @@ export function metadataAdvice({ metadataUsed, metadataSize = 0 }: ThinPool, gro
     return isAtMaximum ? { remark } : { change };
   }
   return {
+    happened: 'Thin pool metadata full',
     headline: 'Thin pool <name> is read-only, as its metadata is full',
     why: "writes to its volumes fail although there may be room for data, and LVM can't delete any of them",
     remark: isAtMaximum
