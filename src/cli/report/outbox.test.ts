@@ -29,11 +29,11 @@ test('of too many messages the newest stay, after one that says so', () => {
 });
 
 test.each([
-  ['is refused holds up no other', false, ['a', 'b', 'b', 'b', 'c'], ['b']],
-  ['hangs ends the round', true, ['a', 'b'], ['b', 'c']],
+  ['is refused holds up no other', false, ['a', 'b', 'b', 'b', 'c', 'today'], ['b']],
+  ["hangs holds up the other old ones, but not today's", true, ['a', 'b', 'today'], ['b', 'c']],
 ])('a message that %s', async (_, hasHung, expected, left) => {
   const tried: string[] = [];
-  const { failed } = await deliver(['a', 'b'].map(alarm), alarm('c'), async ({ text: message }) => {
+  const { failed } = await deliver(['a', 'b', 'c'].map(alarm), alarm('today'), async ({ text: message }) => {
     tried.push(message);
     return message === 'b' ? { what: 'failed', hasHung } : undefined;
   });
