@@ -1,7 +1,10 @@
+import { Agent, get } from 'node:https';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
 import { openTcpProxy } from '../../test/support/tcp-proxy.ts';
+import { readResponse } from './http-client.ts';
+import { tlsOptions } from './tls.ts';
 
 test('connections are kept alive, even after a relayed response with `Connection: close`', async () => {
   const demo = await startDemoCluster({ authDelayMs: 0, coarseHistory: true });
@@ -15,4 +18,14 @@ test('connections are kept alive, even after a relayed response with `Connection
   await harness.close();
   door.close();
   await demo.close();
+});
+
+test("a later connection still shows the certificate's dates, although a CA verifies it", async () => {
+  const demo = await startDemoCluster({ nodes: 1, guests: 1, authDelayMs: 0, coarseHistory: true });
+  const agent = new Agent(tlsOptions({ verify: true, fingerprints: [], caPem: demo.ca }));
+  const ask = () => new Promise((resolve) => get(`${demo.url}/api2/json/version`, { agent }, resolve)).then(readResponse);
+  const [first, second] = [await ask(), await ask()];
+  await demo.close();
+  expect(first.certificate.notBefore).toBeLessThan(first.certificate.notAfter);
+  expect(second.certificate).toEqual(first.certificate);
 });

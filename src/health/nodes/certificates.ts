@@ -1,4 +1,5 @@
 import { formatDuration, isoTime } from '../../answer/units.ts';
+import { isBeforeRenewal } from '../../findings/certificate-renewal.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type Advice, type Change, CLUSTER, type Finding, onNode } from '../../findings/finding.ts';
@@ -17,8 +18,6 @@ const BUILT_IN_RENEWAL_MARGIN_S = 13 * DAY;
  */
 const ACME_RENEWAL_MARGIN_S = 28 * DAY;
 const ACME_RENEWAL_MARGIN_SHARE = 28 / 90;
-/** Other programs renew a short-lived certificate with a third of its life left, so at a quarter they are late. */
-const OTHER_RENEWAL_MARGIN_SHARE = 1 / 4;
 
 /** Minimum number of bits for an RSA key to count as strong. */
 const STRONG_BITS = 2048;
@@ -152,7 +151,7 @@ function expiryFindings(node: string, certificate: Certificate, context: CheckCo
 
 function severityOf(certificate: Certificate, secondsLeft: number, context: CheckContext): Severity {
   const { notBefore = 0, notAfter = 0 } = certificate;
-  if (!isBuiltIn(certificate) && secondsLeft > (notAfter - notBefore) * OTHER_RENEWAL_MARGIN_SHARE) return 'info';
+  if (!isBuiltIn(certificate) && isBeforeRenewal(secondsLeft, notAfter - notBefore)) return 'info';
   return secondsLeft <= context.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
 }
 
