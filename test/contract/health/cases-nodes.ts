@@ -336,7 +336,7 @@ export const cases: Cases = {
   'PVE-V04': {
     fires: { release: { major: 7, minor: 4, text: '7.4' } },
     on: ['cluster'],
-    second: 'the cluster answers with one release',
+    second: { release: { major: 7, minor: 4, text: '7.4' }, versions: new Map([['n2', versions('6.4.15', '5.4.203-1-pve')]]) },
     near: [{ release: { major: 9, minor: 0, text: '9.0' } }],
   },
   'PVE-V05': {
