@@ -138,14 +138,17 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   if (isTaskType(lastPowerTask, 'restore')) return { ...stop, event: 'restored', by: actorOf(lastPowerTask, facts) };
   if (isTaskType(lastPowerTask, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(lastPowerTask, facts) };
   if (isTaskType(lastPowerTask, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(lastPowerTask, facts) };
-  // A VM's shutdown by root can be the work of a backup in stop mode.
-  const backup =
-    lastPowerTask.type === 'qmshutdown' && lastPowerTask.user === SYSTEM_USER ? backupAt(lastPowerTask.start, facts) : undefined;
+  const backup = mayBeShutdownByBackup(lastPowerTask) ? backupAt(lastPowerTask.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts) };
   const isLeftOffByBackup = backup.state === 'running' ? guest.lock === 'backup' : isForOneGuest(backup) && !hasSucceeded(backup);
   if (isLeftOffByBackup) return { ...stop, event: 'stopped', by: { kind: 'backup' } };
   // The backup will have started it again, so it went down later, without a task.
   return { ...UNEXPLAINED_STOP, task: lastPowerTask, circumstance: 'backup' };
+}
+
+/** Whether the task looks like the one with which a backup in stop mode shuts a VM down. The start that follows is no task. */
+export function mayBeShutdownByBackup({ type, user }: Task): boolean {
+  return type === 'qmshutdown' && user === SYSTEM_USER;
 }
 
 function isForOneGuest({ id }: Task): boolean {
@@ -204,9 +207,12 @@ export function withStopTime(change: LastChange | undefined, time: number | unde
 }
 
 function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
-  return [...tasks, ...nodeTasks].find(
-    (task) => isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && wasRunningAt(task, time),
-  );
+  return [...tasks, ...nodeTasks].find((task) => mayHaveBackedUpAt(task, guest, time));
+}
+
+/** Whether the task is a backup of this guest, or of several guests, that was running at that time. */
+export function mayHaveBackedUpAt(task: Task, { vmid }: Guest, time: number | undefined): boolean {
+  return isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === vmid) && wasRunningAt(task, time);
 }
 
 /** Works out who was behind a task. The node's boot and shutdown and HA all act as root, so the tasks around it decide. */
