@@ -116,6 +116,12 @@ export function isKnownToBeSaved({ state, isRecent, age = 0 }: GuestCoverage): b
   return isRecent && (state !== 'no-job' || age < DAY);
 }
 
+/** Whether a backup or a successful run is known. The backups of earlier guests with this VMID (`others`) count too. */
+export function wasEverBackedUp(backups: GuestCoverage | undefined): boolean {
+  if (backups === undefined) return false;
+  return backups.copies.length > 0 || backups.others.length > 0 || backups.runs.some(({ ok }) => ok);
+}
+
 export function lacksBackup({ state }: GuestCoverage): boolean {
   return state === 'stale' || state === 'no-usable-backup-found';
 }

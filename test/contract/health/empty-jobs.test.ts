@@ -1,7 +1,9 @@
 /** A backup job whose pool is gone or empty starts no task, so only we can tell. */
+
 import { expect, test } from 'vitest';
 import { rows } from '../../../src/view/answers.ts';
 import { DAY } from '../../support/home-lab.ts';
+import { failReads } from '../../support/limited-labs.ts';
 import { ReplicatedLab } from '../../support/replicated-lab.ts';
 
 const JOB = { type: 'vzdump', enabled: 1, schedule: '02:00', storage: 'pbs', mode: 'snapshot' };
@@ -13,10 +15,17 @@ function labWith(others = [], status = 'running', selection = { pool: 'gone' }) 
   return lab;
 }
 
+function withoutBackups(lab) {
+  lab.guest(100).backupAges = [];
+  return lab;
+}
+
 test.each([
   ['a running guest is in no job', labWith(), 'warning'],
   ["the guest's other job is disabled", labWith([{ id: 'b', all: 1, enabled: 0 }]), 'warning'],
   ['the guest is stopped', labWith([], 'stopped'), 'info'],
+  ['the guest has never had a backup', withoutBackups(labWith()), 'info'],
+  ["the guest's backups can't be listed", failReads(withoutBackups(labWith()), /\/(content|prunebackups)$/), 'warning'],
   ['another job has the guest', labWith([{ id: 'b', vmid: '100' }]), 'info'],
   ['another job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100' }]), 'info'],
   ['a disabled job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100', enabled: 0 }]), 'info'],
