@@ -16,7 +16,7 @@ interface FoldedSessions {
   readonly folded: ReadonlySet<TimelineEvent>;
 }
 
-/** @param events in time order. A console that failed keeps its own row. */
+/** @param events in time order. */
 export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSessions {
   const taskOf = ({ upid = '' }: TimelineEvent) => parseUpid(upid);
   const sessions = events.filter((event) => event.level === 'info' && isTaskType(taskOf(event), 'console'));
