@@ -8,6 +8,7 @@ import type { CheckFlags } from './check.ts';
 import type { DemoFlags } from './demo.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import type { HttpTokenFlags } from './http-token.ts';
+import { exitOnFailedOutput } from './print-output.ts';
 import { UnusableFile } from './replace-file.ts';
 import type { ServeFlags } from './serve.ts';
 import { serveCommand, strayHttpFlag } from './serve-command.ts';
@@ -26,6 +27,7 @@ type SetExitCode = (code: ExitCode) => void;
 
 /** Runs the command given in `argv`. A command's code is only loaded when it runs. */
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
+  exitOnFailedOutput();
   let exitCode: ExitCode = EXIT.ok;
   const program = buildProgram(argv, (code) => {
     exitCode = code;

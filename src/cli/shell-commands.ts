@@ -8,11 +8,6 @@ import type { ToolsFlags } from './shell/tools.ts';
 
 /** Registers the commands for shell use and client configuration. Each command's code is loaded on demand. */
 export function addShellCommands(program: Command, setExitCode: (code: ExitCode) => void): void {
-  // It isn't an error if the pipe is closed early (`| head`).
-  process.stdout.once('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error;
-    process.exit(EXIT.ok);
-  });
   // Commander doesn't know a tool's parameters, so everything after `call` is passed through.
   program.enablePositionalOptions();
   program

@@ -9,6 +9,7 @@ import { narrowToCluster } from '../../config/one-cluster.ts';
 import { systemClock, waitAtMost } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { printOutput } from '../print-output.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { planForCluster } from './flags.ts';
 import { type Job, type Notify, type Result, reportOnCluster } from './one-report.ts';
@@ -71,13 +72,20 @@ function oneAtATime(send: Send): Send {
 function printInOrder(pending: readonly Promise<ClusterResult>[], isJson: boolean): Promise<readonly ClusterResult[]> {
   let separator = '';
 
-  function print(result: ClusterResult): void {
+  /** Returns the result, with one more error if it couldn't be printed. The other clusters' reports then still go on. */
+  function print(result: ClusterResult): ClusterResult {
+    const errors = [...result.errors];
     if (result.output) {
-      process.stdout.write(separator + result.output);
+      try {
+        printOutput(separator + result.output);
+      } catch (thrown) {
+        errors.push(thrown);
+      }
       separator = isJson ? '' : '\n';
     }
     if (!isSilent(result)) result.notices.forEach(result.printLine);
-    if (result.errors.length > 0) printError(result.errors[0], result.printLine);
+    if (errors.length > 0) printError(errors[0], result.printLine);
+    return { ...result, errors };
   }
 
   async function printAfter(earlier: Promise<unknown>, report: Promise<ClusterResult>): Promise<ClusterResult> {
@@ -85,10 +93,9 @@ function printInOrder(pending: readonly Promise<ClusterResult>[], isJson: boolea
     // Print it on a signal too: its page is saved, so no later run would repeat its news.
     await runStoppable(
       () => waitAtMost(systemClock, LIMIT_MS.printInOrder, earlier),
-      async () => print(result),
+      async () => void print(result),
     );
-    print(result);
-    return result;
+    return print(result);
   }
 
   const printed: Promise<ClusterResult>[] = [];

@@ -5,6 +5,7 @@ import { DOCTYPE } from '../../view/page.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { withDefaultSettingsFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
+import { printOutput } from '../print-output.ts';
 import { type OpenedClusters, openClusters, selectCluster } from '../view.ts';
 import { testMessage } from './compose.ts';
 import { reportOnEachCluster } from './each-cluster.ts';
@@ -40,7 +41,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   }
 
   const { code, output, errors } = await reportOnCluster({ ...job, notify, openRuntime: createReportRuntime }).finally(close);
-  if (output !== undefined) process.stdout.write(output);
+  if (output !== undefined) printOutput(output);
   if (output !== undefined || errors.length > 0) notices.forEach(printLine);
   if (errors.length > 0) throw errors[0];
   if (process.stdout.isTTY && output?.startsWith(DOCTYPE)) printLine(PAGE_ON_TERMINAL_HINT);
