@@ -3,7 +3,8 @@
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Model } from './model.ts';
 import { isDisarmed } from './obstacles/state.ts';
-import { guestsThat, type Reboot } from './reboot.ts';
+import type { Reboot } from './reboot.ts';
+import { guestsThat } from './reboot-effects.ts';
 import { isMigratedByHand, needsMaintenanceMode, type Step } from './reboot-steps.ts';
 
 export type Preparation =
