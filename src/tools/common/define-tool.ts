@@ -3,11 +3,8 @@ import type { Answer } from '../../answer/answer.ts';
 import { mergeGuests, pageOfGuests } from '../../answer/merge-guests.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
 import { attempt } from '../../api/attempt.ts';
-import { deniedAsHidden } from '../../api/make-gaps.ts';
 import { outagesBehind } from '../../api/outage.ts';
-import { guestOfPath } from '../../pve/api/acl-paths.ts';
 import { type Call, clusterCallIn } from '../../pve/api/call.ts';
-import { allowsChanges } from '../../pve/api/privileges.ts';
 import { pve } from '../../pve/api/product.ts';
 import { isOnline } from '../../pve/inventory/inventory.ts';
 import { addIfUnlistedMember, readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
@@ -73,7 +70,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
 
       const answer = await retryIfGuestMoved(call, () => runPerGuest(definition, guests, page, runForGuest));
       // Keep only the suggested calls for which the token has the privileges.
-      return withGrantedSteps(call, markRiskyPrivileges(answer));
+      return withGrantedSteps(call, answer);
     },
   });
 }
@@ -103,21 +100,6 @@ async function runReachingNode(call: Call, node: string | undefined, run: () => 
   const outages = membershipOutages(await readInventoryAbout(call, node));
   const answer = await run();
   return { ...answer, outages: [...outages, ...(answer.outages ?? outagesBehind(answer.gaps.problems))] };
-}
-
-/**
- * Marks the missing privileges that would let the token change anything, because naming one reads like advice to grant it.
- * Also adds the VMID to those whose path is one guest's, such as `/vms/100`.
- */
-function markRiskyPrivileges(answer: Answer): Answer {
-  const gaps = deniedAsHidden(answer.gaps);
-  const withVmids = gaps.hidden.map((requirement) => ({ ...requirement, vmid: guestOfPath(requirement.path) }));
-  const hidden = withVmids.map((requirement) =>
-    [requirement.privilege, ...(requirement.and ?? [])].some(allowsChanges)
-      ? { ...requirement, allowsChanges: true }
-      : requirement,
-  );
-  return { ...answer, gaps: { ...gaps, hidden } };
 }
 
 /** If a guest moved to another node during the call, reruns the tool against the new node. */
