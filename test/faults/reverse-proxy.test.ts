@@ -38,6 +38,11 @@ test.each([502, 503, 504, 522])("a proxy's %i fails over to the next URL, and is
   expect(proxy.asked).toHaveLength(1);
 });
 
+test("a proxy's own 500 fails over too", async () => {
+  const [proxy, node] = await Promise.all([serving(500, 'Internal Server Error'), serving(200, '{"data":["b"]}')]);
+  expect((await read(clusterAt([proxy.url, node.url]))).data).toEqual(['b']);
+});
+
 test.each<[string, number, string, Record<string, string>, string]>([
   ['has no node behind it', 502, page('502 Bad Gateway'), {}, 'pveproxy'],
   ['redirects to a login page', 302, page(''), { location: '/login' }, 'PROXMOX_HEADERS_FILE'],
@@ -48,6 +53,9 @@ test.each<[string, number, string, Record<string, string>, string]>([
   ['wants a client certificate', 400, page('400 No required SSL certificate was sent'), {}, 'PROXMOX_CLIENT_CERT_FILE'],
   ['expects TLS', 400, page('400 The plain HTTP request was sent to HTTPS port'), {}, 'https://'],
   ["doesn't know the path", 404, '404 page not found\n', {}, 'path in PROXMOX_URL'],
+  ["doesn't trust the node", 500, 'Internal Server Error', {}, 'certificate'],
+  ['limits the rate', 429, 'Too Many Requests', {}, 'limit'],
+  ['limits the rate and has no page', 429, '', {}, 'limit'],
 ])('a proxy that %s is named as the cause', async (_what, status, body, headers, advice) => {
   const { url } = await serving(status, body, headers);
   expect(await errorOf(clusterAt([url]))).toMatchObject({ ...FROM_A_PROXY, hint: expect.stringContaining(advice) });
@@ -59,6 +67,8 @@ test.each([
   [400, '{"errors":{"a":"wrong"},"data":null}', 'bad-parameter'],
   [404, '{"data":null}', 'not-found'],
   [500, '', 'upstream'],
+  [500, '{"data":null}', 'upstream'],
+  [500, 'no space left on device', 'upstream'],
 ])("the API's own %i is recognised after a proxy has replaced its reason phrase", async (status, body, kind) => {
   expect(await errorOf(clusterAt([(await serving(status, body)).url]))).toMatchObject({ kind });
 });
