@@ -20,7 +20,8 @@ export function checkRepeated(request: IncomingMessage): Refusal | undefined {
 export function checkHost(request: IncomingMessage, { hosts }: Pick<HttpOptions, 'hosts'>): Refusal | undefined {
   const name = hostName(request.headers.host ?? '');
   if (name !== undefined && hosts.has(name)) return undefined;
-  return { status: 403, reason: 'host', message: 'This host name is not allowed (Host header).' };
+  const detail = 'the Host header is not an allowed name; if clients use that name in their URL, add it with --allowed-host';
+  return { status: 403, reason: 'host', message: 'This host name is not allowed (Host header).', detail };
 }
 
 /** Browsers send the page's origin. Other clients send no Origin header and are allowed through. */
@@ -30,7 +31,8 @@ export function checkOrigin(
 ): Refusal | undefined {
   const { origin } = request.headers;
   if (origin === undefined || isAllowedOrigin(origin, options)) return undefined;
-  return { status: 403, reason: 'origin', message: 'This origin is not allowed (Origin header).' };
+  const detail = 'a web page has called this server; if the page is yours, add its origin with --allowed-origin';
+  return { status: 403, reason: 'origin', message: 'This origin is not allowed (Origin header).', detail };
 }
 
 function isAllowedOrigin(origin: string, { origins, localOrigins }: Pick<HttpOptions, 'origins' | 'localOrigins'>): boolean {
