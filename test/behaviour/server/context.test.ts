@@ -114,6 +114,11 @@ describe('resources, prompts, completion', () => {
     expect(INSTRUCTIONS.length).toBeLessThanOrEqual(800);
   });
 
+  test("the prompt about upgrades names Proxmox's own checker", async () => {
+    const { messages } = await client.getPrompt({ name: 'check_before_upgrade' });
+    expect(messages[0].content.text).toContain('pve8to9');
+  });
+
   test('an unknown prompt or a missing argument is rejected with a reason', async () => {
     await expect(client.getPrompt({ name: 'nope' })).rejects.toThrow(/no prompt/);
     const told = expect.stringMatching(/bad-argument.*needs the argument guest/);
