@@ -50,3 +50,47 @@ test.each([
   const guests = { 100: { lock, config: { onboot: 1 } } };
   expect((await planOf({ guests }, running(type))).reboot.safe).toBe(safe);
 });
+
+const onTank = (vmid, more = {}) => ({ config: { onboot: 1, scsi0: `tank:vm-${vmid}-disk-0,size=64G`, ...more } });
+const CONTAINER = { type: 'lxc', config: { onboot: 1, rootfs: 'tank:subvol-101-disk-0,size=8G' } };
+const HA_MIGRATES = { options: { ha: 'shutdown_policy=migrate' } };
+const REPLICAS = { replicas: { n2: {}, n3: {} } };
+
+test.each([
+  ['shared disks', { guests: { 100: { config: { onboot: 1 } } } }, undefined, []],
+  ['a local disk', { guests: { 100: onTank(100) } }, '100 copies up to 64 GiB', ['flag']],
+  ['a container too', { guests: { 100: onTank(100), 101: CONTAINER } }, '100 and 101 copies up to 72 GiB', ['down', 'flag']],
+  ['only a container', { guests: { 101: CONTAINER } }, '101 copies up to 8 GiB', ['down']],
+  ['a replicated disk', { guests: { 100: { ...onTank(100), ...REPLICAS } } }, undefined, ['flag']],
+  [
+    'a disk that replication leaves out',
+    { guests: { 100: { ...onTank(100, { scsi1: 'tank:vm-100-disk-1,size=5G,replicate=0' }), ...REPLICAS } } },
+    '100 copies up to 5 GiB',
+    ['flag'],
+  ],
+  [
+    'an unused disk',
+    { guests: { 100: onTank(100, { unused0: 'tank:vm-100-disk-1' }) } },
+    '100 copies up to 64 GiB',
+    ['unknown', 'flag'],
+  ],
+  [
+    'only a cloud-init drive',
+    { guests: { 100: { config: { onboot: 1, ide2: 'tank:vm-100-cloudinit,media=cdrom' } } } },
+    undefined,
+    [],
+  ],
+  ['a VM that HA moves', { ...HA_MIGRATES, guests: { 100: { ...onTank(100), ha: 'started' } } }, '100 copies up to 64 GiB', []],
+  [
+    'a VM that HA restarts elsewhere',
+    { options: { ha: 'shutdown_policy=failover' }, guests: { 100: { config: { unused0: 'lvm:vm-100-disk-1' }, ha: 'started' } } },
+    undefined,
+    [],
+  ],
+  ['a VM that has to stay', { guests: { 100: onTank(100, STAYS.config) } }, undefined, []],
+])('what the migrations copy, with %s', async (_, cluster, copies, remarks) => {
+  const { text } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
+  const patterns = { unknown: /unknown size/, down: /down until its disks/, flag: /--with-local-disks/ };
+  expect(/Migrating (.* GiB) of local disks/.exec(text)?.[1]).toBe(copies);
+  expect(Object.keys(patterns).filter((name) => patterns[name].test(text))).toEqual(remarks);
+});

@@ -14,6 +14,7 @@ import {
 } from '../../../pve/ha/replication-status.ts';
 import type { Replica } from '../model.ts';
 import type { Rule } from '../verdict.ts';
+import type { Volume } from './parsed-guest.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable, type ParsedGuest } from './parsed-guest.ts';
 import { hasSnapshots } from './volumes.ts';
 
@@ -147,6 +148,12 @@ export function findCopyOnTarget(onTarget: GuestOnTarget): (Replica & { readonly
   if (replica === undefined || replica.job.isBeingRemoved) return undefined;
   const asOf = replica.state?.lastSync ?? replica.recovery?.time;
   return asOf === undefined ? undefined : { ...replica, asOf };
+}
+
+/** Returns the local volumes that have no replica on the target. For the others, a migration sends only what has changed. */
+export function volumesCopiedInFull(onTarget: GuestOnTarget): readonly Volume[] {
+  const hasReplica = findCopyOnTarget(onTarget) !== undefined;
+  return copiedVolumes(onTarget.parsed).filter((volume) => !hasReplica || !isReplicable(volume));
 }
 
 /** The replica that the guest would start from, with its age in seconds; undefined if it wouldn't start from one. */
