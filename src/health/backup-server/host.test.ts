@@ -13,6 +13,7 @@ test.each([
 ])('a root file system %s is judged without its reserve', (_, root, grades) => {
   const findings = check.judge({ host: { status: { root } }, datastores: [] }, checkContext(0, {}));
   expect(findings.map(({ severity }) => severity)).toEqual(grades);
+  expect(findings.some(({ stopsWrites }) => stopsWrites === 'all')).toBe(root.free === 0);
 });
 
 test.each([

@@ -262,3 +262,18 @@ test.each([
   const storages = [storage('vms', { plugin, total: 500 * GIB, used: 500 * GIB - 2 ** 24 })];
   expect(findingsOf('S03', { storages, nodes: [node('n1')] }).map((finding) => finding.stopsWrites)).toEqual([stopsWrites]);
 });
+
+test.each([
+  ['S05', { metadataUsed: 97 }, { metadataUsed: 100 }],
+  ['S06', { used: 97 }, { used: 100 }],
+])('%s has a title of its own, and stops all writes, only once its thin pool is full', (id, nearlyFull, full) => {
+  const stateWith = (figures) => {
+    const pool = { name: 'pve/spare', size: 100, used: 1, metadataSize: 100, metadataUsed: 1, ...figures };
+    const [{ happened, stopsWrites }] = findingsOf(id, { thinPools: new Map([['n1', [pool]]]), allStorages: [] });
+    return [happened !== undefined, stopsWrites];
+  };
+  expect([nearlyFull, full].map(stateWith)).toEqual([
+    [false, undefined],
+    [true, 'all'],
+  ]);
+});

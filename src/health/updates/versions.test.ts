@@ -25,6 +25,15 @@ test.each([
   expect(findings.map(({ fault, command }) => [fault, command])).toEqual(expected);
 });
 
+test('an unsupported release names the nodes that still run it, and is found without their versions too', () => {
+  const versions = new Map(
+    Object.entries({ n1: '9.2.2', n2: '7.4.1' }).map(([node, manager]) => [node, { packages: [], manager }]),
+  );
+  expect(findingsOf('V04', { release: parseRelease('9.2.2'), versions })[0].evidence).toContain('on n2,');
+  versions.delete('n2');
+  expect(findingsOf('V04', { release: parseRelease('7.4.1'), versions })).toMatchObject([{ command: 'pve7to8 --full' }]);
+});
+
 test("an unsupported release isn't resolved while the nodes' versions can't be read", () => {
   const release = parseRelease('9.2.2');
   const on = (manager) => ({ release, versions: new Map([['n2', { packages: [], manager }]]) });

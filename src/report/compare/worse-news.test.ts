@@ -51,6 +51,8 @@ describe('being full', () => {
     CHECK.thinMetadataFull,
     CHECK.nonStorageThinPoolFull,
     CHECK.rootFileSystemFull,
+    CHECK.datastoreFillingUp,
+    CHECK.pbsRootFileSystemFull,
   ])('is news once for as long as %s stays critical', (check) => {
     const days = [nearlyFull, full, full, nearlyFull, full].map((state) => [state({ check })]);
     expect(newsOver(days)).toEqual(['worse vms', '', '', '']);
@@ -100,6 +102,15 @@ describe('being full', () => {
       [[pool()], [pool(), full(because(CHECK.zfsPoolFillingUp))]],
       ['new vms'],
     ],
+    [
+      'stays held back if it was never announced, and its pool is known to be full',
+      [
+        [fullPool()],
+        [fullPool(), nearlyFull(because(CHECK.zfsPoolFillingUp))],
+        [fullPool(), full(because(CHECK.zfsPoolFillingUp))],
+      ],
+      ['', ''],
+    ],
     ['is no news if its pool was known to be full', [[fullPool()], [fullPool(), full(because(CHECK.zfsPoolFillingUp))]], ['']],
   ])('%s', (_, days, expected) => {
     expect(newsOver(days)).toEqual(expected);
@@ -134,6 +145,8 @@ test.each([
 describe('a disk that is out of its pool again', () => {
   const out = (more = {}) => alarm(CHECK.zfsPoolUnhealthy, 'tank', { fault: 'sdb', fadesWith: 'reboot', ...more });
   const resets = [{ on: 'tank', at: DAY, faults: ['sdb'] }];
+  const unread = { mainDataGaps: gapIn(CHECK.zfsPoolUnhealthy) };
+  const others = [out({ fault: 'sdc' }), out({ on: 'rpool' })];
   const failing = alarm(CHECK.diskFailing, 'sdb');
 
   test.each([
@@ -143,7 +156,22 @@ describe('a disk that is out of its pool again', () => {
       [[failing, out()], { findings: [failing], resets }, [failing, out(because(CHECK.diskFailing))]],
       ['', 'new tank'],
     ],
-    ["is no news if the pool merely wasn't read", [[out()], { mainDataGaps: gapIn(CHECK.zfsPoolUnhealthy) }, [out()]], ['', '']],
+    [
+      "is news although the pool couldn't be read in between",
+      [[out()], { resets }, unread, unread, [out()], [out()], unread, [out()]],
+      ['', '', '', 'new tank', '', '', ''],
+    ],
+    [
+      'is news while other disks are out, in this pool and another',
+      [[out(), ...others], { findings: others, resets }, [out(), ...others]],
+      ['', 'new tank'],
+    ],
+    [
+      'is no news if it only has errors again',
+      [[out({ check: CHECK.zfsDeviceFaults })], { resets }, [out({ check: CHECK.zfsDeviceFaults })]],
+      ['', ''],
+    ],
+    ["is no news if the pool merely wasn't read", [[out()], unread, [out()]], ['', '']],
   ])('%s', (_, days, expected) => {
     expect(newsOver(days)).toEqual(expected);
   });

@@ -15,6 +15,7 @@ import { CHECK } from '../../findings/check-ids.ts';
 import { type CurrentFinding, objectKey, type SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding, SavedRun } from '../runs.ts';
 import { type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+import { visibilityOf } from './run-visibility.ts';
 
 /** The checks that report both "nearly full" and "full". */
 const SPACE_CHECKS: ReadonlySet<string> = new Set([
@@ -23,6 +24,8 @@ const SPACE_CHECKS: ReadonlySet<string> = new Set([
   CHECK.thinMetadataFull,
   CHECK.nonStorageThinPoolFull,
   CHECK.rootFileSystemFull,
+  CHECK.datastoreFillingUp,
+  CHECK.pbsRootFileSystemFull,
 ]);
 
 /** The checks that find a guest paused, hung or down. Others, such as "VM can't start", only predict that. */
@@ -60,7 +63,7 @@ export function hasBecomeFull(finding: CurrentFinding, old: CarriedFinding, { be
   if (announcedExtent !== undefined) return announcedExtent === 'some' && extent === 'all';
   // Releases up to 0.15.0 saved no such keys. If the alarm had today's title, such as "Storage full", it was full already.
   if (old.title === finding.title) return false;
-  // Still earlier ones had other titles, so after an upgrade only the worst state is worth the risk of repeating it.
+  // Another release may have had no title for that state. So after an upgrade, it is news only if all writes fail.
   return isSameRelease || extent === 'all';
 }
 
@@ -80,25 +83,29 @@ export function keyIfKnownFull(
 }
 
 /**
- * Whether the last report saw a disk back in its pool, and kept the disk's alarm open only to wait for a resilver or a scrub.
+ * Whether a report has seen a disk back in its pool, and keeps the disk's alarm open only to wait for a resilver or a scrub.
  *
  * Limit: a cache disk or a spare that fails again leaves its pool ONLINE, and its warning isn't repeated.
- *
- * @param old the earlier alarm about a disk that is out of its pool today
  */
-export function hasDroppedOutAgain(old: CarriedFinding, { before, carriedBefore, visibleBefore, nodeOf }: PairedRuns): boolean {
-  if (old.check !== CHECK.zfsPoolUnhealthy || !carriedBefore.has(old)) return false;
-  const wasPoolRead = visibleBefore.wouldFind(old, nodeOf(old));
+export function wasSeenBackInPool(old: CarriedFinding, before: SavedRun): boolean {
+  if (old.check !== CHECK.zfsPoolUnhealthy) return false;
   // While a pool is suspended, the disk `sdb3` has the fault `SUSPENDED sdb3`.
   const diskOf = ({ fault }: SavedFinding): string | undefined => fault?.split(' ').at(-1);
-  const wasStillOut = before.findings.some((other) => objectKey(other) === objectKey(old) && diskOf(other) === diskOf(old));
-  return wasPoolRead && !wasStillOut;
+  const wasOut = before.findings.some((other) => objectKey(other) === objectKey(old) && diskOf(other) === diskOf(old));
+  if (wasOut) return false;
+  const wasPoolRead = visibilityOf(before).wouldFind(old, old.node);
+  return wasPoolRead || before.announcedKeys?.includes(backInPoolKey(old)) === true;
+}
+
+/** The key by which later reports know that the disk was back, even if they can't read its pool. */
+export function backInPoolKey(old: CarriedFinding): string {
+  return `${objectKey(old)} ${old.fault} was back`;
 }
 
 /** Whether an alarm that the reader knows has worse news at the same severity. Nothing holds that news back. */
 export function hasWorseNews(finding: CurrentFinding, old: CarriedFinding | undefined, runs: PairedRuns): boolean {
   if (old === undefined || wasNeverAnnounced(old) || old.severity !== finding.severity) return false;
-  return hasBecomeFull(finding, old, runs) || hasDroppedOutAgain(old, runs);
+  return hasBecomeFull(finding, old, runs) || wasSeenBackInPool(old, runs.before);
 }
 
 /**

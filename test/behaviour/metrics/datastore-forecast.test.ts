@@ -30,3 +30,14 @@ test.each([
     .judge({ ...report, datastores }, checkContext(1000 * SECONDS, {}));
   expect(findings.find(({ on }) => on === 'nas1')?.severity).toBe(severity);
 });
+
+test.each([
+  [0.97, undefined],
+  [1, 'all'],
+])('a datastore at %f stops these writes: %s', async (share, stopsWrites) => {
+  const { nas, newSession } = serverWithNas();
+  nas[0].used = share * nas[0].total;
+  const [report] = (await readReports([readerOn(newSession())])).reports;
+  const findings = datastoreChecks.find(({ id }) => id === 'PBS-D03').judge(report, checkContext(1000 * SECONDS, {}));
+  expect(findings.filter(({ on }) => on === 'nas1').map((finding) => finding.stopsWrites)).toEqual([stopsWrites]);
+});
