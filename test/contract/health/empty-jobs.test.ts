@@ -15,6 +15,11 @@ function labWith(others = [], status = 'running', selection = { pool: 'gone' }) 
   return lab;
 }
 
+function asServer(lab) {
+  lab.guest(100).config.ipconfig0 = 'ip=10.0.0.40/24';
+  return lab;
+}
+
 function withoutBackups(lab) {
   lab.guest(100).backupAges = [];
   return lab;
@@ -26,6 +31,8 @@ test.each([
   ['the guest is stopped', labWith([], 'stopped'), 'info'],
   ['the guest has never had a backup', withoutBackups(labWith()), 'info'],
   ["the guest's backups can't be listed", failReads(withoutBackups(labWith()), /\/(content|prunebackups)$/), 'warning'],
+  ["the backup server's backups can't be listed", failReads(asServer(withoutBackups(labWith())), /\/prunebackups$/), 'info'],
+  ['the backup server has had backups', asServer(labWith()), 'warning'],
   ['another job has the guest', labWith([{ id: 'b', vmid: '100' }]), 'info'],
   ['another job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100' }]), 'info'],
   ['a disabled job excludes the guest', labWith([{ id: 'b', all: 1, exclude: '100', enabled: 0 }]), 'info'],
