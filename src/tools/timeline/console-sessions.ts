@@ -24,12 +24,18 @@ export function foldConsoleSessions(events: readonly TimelineEvent[]): FoldedSes
   const last = sessions.at(-1);
   if (first === undefined || last === undefined || sessions.length <= MAX_SEPARATE_SESSIONS) return { events, folded: new Set() };
 
-  const count = sessions.reduce((sum, { runs = 1 }) => sum + runs, 0);
+  const count = countRuns(sessions);
+  const errorCount = countRuns(sessions.filter(({ reason }) => reason !== undefined));
+  const errors = errorCount === 0 ? '' : `; ${errorCount} ended with an error`;
   const users = unique(sessions.flatMap((session) => taskOf(session)?.user ?? []));
   // The nodes' shells come first, so that the list doesn't cut them off: what is changed in them leaves no task.
   const nodes = sessions.filter(({ vmid }) => vmid === undefined).flatMap(({ node }) => node ?? []);
   const targets = unique([...nodes, ...sessions.flatMap(({ vmid }) => vmid ?? [])]);
-  const what = `${counted(count, 'console session')} since ${isoMinute(first.time)}, by ${shortList(users)}, on ${shortList(targets)}`;
+  const what = `${counted(count, 'console session')} since ${isoMinute(first.time)}, by ${shortList(users)}, on ${shortList(targets)}${errors}`;
   const summary: TimelineEvent = { time: last.time, source: 'task', level: 'info', node: undefined, vmid: undefined, what };
   return { events: events.map((event) => (event === last ? summary : event)), folded: new Set(sessions) };
+}
+
+function countRuns(events: readonly TimelineEvent[]): number {
+  return events.reduce((sum, { runs = 1 }) => sum + runs, 0);
 }

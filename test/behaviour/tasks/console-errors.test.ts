@@ -19,7 +19,7 @@ test.each([
 ])('the first line of %s mentions the error (%#)', async (tool, argsFor) => {
   const lab = labWithConsoleError();
   const [firstLine] = (await lab.ask(tool, argsFor(lab))).text.split('\n');
-  expect(firstLine).toMatch(/ended with an?( console)? error/);
+  expect(firstLine).toMatch(/ended with an error/);
   expect(firstLine).not.toMatch(/no failures|closed/);
 });
 
@@ -37,4 +37,11 @@ test('a search for another type of task leaves consoles out', async () => {
 test("the timeline doesn't say that someone closed it", async () => {
   const { text } = await labWithConsoleError().ask('get_incident_timeline', { vmid: 100, since: '2h' });
   expect(text).toMatch(/console.*ended with an error/);
+});
+
+test("the timeline's one row for many sessions counts those with an error", async () => {
+  const lab = labWithConsoleError();
+  for (const vmid of [101, 102, 103, 104]) lab.addTask('vncproxy', vmid, HOUR - vmid, vmid === 101 ? ERROR : 'OK');
+  const { text } = await lab.ask('get_incident_timeline', { since: '2h' });
+  expect(text).toMatch(/5 console sessions .*; 2 ended with an error/);
 });
