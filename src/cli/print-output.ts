@@ -29,6 +29,10 @@ export function exitOnFailedOutput(): void {
     process.stderr.write(`mcp-proxmox: ${toOutputError(error).message}\n`);
     process.exit(EXIT.failed);
   });
+  // With `2>&1`, standard error goes into that pipe too.
+  process.stderr.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error;
+  });
 }
 
 function toOutputError(cause: Error): UnusableFile {

@@ -49,7 +49,8 @@ export async function runCliInProcess(args: readonly string[], env: Readonly<Rec
       return true;
     }),
   );
-  const listeners = process.stdout.listeners('error');
+  const streams = [process.stdout, process.stderr];
+  const listeners = streams.flatMap((stream) => stream.listeners('error'));
   process.env = { PATH: before['PATH'], HOME: before['HOME'], ...env };
   try {
     const code = await runCommand(args);
@@ -58,9 +59,10 @@ export async function runCliInProcess(args: readonly string[], env: Readonly<Rec
     process.env = before;
     for (const spy of spies) spy.mockRestore();
     // Removes the listeners that the command added.
-    for (const added of process.stdout.listeners('error').filter((listener) => !listeners.includes(listener))) {
+    for (const stream of streams) {
       // Node's types declare listeners only as `Function`, hence the cast.
-      process.stdout.off('error', added as () => void);
+      for (const added of stream.listeners('error').filter((listener) => !listeners.includes(listener)))
+        stream.off('error', added as () => void);
     }
   }
 }

@@ -58,6 +58,13 @@ it.each([
   expect(await ended).toEqual({ code, stderr: '' });
 });
 
+it('so does a command whose standard error is closed too', async () => {
+  const { child, ended } = await start(['call', 'list_guests', 'limit=soon']);
+  child.stderr.destroy();
+  ended.catch(() => undefined);
+  expect(await once(child, 'exit')).toEqual([2, null]);
+});
+
 it('the server ends when its client has stopped reading', async () => {
   const { child, ended } = await start(['serve']);
   child.stdout.destroy();
