@@ -19,10 +19,13 @@ export function unreachableError({ name, help }: Product, failures: readonly Url
   const findFailure = (phase: Phase) => failures.find(({ error }) => error.phase === phase);
 
   const proxyFailure = findFailure('proxy');
-  if (proxyFailure !== undefined)
-    return new ApiError('unreachable', `The response came from a proxy or another server, not from ${name} ${details}.`, {
+  if (proxyFailure !== undefined) {
+    // A rate limit refuses single requests. Calling the API unreachable would make a health check give up its other reads.
+    const kind = proxyFailure.error.isRateLimited ? 'upstream' : 'unreachable';
+    return new ApiError(kind, `The response came from a proxy or another server, not from ${name} ${details}.`, {
       hint: proxyFailure.error.hint,
     });
+  }
 
   const responseFailure = findFailure('lost') ?? findFailure('timeout');
   if (responseFailure !== undefined)

@@ -38,8 +38,16 @@ test.each([502, 503, 504, 522])("a proxy's %i fails over to the next URL, and is
   expect(proxy.asked).toHaveLength(1);
 });
 
-test("a proxy's own 500 fails over too", async () => {
-  const [proxy, node] = await Promise.all([serving(500, 'Internal Server Error'), serving(200, '{"data":["b"]}')]);
+test.each(['Too Many Requests', ''])("a proxy's rate limit (%j) is named, but doesn't make the API unreachable", async (body) => {
+  const error = await errorOf(clusterAt([(await serving(429, body)).url]));
+  expect(error).toMatchObject({ ...FROM_A_PROXY, kind: 'upstream', hint: expect.stringContaining('limit') });
+});
+
+test.each([
+  [500, 'Internal Server Error'],
+  [429, 'Too Many Requests'],
+])("a proxy's own %i fails over too", async (status, body) => {
+  const [proxy, node] = await Promise.all([serving(status, body), serving(200, '{"data":["b"]}')]);
   expect((await read(clusterAt([proxy.url, node.url]))).data).toEqual(['b']);
 });
 
@@ -54,8 +62,6 @@ test.each<[string, number, string, Record<string, string>, string]>([
   ['expects TLS', 400, page('400 The plain HTTP request was sent to HTTPS port'), {}, 'https://'],
   ["doesn't know the path", 404, '404 page not found\n', {}, 'path in PROXMOX_URL'],
   ["doesn't trust the node", 500, 'Internal Server Error', {}, 'certificate'],
-  ['limits the rate', 429, 'Too Many Requests', {}, 'limit'],
-  ['limits the rate and has no page', 429, '', {}, 'limit'],
 ])('a proxy that %s is named as the cause', async (_what, status, body, headers, advice) => {
   const { url } = await serving(status, body, headers);
   expect(await errorOf(clusterAt([url]))).toMatchObject({ ...FROM_A_PROXY, hint: expect.stringContaining(advice) });
@@ -68,7 +74,7 @@ test.each([
   [404, '{"data":null}', 'not-found'],
   [500, '', 'upstream'],
   [500, '{"data":null}', 'upstream'],
-  [500, 'no space left on device', 'upstream'],
+  [500, 'the plugin got: Internal Server Error', 'upstream'],
 ])("the API's own %i is recognised after a proxy has replaced its reason phrase", async (status, body, kind) => {
   expect(await errorOf(clusterAt([(await serving(status, body)).url]))).toMatchObject({ kind });
 });
