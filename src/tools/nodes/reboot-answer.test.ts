@@ -87,6 +87,24 @@ test.each([
     undefined,
     [],
   ],
+  [
+    'a container without a quota',
+    { guests: { 100: onTank(100), 101: { type: 'lxc', config: { onboot: 1, rootfs: 'tank:subvol-101-disk-0,size=0T' } } } },
+    '100 and 101 copies up to 64 GiB',
+    ['unknown', 'down', 'flag'],
+  ],
+  [
+    'only an unused disk',
+    { guests: { 100: { config: { onboot: 1, unused0: 'tank:vm-100-disk-1' } } } },
+    undefined,
+    ['unknown', 'flag'],
+  ],
+  [
+    'a container that HA moves',
+    { ...HA_MIGRATES, guests: { 101: { ...CONTAINER, ha: 'started' } } },
+    '101 copies up to 8 GiB',
+    ['down'],
+  ],
   ['a VM that has to stay', { guests: { 100: onTank(100, STAYS.config) } }, undefined, []],
 ])('what the migrations copy, with %s', async (_, cluster, copies, remarks) => {
   const { text } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });

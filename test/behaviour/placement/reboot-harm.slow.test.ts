@@ -46,6 +46,7 @@ test.each([
   ['cifs', { nodes: 'other' }, UNSAFE],
   ['nfs', {}, SAFE],
   ['dir', { disable: 1 }, SAFE],
+  ['btrfs', { disable: 1 }, SAFE],
 ])('a hook script lies on a storage of type %s with %j', async (type, settings, expected) => {
   const lab = labWith({ hookscript: 'hooks:snippets/hook.sh' });
   lab.storages.push({ storage: 'hooks', type, path: '/srv/hooks', content: 'snippets', total: GIB, used: 1, ...settings });
@@ -73,4 +74,34 @@ test("with those settings, a missing ISO image is still found, and isn't called 
   const plan = await planOf(lab);
   expect(plan).toMatchObject(UNSAFE);
   expect(plan.text).not.toContain('ISO images');
+});
+
+test('a full root file system counts whatever the thresholds are', async () => {
+  const lab = Object.assign(labWith(), { rootUsed: 90 * GIB - 2 ** 24 });
+  lab.health.thresholds = { 'root-warning': 100, 'root-critical': 100 };
+  expect(await planOf(lab)).toMatchObject(UNSAFE);
+});
+
+test.each([
+  ['gives the VM a disk of the pool', {}, { pending: '/dev/disk/by-id/ata-B' }, UNSAFE],
+  ['takes that disk from it', { scsi1: '/dev/sdb' }, { value: '/dev/sdb', delete: 1 }, SAFE],
+])('the boot applies a pending change that %s', async (_, config, change, expected) => {
+  const lab = labWith(config);
+  lab.disks.push({ devpath: '/dev/sdb', type: 'ssd', serial: 'B', by_id_link: '/dev/disk/by-id/ata-B', used: 'ZFS' });
+  const unchanged = Object.entries(lab.guest(100).config).filter(([key]) => key !== 'scsi1');
+  const rows = [...unchanged.map(([key, value]) => ({ key, value })), { key: 'scsi1', ...change }];
+  lab.responses['/nodes/{node}/qemu/{vmid}/pending'] = rows;
+  expect(await planOf(lab)).toMatchObject(expected);
+});
+
+test("a cloud-init snippet's folder must be enabled, unlike a hook script's", async () => {
+  const lab = labWith({ ide2: 'tank:vm-100-cloudinit,media=cdrom', cicustom: 'user=init:snippets/user.yaml' });
+  lab.storages.push({ storage: 'init', type: 'dir', path: '/srv/init', content: 'snippets', total: GIB, used: 1, disable: 1 });
+  expect(await planOf(lab)).toMatchObject(UNSAFE);
+});
+
+test("a plan doesn't blame the settings if they skip nothing, or read a node's disks without need", async () => {
+  const { text, sent } = await labWith().call('get_node_status', { node: 'pve1', sections: ['reboot'] });
+  expect(text).not.toContain('switched off');
+  expect(sent.filter(({ template }) => /disks\/(list|lvm)|storage\/.*rrddata/.test(template))).toEqual([]);
 });

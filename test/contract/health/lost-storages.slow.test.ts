@@ -43,7 +43,7 @@ const JOBS = [
 ];
 const STORAGES = ['base', 'fast', ...GUESTS.map(({ storage }) => storage)];
 
-/** Each loss changes the storage's definition, or removes it. A hook script is run by its path, so only a removal or an outage stops it. */
+/** Each loss changes the storage's definition, or removes it. */
 const LOSSES = {
   removed: () => [],
   disabled: (definition) => ({ ...definition, disable: 1 }),
@@ -74,9 +74,8 @@ async function alarmsOf(lab, check) {
   return rows(viewData, 'details').filter((row) => row.check === `PVE-${check}` && row.severity !== 'info');
 }
 
-function guestsThatNeed(lost, loss) {
-  const isStopper = (storage) => storage in NEEDS && (loss === 'removed' || loss === 'unreachable' || !storage.endsWith('hooks'));
-  return GUESTS.filter(({ storage }) => lost === 'base' || (storage === lost && isStopper(storage))).map(({ vmid }) => vmid);
+function guestsThatNeed(lost) {
+  return GUESTS.filter(({ storage }) => lost === 'base' || (storage === lost && storage in NEEDS)).map(({ vmid }) => vmid);
 }
 
 const unique = (values) => [...new Set(values)].sort();
@@ -84,7 +83,7 @@ const unique = (values) => [...new Set(values)].sort();
 describe.each(Object.keys(LOSSES))('a storage that is %s', (loss) => {
   test.each([...STORAGES, 'pbs', 'none at all'])('%s', async (lost) => {
     const lab = clusterWithout(lost, loss);
-    const vmids = guestsThatNeed(lost, loss);
+    const vmids = guestsThatNeed(lost);
     expect(unique((await alarmsOf(lab, 'G24')).map(({ on }) => Number(on)))).toEqual(vmids);
 
     const jobs = JOBS.filter(({ needs }) => needs.includes(lost)).map(({ id }) => id);
@@ -94,7 +93,7 @@ describe.each(Object.keys(LOSSES))('a storage that is %s', (loss) => {
   test.each(Object.keys(NEEDS))('%s: get_guest and the reboot plan agree with the health check', async (lost) => {
     const lab = clusterWithout(lost, loss);
     const { vmid } = GUESTS.find(({ storage }) => storage === lost);
-    const cannotStart = guestsThatNeed(lost, loss).includes(vmid);
+    const cannotStart = guestsThatNeed(lost).includes(vmid);
     const { viewData } = await lab.ask('get_guest', { vmid });
     expect(rows(viewData, 'findings').some(({ id }) => id === 'PVE-G24')).toBe(cannotStart);
 

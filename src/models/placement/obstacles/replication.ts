@@ -143,7 +143,7 @@ function unknownReplica(onTarget: GuestOnTarget): string | undefined {
  * Returns the target's replica, which a migration only has to update, with the time of its data. After a recovery, that time
  * is unknown, but no later than the recovery's.
  */
-export function findCopyOnTarget(onTarget: GuestOnTarget): (Replica & { readonly asOf: number }) | undefined {
+function findCopyOnTarget(onTarget: GuestOnTarget): (Replica & { readonly asOf: number }) | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || replica.job.isBeingRemoved) return undefined;
   const asOf = replica.state?.lastSync ?? replica.recovery?.time;
