@@ -10,7 +10,9 @@ import { UnusableFile } from './replace-file.ts';
  */
 export function printOutput(text: string): void {
   const { fd } = process.stdout;
-  if (!fstatSync(fd).isFile()) {
+  // Code that runs a command in its own process, as tests do, captures the output by replacing `write`.
+  const isCaptured = Object.hasOwn(process.stdout, 'write');
+  if (isCaptured || !fstatSync(fd).isFile()) {
     process.stdout.write(text);
     return;
   }
