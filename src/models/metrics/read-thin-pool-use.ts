@@ -3,6 +3,7 @@ import { hiddenGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
+import { isDefinedFor } from '../../pve/inventory/storage-kinds.ts';
 import { readThinPools, type ThinPool } from '../../pve/nodes/read-lvm.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
@@ -28,7 +29,7 @@ export async function readThinPoolUse(
 ): Promise<Reading<readonly ThinPoolUse[]>> {
   const thinStorages = definitions.filter((definition) => definition.plugin === 'lvmthin' && definition.enabled);
   const online = onlineNodes(inventory).filter((node) => onlyNode === undefined || node === onlyNode);
-  const nodes = online.filter((node) => thinStorages.some((definition) => appliesToNode(definition, node)));
+  const nodes = online.filter((node) => thinStorages.some((definition) => isDefinedFor(definition, node)));
   if (nodes.length === 0) return { data: [], ...NO_GAPS };
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [{ what: 'thin pools and their metadata', privilege: 'Sys.Audit', path: '/' }];
@@ -66,15 +67,10 @@ function readVolumeLists(call: Call, pools: readonly Pick<ThinPoolUse, 'node' | 
   );
 }
 
-/** A storage that lists no nodes is defined for all of them. */
-function appliesToNode({ nodes }: StorageDefinition, node: string): boolean {
-  return nodes.length === 0 || nodes.includes(node);
-}
-
 /** The enabled storages that keep their volumes in a node's thin pool. */
 export function storagesOn(pool: ThinPool, node: string, definitions: readonly StorageDefinition[]): readonly string[] {
   return definitions
-    .filter((definition) => definition.enabled && appliesToNode(definition, node))
+    .filter((definition) => definition.enabled && isDefinedFor(definition, node))
     .filter(({ vgname, thinpool }) => `${vgname}/${thinpool}` === pool.name)
     .map((definition) => definition.storage);
 }

@@ -10,6 +10,7 @@
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
+import { isDefinedFor } from '../../../pve/inventory/storage-kinds.ts';
 import type { IdentityDetails } from '../../../pve/maintenance/read-cluster-identity.ts';
 import { areKnownToDiffer } from '../../../util/known-to-differ.ts';
 import { groupKey, type ServerGroup } from '../../backup-server/read-survey.ts';
@@ -60,7 +61,7 @@ function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }:
   if (!job.enabled || job.directory !== undefined) return false;
   // A hook script can enable the storage for the time of the job.
   if (!definition.enabled && !job.hasHook) return false;
-  if (definition.nodes.length > 0 && !definition.nodes.includes(guest.node)) return false;
+  if (!isDefinedFor(definition, guest.node)) return false;
   const storage = targetStorageOn(job, guest.node);
   const usesStorage = storage === undefined ? undefined : storage === definition.storage;
   const isOnServer = isCertain ? true : undefined;
