@@ -3,7 +3,7 @@
 import { capitalise } from '../util/words/capitalise.ts';
 import { phrase } from '../util/words/phrase.ts';
 import type { CallContext } from './call.ts';
-import { ApiError, lateError, toApiError } from './errors.ts';
+import { ApiError, endsCall, lateError, toApiError } from './errors.ts';
 import { complete, type Gaps, NO_GAPS, type Reading, type ReadProblem, type Where, withGaps } from './reading.ts';
 import { TransportError } from './transport-error.ts';
 
@@ -40,7 +40,8 @@ function placeText({ cluster, node, storage, vmid }: Where): string | undefined 
  */
 export function gapFrom(thrown: unknown, where: Where): Gaps {
   const error = toApiError(thrown, placeText(where));
-  if (error.kind === 'cancelled' || error.kind === 'bad-argument' || error.kind === 'unauthenticated') throw error;
+  const isCallersMistake = error.kind === 'bad-argument';
+  if (endsCall(error) || isCallersMistake) throw error;
   return { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
 }
 

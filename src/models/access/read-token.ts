@@ -4,7 +4,7 @@
  */
 
 import { attempt } from '../../api/attempt.ts';
-import { toApiError } from '../../api/errors.ts';
+import { endsCall, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -109,7 +109,7 @@ async function readPrivilegeReach(call: Call, read: Read, permissions: ReadonlyM
       return { held: (await call.rights.has(privilege, read.on)) ? 'all' : 'none', paths: [], why: undefined };
     } catch (thrown) {
       const error = toApiError(thrown);
-      if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
+      if (endsCall(error)) throw error;
       return { held: 'unknown', paths: [], why: error.message };
     }
   }
@@ -137,7 +137,7 @@ async function readOwner(call: Call, user: string, name: string): Promise<Gaps &
     return { data: parseOwner((await call.get('/access/users/{userid}', { userid: user })).data, name), ...NO_GAPS };
   } catch (thrown) {
     const error = toApiError(thrown);
-    if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
+    if (endsCall(error)) throw error;
     // Missing privileges are already reported per area; any other failure must be reported here.
     if (error.kind === 'forbidden') return { data: undefined, ...NO_GAPS };
     return {

@@ -1,6 +1,6 @@
 import { attempt } from '../../api/attempt.ts';
 import { oncePerCall } from '../../api/call-cache.ts';
-import { ApiError, toApiError } from '../../api/errors.ts';
+import { ApiError, endsCall, toApiError } from '../../api/errors.ts';
 import { boolOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import { isCephTimeout } from '../api/http-error.ts';
@@ -155,7 +155,8 @@ export async function firstWithCeph<T>(
       return { state: 'present', data, notes: silentNodes.map((name) => `${name} did not respond; read from ${node}.`) };
     } catch (thrown) {
       const error = toApiError(thrown);
-      if (error.kind === 'cancelled' || error.kind === 'forbidden' || error.kind === 'unauthenticated') throw error;
+      const isSameOnEveryNode = endsCall(error) || error.kind === 'forbidden';
+      if (isSameOnEveryNode) throw error;
       if (isAbsent(error)) {
         nodesWithoutCeph.push(node);
         whyAbsent = error.reason;
