@@ -13,7 +13,7 @@ import { isActive, statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { guestsOnStorages } from '../storage-map/storage-map.ts';
-import { isEssentialDisk } from './guest-dependencies.ts';
+import { isEssentialDiskOrBindMount } from './guest-dependencies.ts';
 import { type Dependent, isVlanZone } from './impact.ts';
 import { describeRecovery } from './loss-text.ts';
 import type { Replica } from './model.ts';
@@ -74,7 +74,7 @@ function effectWithoutStorage(
   disks: readonly GuestDisk[],
   snippets: readonly string[],
 ): string {
-  const needed = disks.filter((disk) => isEssentialDisk(disk) || disk.kind === 'bind');
+  const needed = disks.filter(isEssentialDiskOrBindMount);
   const boot = bootDisk(config);
   if (guest.template && needed.length > 0) return 'the template and its linked clones would be lost';
   if (needed.length > 0 && isActive(guest)) {

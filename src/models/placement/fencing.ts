@@ -3,7 +3,7 @@
  * armed its watchdog resets itself without quorum.
  */
 
-import { isArmed } from '../../pve/ha/read-ha.ts';
+import { findLrm, isArmed } from '../../pve/ha/read-ha.ts';
 import { isFencedWithoutQuorum } from '../../pve/inventory/guest-state.ts';
 import { keepsQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
@@ -41,7 +41,7 @@ export function nodesFencedWithout(model: Model, node: string, receiving: readon
  * releases its watchdog when it loses quorum.
  */
 function hasArmedWatchdog({ ha }: Model, { node, guests }: Host): boolean {
-  const lrm = ha?.status.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
+  const lrm = findLrm(ha?.status.managers ?? [], node);
   if (ha === undefined || lrm === undefined) return isArmed(ha?.status) && isFencedWithoutQuorum(node, guests);
   // If a dead LRM had left its watchdog running, the node would have been reset already.
   if (ha.deadManagers.has(node)) return false;

@@ -12,6 +12,11 @@ export function isEssentialDisk(disk: GuestDisk): boolean {
   return ESSENTIAL_KINDS.has(disk.kind);
 }
 
+/** Whether a guest can't run without this entry of its configuration: an essential disk, or a container's bind mount. */
+export function isEssentialDiskOrBindMount(disk: GuestDisk): boolean {
+  return isEssentialDisk(disk) || disk.kind === 'bind';
+}
+
 /** Returns a guest's essential disks on storages that are known not to be shared. */
 export function localDisksOf(config: GuestConfig | undefined, { storages }: Inventory): readonly GuestDisk[] {
   return (

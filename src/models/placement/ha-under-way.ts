@@ -1,6 +1,6 @@
 /** What HA is doing now: the guests that it is about to recover from a lost node, and those that it tries to move. */
 
-import { heartbeatAge } from '../../pve/ha/read-ha.ts';
+import { findLrm, heartbeatAge } from '../../pve/ha/read-ha.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -49,7 +49,7 @@ export function findDueRecoveries({ model }: HaReview, nowMs: number): readonly 
 }
 
 function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean {
-  const lrm = status.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
+  const lrm = findLrm(status.managers, node);
   const age = lrm && heartbeatAge(lrm, status, nowMs);
   return age !== undefined && age < MAX_RECOVERY_DELAY_S;
 }

@@ -6,7 +6,7 @@ import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import type { WriteStop } from '../storage/write-stop.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
-import { isEssentialDisk } from './guest-dependencies.ts';
+import { isEssentialDiskOrBindMount } from './guest-dependencies.ts';
 import { usersAmong } from './lost-storages.ts';
 import type { Model } from './model.ts';
 import type { ClusterWithoutNode } from './move-options.ts';
@@ -61,7 +61,5 @@ export function guestsWithDisksOn(
   lostStorages: readonly ServedStorage[],
 ): readonly Guest[] {
   const uses = usersAmong(model, guests, lostStorages);
-  return uses
-    .filter(({ disks }) => disks.some((disk) => isEssentialDisk(disk) || disk.kind === 'bind'))
-    .map(({ guest }) => guest);
+  return uses.filter(({ disks }) => disks.some(isEssentialDiskOrBindMount)).map(({ guest }) => guest);
 }

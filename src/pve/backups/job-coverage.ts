@@ -24,8 +24,9 @@ export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefine
   return mayBeAdded ? undefined : byKnownSettings;
 }
 
-function certainlyOmits(job: BackupJob, guest: Candidate): boolean {
-  return jobSelects(job, guest) === false;
+/** Whether a job selects a guest, or `jobSelects` can't tell. */
+export function jobMaySelect(job: BackupJob, guest: Candidate): boolean {
+  return jobSelects(job, guest) !== false;
 }
 
 function certainlySelects(job: BackupJob, guest: Candidate): boolean {
@@ -90,7 +91,7 @@ export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]
       return missingVmids.length === 0 ? [] : [[job, missingVmids] as const];
     }),
   );
-  const unselected = guests.filter((guest) => enabled.every((job) => certainlyOmits(job, guest)));
+  const unselected = guests.filter((guest) => !enabled.some((job) => jobMaySelect(job, guest)));
   return {
     uncovered: unselected.filter((guest) => !guest.template),
     templates: unselected.filter((guest) => guest.template),

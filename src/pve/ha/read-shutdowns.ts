@@ -8,7 +8,7 @@ import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/inventory.ts';
 import { newestTaskFirst, readClusterTasks, type Task } from '../tasks/read-tasks.ts';
 import { isTaskType } from '../tasks/task-types.ts';
-import { readHaStatus } from './read-ha.ts';
+import { findLrm, readHaStatus } from './read-ha.ts';
 
 /** By node, when its shutdown or reboot began, in seconds since the epoch. */
 export type Shutdowns = ReadonlyMap<string, number>;
@@ -69,7 +69,7 @@ export async function readShutdowns(call: Call, { nodes }: Pick<Inventory, 'node
   if (candidates.length === 0) return withGaps(new Map(), tasks);
   const ha = await attempt({}, () => readHaStatus(call));
   const entries = candidates.flatMap((node): [string, number][] => {
-    const lrm = ha.data?.managers.find((manager) => manager.role === 'lrm' && manager.node === node);
+    const lrm = findLrm(ha.data?.managers ?? [], node);
     const time = findShutdown(tasksOf(node), lrm?.heartbeat);
     return time === undefined ? [] : [[node, time]];
   });

@@ -5,9 +5,8 @@ import { type GroupVerdict, SAME_RUN_SECONDS } from '../../models/backup-server/
 import type { ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
 import { type Retention, simulatePrune } from '../../models/backup-server/retention.ts';
 import { onServer } from '../../pbs/api/call.ts';
-import { covers } from '../../pbs/datastores/place.ts';
 import { readLocalTime } from '../../pbs/host/read-host.ts';
-import { isScheduled } from '../../pbs/jobs/job.ts';
+import { isScheduledFor } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { datastoreOf, groupOf, readTasks } from '../../pbs/tasks/read-tasks.ts';
@@ -51,7 +50,7 @@ async function readRetention(
   verdicts: readonly GroupVerdict[],
 ): Promise<Reading<readonly (readonly [Snapshot, Retention])[]>> {
   const jobsWithSnapshots = verdicts.flatMap(({ group, snapshots = [] }) =>
-    pruneJobs.filter((job) => isScheduled(job) && covers(job, group)).map((job) => ({ job, snapshots })),
+    pruneJobs.filter((job) => isScheduledFor(job, group)).map((job) => ({ job, snapshots })),
   );
   if (jobsWithSnapshots.length === 0) return complete([]);
   const localTime = await readLocalTime(call);

@@ -21,6 +21,7 @@ import type { Model } from '../../models/placement/model.ts';
 import { type PickedLine, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { HaManager } from '../../pve/ha/read-ha.ts';
+import { findLrm } from '../../pve/ha/read-ha.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
@@ -73,10 +74,10 @@ export async function readRecentFencings(
   managers: readonly HaManager[],
 ): Promise<Reading<readonly Fencing[]>> {
   // Each node's local resource manager (LRM) writes a heartbeat, so an old one shows that the node was lost long ago.
-  const isLongGone = (node: string): boolean =>
-    managers
-      .filter((manager) => manager.role === 'lrm' && manager.node === node)
-      .some(({ heartbeat }) => heartbeat !== undefined && inventory.readAt - heartbeat > RECENT_TASK_S);
+  const isLongGone = (node: string): boolean => {
+    const heartbeat = findLrm(managers, node)?.heartbeat;
+    return heartbeat !== undefined && inventory.readAt - heartbeat > RECENT_TASK_S;
+  };
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
   const lostNodes = inventory.nodes.filter(({ node, status }) => {
     const wentOfflineLately = status === 'offline' && !isLongGone(node);

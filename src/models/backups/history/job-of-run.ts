@@ -7,7 +7,7 @@
 
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { jobMaySelect } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { retentionText } from '../../../pve/storage/read-storage.ts';
@@ -173,7 +173,7 @@ interface Candidate {
 
 function toCandidate(job: BackupJob, loggedRuns: readonly BackupRun[], guests: readonly Guest[]): Candidate {
   const loggedTasks = loggedRuns.filter(({ jobs }) => jobs.includes(job)).map(({ task }) => task);
-  const vmids = guests.filter((guest) => jobSelects(job, guest) !== false).map(({ vmid }) => String(vmid));
+  const vmids = guests.filter((guest) => jobMaySelect(job, guest)).map(({ vmid }) => String(vmid));
   return { job, loggedTasks, vmids };
 }
 

@@ -11,7 +11,7 @@
  * Runs are listed newest first. `allowedAge(job)` is one period of its schedule with some slack: 36 hours for a nightly job.
  */
 
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { jobMaySelect } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { vmidsOfTask } from '../../../pve/tasks/involved.ts';
 import { hasSucceeded, type Task, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -77,7 +77,7 @@ export function searchJobFailures(job: BackupJob, node: string, vmid: number | u
     const failed = tasksOf(sinceSuccess).filter(({ state }) => state === 'failed');
     if (failed.length === 0) return [];
     const guestsInScope = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
-    const hasGuestsOnNode = guestsInScope.some((guest) => jobSelects(job, guest) !== false);
+    const hasGuestsOnNode = guestsInScope.some((guest) => jobMaySelect(job, guest));
     return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsOnNode ? failed.slice(0, PATTERN_RUNS) : [])];
   };
 }
