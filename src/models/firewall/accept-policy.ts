@@ -4,7 +4,7 @@
  */
 
 import type { FirewallRule } from '../../pve/firewall/read-rules.ts';
-import { isPrivateRange, relationToAny } from '../../pve/inventory/ip-ranges.ts';
+import { type IpRange, isPrivateRange, relationToAny } from '../../pve/inventory/ip-ranges.ts';
 import { macroPatterns } from './macros.ts';
 import { rangesOf } from './match.ts';
 import type { FirewallNames } from './names.ts';
@@ -20,47 +20,73 @@ import { protoName } from './ports.ts';
  */
 export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open' | 'unknown';
 
+/** All the names of one interface: its own, such as `eno1`, and any alternative ones. */
+type InterfaceNames = readonly string[];
+
 /**
  * @param rules the inbound rules in their order, with those of groups
- * @param entrances the interfaces that can be reached from outside, each with all its names; empty if they are not known
+ * @param names looks up the aliases and IP sets that the rules refer to
+ * @param exposedInterfaces the interfaces that can be reached from outside; empty if they are not known
  */
 export function useOfAcceptPolicy(
   rules: readonly FirewallRule[],
   names: FirewallNames,
-  entrances: readonly (readonly string[])[],
+  exposedInterfaces: readonly InterfaceNames[],
 ): PolicyUse {
-  if (rules.some((rule) => rule.unknown !== undefined && dropsAnyPort(rule))) return 'unknown';
-  const dropsForEveryone = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
-  const isClosed = (entrance: readonly string[]): boolean =>
-    coversEveryPort(dropsForEveryone.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
-  const unknownEntrance: readonly string[] = [];
-  if (entrances.length === 0 ? isClosed(unknownEntrance) : entrances.every(isClosed)) return 'closed';
-  // An ACCEPT rule is pointless if no later rule would drop its traffic.
-  const isPointless = (rule: FirewallRule, index: number): boolean => {
-    const laterDrops = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
-    // A rule for all of a source's traffic can exempt it from a block list.
-    if (isForAllTraffic(rule) && rule.source !== undefined) return laterDrops.length === 0;
-    return !laterDrops.some(
-      (drop) => overlaps(rule, drop, names) && (dropsForEveryone.includes(drop) || isExceptionTo(drop, rule, names)),
-    );
-  };
-  if (rules.some((rule, index) => rule.action === 'ACCEPT' && isPointless(rule, index))) return 'mistaken';
+  if (rules.some((rule) => hasUnknownSettings(rule) && dropsAnyPort(rule))) return 'unknown';
+
+  const dropsForEveryone = rules.filter((rule) => isDrop(rule) && isFromEveryone(rule, names));
+  if (closesEveryInterface(dropsForEveryone, exposedInterfaces)) return 'closed';
+
+  const hasPointlessAccept = rules.some(
+    (rule, index) => rule.action === 'ACCEPT' && !isAcceptNeeded(rule, rules.slice(index + 1), names),
+  );
+  if (hasPointlessAccept) return 'mistaken';
   return dropsForEveryone.length > 0 ? 'selective' : 'open';
+}
+
+/** Whether these rules drop all TCP and UDP traffic on each of the interfaces. */
+function closesEveryInterface(drops: readonly FirewallRule[], interfaces: readonly InterfaceNames[]): boolean {
+  // The interfaces aren't known, so only the rules that apply to every interface count.
+  if (interfaces.length === 0) return coversEveryPort(drops.filter(({ iface }) => iface === undefined));
+  return interfaces.every((interfaceNames) =>
+    coversEveryPort(drops.filter(({ iface }) => iface === undefined || interfaceNames.includes(iface))),
+  );
+}
+
+/** Whether a later rule would drop the traffic that `accept` lets in. If none would, the policy lets it in anyway. */
+function isAcceptNeeded(accept: FirewallRule, laterRules: readonly FirewallRule[], names: FirewallNames): boolean {
+  const laterDrops = laterRules.filter(isDrop);
+  // `ACCEPT from 198.51.100.7` allows all of one source's traffic, which can exempt that source from any block list.
+  if (isForAllTraffic(accept) && accept.source !== undefined) return laterDrops.length > 0;
+  return laterDrops.some(
+    (drop) => isForSameService(accept, drop, names) && (isFromEveryone(drop, names) || isExceptionTo(drop, accept, names)),
+  );
+}
+
+/** REJECT counts as a drop too. */
+function isDrop({ action }: FirewallRule): boolean {
+  return action !== 'ACCEPT';
+}
+
+function hasUnknownSettings({ unknown }: FirewallRule): boolean {
+  return unknown !== undefined;
 }
 
 /** Whether a rule drops or rejects traffic whatever its port and destination. */
 export function dropsAnyPort(rule: FirewallRule): boolean {
-  return rule.action !== 'ACCEPT' && isForAllTraffic({ ...rule, proto: undefined });
+  return isDrop(rule) && isForAllPorts(rule);
 }
 
 function coversEveryPort(rules: readonly FirewallRule[]): boolean {
-  const unrestricted = rules.filter((rule) => isForAllTraffic({ ...rule, proto: undefined }));
+  const unrestricted = rules.filter(isForAllPorts);
   return ['tcp', 'udp'].every((wanted) => unrestricted.some(({ proto }) => proto === undefined || protoName(proto) === wanted));
 }
 
 /** Whether `accept` is there to let some of the sources through that `drop` keeps out. */
 function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
-  const [dropped, accepted] = [drop, accept].map(({ source }) => (source === undefined ? undefined : rangesOf(source, names)));
+  const dropped = sourceRanges(drop, names);
+  const accepted = sourceRanges(accept, names);
   // An ACCEPT for everyone is an exception only to a drop of private addresses: an inner network may be limited to a few
   // ports, but nobody opens a port for the members of a block list.
   if (accept.source === undefined) return dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
@@ -68,15 +94,25 @@ function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: Firewall
   return accepted.some((range) => relationToAny(range, dropped) !== 'outside');
 }
 
-function isForAllTraffic({ macro, proto, dport, sport, dest }: FirewallRule): boolean {
-  return [macro, proto, dport, sport, dest].every((limit) => limit === undefined);
+/** Undefined if the rule names no source, or one that can't be read completely. */
+function sourceRanges({ source }: FirewallRule, names: FirewallNames): readonly IpRange[] | undefined {
+  return source === undefined ? undefined : rangesOf(source, names);
+}
+
+/** Whether the rule names no port, macro or destination. It may still name a protocol, as `DROP tcp` does. */
+function isForAllPorts({ macro, dport, sport, dest }: FirewallRule): boolean {
+  return [macro, dport, sport, dest].every((limit) => limit === undefined);
+}
+
+function isForAllTraffic(rule: FirewallRule): boolean {
+  return isForAllPorts(rule) && rule.proto === undefined;
 }
 
 /**
  * Whether two rules are for the same service, going by the first port that `accept` names. Without one, they are taken to
  * overlap.
  */
-function overlaps(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
+function isForSameService(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
   const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
   const { proto, dport } = service ?? {};
   const port = Number.parseInt(dport ?? '', 10);

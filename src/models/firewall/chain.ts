@@ -108,26 +108,31 @@ function evaluateRule(rule: FirewallRule, position: string, chain: Chain, { pack
 
 function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traffic: Traffic): readonly Evaluation[] {
   const what = `group ${rule.action}`;
-  const note = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
+  const stepWithoutRules = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
     { step: { level: chain.level, rule: position, what, result, why, decides: false }, action: undefined },
   ];
-  const unusableMatch = whyRuleCannotApply(rule, chain.direction, chain.nic);
-  if (unusableMatch !== undefined) return note(unusableMatch.result, unusableMatch.why);
+  const skipped = whyRuleCannotApply(rule, chain.direction, chain.nic);
+  if (skipped !== undefined) return stepWithoutRules(skipped.result, skipped.why);
   const rules = traffic.groups.get(rule.action);
-  if (rules === undefined) return note('ignored', 'invalid rule: there is no such group');
-  if (rules === 'hidden') return note('unknown', "the group's rules can't be read");
-  if (rules.length === 0) return note('no-match', 'the group is empty');
+  if (rules === undefined) return stepWithoutRules('ignored', 'invalid rule: there is no such group');
+  if (rules === 'hidden') return stepWithoutRules('unknown', "the group's rules can't be read");
+  if (rules.length === 0) return stepWithoutRules('no-match', 'the group is empty');
+
   // The interface has been checked above, and a group's rules see only the datacenter's aliases and IP sets.
   const groupChain = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
-  return rules
-    .flatMap((inner) =>
-      evaluateRule({ ...inner, unknown: inner.unknown ?? rule.unknown }, `${position}.${inner.pos}`, groupChain, traffic),
-    )
-    .map((evaluation) =>
-      ['match', 'partly'].includes(evaluation.step.result)
-        ? { ...evaluation, step: { ...evaluation.step, what: `${what}: ${evaluation.step.what}` } }
-        : evaluation,
-    );
+  const evaluations = rules.flatMap((inner) => {
+    // If the rule that inserts the group has settings that this server doesn't know, they put each inner rule in doubt.
+    const unknown = inner.unknown ?? rule.unknown;
+    return evaluateRule({ ...inner, unknown }, `${position}.${inner.pos}`, groupChain, traffic);
+  });
+  return evaluations.map((evaluation) => prefixIfMatched(evaluation, what));
+}
+
+/** Puts the group before the text of a rule that matched fully or partly: `group ssh: ACCEPT SSH`. */
+function prefixIfMatched(evaluation: Evaluation, group: string): Evaluation {
+  const { step } = evaluation;
+  if (step.result !== 'match' && step.result !== 'partly') return evaluation;
+  return { ...evaluation, step: { ...step, what: `${group}: ${step.what}` } };
 }
 
 /**
@@ -135,19 +140,21 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
  * match if it covers all that they have left.
  */
 function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluation[], { source }: Packet): Evaluation {
-  if (evaluation.part === undefined) return evaluation;
-  const takenRanges = earlier.flatMap(({ part }) => certainRanges(part?.entries ?? []));
-  const relevantEntries = evaluation.part.entries.filter(({ range }) =>
+  const { step, action, part } = evaluation;
+  if (part === undefined) return evaluation;
+  const handledEarlier = earlier.flatMap((other) => certainRanges(other.part?.entries ?? []));
+
+  // The rule is for 10.1.2.0/24, but an earlier one has already dealt with all of 10.1.0.0/16.
+  const entriesInSource = part.entries.filter(({ range }) =>
     source.some((sourceRange) => relationOf(range, sourceRange) !== 'outside'),
   );
-  if (relevantEntries.every(({ range }) => relationToAny(range, takenRanges) === 'inside'))
-    return {
-      action: evaluation.action,
-      step: { ...evaluation.step, result: 'no-match', why: 'an earlier rule takes these sources' },
-    };
-  const coveredRanges = [...takenRanges, ...certainRanges(evaluation.part.entries)];
-  if (source.every((sourceRange) => relationToAny(sourceRange, coveredRanges) === 'inside'))
-    return { action: evaluation.action, step: { ...evaluation.step, result: 'match', why: 'applies to all other sources' } };
+  const addsNothing = entriesInSource.every(({ range }) => relationToAny(range, handledEarlier) === 'inside');
+  if (addsNothing) return { action, step: { ...step, result: 'no-match', why: 'an earlier rule takes these sources' } };
+
+  // The source is 10.0.0.0/8. An earlier rule dealt with 10.0.0.0/9, and this one is for the other half.
+  const handledSoFar = [...handledEarlier, ...certainRanges(part.entries)];
+  const coversTheRest = source.every((sourceRange) => relationToAny(sourceRange, handledSoFar) === 'inside');
+  if (coversTheRest) return { action, step: { ...step, result: 'match', why: 'applies to all other sources' } };
   return evaluation;
 }
 
@@ -167,14 +174,26 @@ function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): Le
   const steps = [...earlier.map((evaluation) => evaluation.step), { ...step, decides: true }];
   const result = { level: step.level, outcome, by: decidedBy, steps };
   if (outcome === 'unknown') return { ...result, by: `${decidedBy} has an unknown action` };
-  const opposed = earlier.filter(({ action = '' }) => mayContradict(outcomeOf(action), outcome));
-  const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
-  const uncertainSteps = opposed.map((evaluation) => evaluation.step).filter((doubt) => doubt.result === 'unknown');
-  const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
-  if (uncertainSteps.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: exceptions.length > 0 };
-  const why = uncertainSteps.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
-  const unless = `if ${uncertainSteps.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${decidedBy} applies${except}`;
-  return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(asUndecided) };
+
+  const opposing = earlier.filter(({ action = '' }) => mayContradict(outcomeOf(action), outcome));
+  const except = describeExceptions(opposing);
+  const uncertainSteps = opposing.map((evaluation) => evaluation.step).filter((other) => other.result === 'unknown');
+  if (uncertainSteps.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: except !== '' };
+
+  const by = describeUncertainty(uncertainSteps, `${decidedBy} applies${except}`);
+  return { ...result, outcome: 'unknown', by, steps: steps.map(asUndecided) };
+}
+
+/** For example, `, except from 10.1.2.0/24 (rule 1)`. Empty if none of these rules matched a part of the source. */
+function describeExceptions(opposing: readonly Evaluation[]): string {
+  const exceptions = opposing.flatMap(({ part, step }) => (part === undefined ? [] : [`${part.name} (rule ${step.rule})`]));
+  return exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
+}
+
+/** For example, `rule 0 (group web): the group's rules can't be read; if that rule doesn't match, policy_in DROP applies`. */
+function describeUncertainty(uncertainSteps: readonly PathStep[], otherwise: string): string {
+  const reasons = uncertainSteps.map(({ rule, what, why }) => `rule ${rule} (${what}): ${why}`).join('; ');
+  return `${reasons}; if ${uncertainSteps.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${otherwise}`;
 }
 
 /** Whether one outcome may let a packet pass while the other stops it. */

@@ -40,19 +40,29 @@ export interface Opening {
 /** One opening for each port that a rule names, or one for a rule that names none. */
 export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
   const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
-  return inbound.flatMap((rule, index): Opening[] => {
-    if (rule.action !== 'ACCEPT') return [];
-    const openServices = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
-    const byDescription = groupBy(openServices, ({ port }) => (namesPorts(rule) ? `port ${port}` : allPortsText(rule)));
-    return [...byDescription].flatMap(([what, services]): Opening[] => {
-      const isForServices = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
-      const earlierDrops = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && isForServices(other));
-      if (mayBlockEveryone(earlierDrops, services, names)) return [];
-      const ports = [...new Set(services.map(({ port }) => port))];
-      const undoesLimit = inbound.some((other) => other !== rule && opensPortsToSource(other) && isForServices(other));
-      return [{ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit }];
-    });
-  });
+  return inbound.flatMap((rule, index) => (rule.action === 'ACCEPT' ? openingsOfRule(rule, index, inbound, names) : []));
+}
+
+/** @param index the rule's place in `inbound` */
+function openingsOfRule(
+  rule: FirewallRule,
+  index: number,
+  inbound: readonly FirewallRule[],
+  names: FirewallNames,
+): readonly Opening[] {
+  const openServices = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
+  const servicesByDescription = groupBy(openServices, ({ port }) => (namesPorts(rule) ? `port ${port}` : allPortsText(rule)));
+  const openings: Opening[] = [];
+  for (const [what, services] of servicesByDescription) {
+    const isForServices = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
+    const earlierDrops = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && isForServices(other));
+    // `DROP SSH` stands above `ACCEPT SSH`. The first matching rule wins, so nothing is opened.
+    if (mayBlockEveryone(earlierDrops, services, names)) continue;
+    const ports = [...new Set(services.map(({ port }) => port))];
+    const undoesLimit = inbound.some((other) => other !== rule && opensPortsToSource(other) && isForServices(other));
+    openings.push({ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit });
+  }
+  return openings;
 }
 
 function namesPorts({ dport, macro }: FirewallRule): boolean {
@@ -135,10 +145,10 @@ function internetPackets(service: Service): readonly Packet[] {
 }
 
 function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
-  const anyTarget = { ...rule, dest: undefined };
+  const forAnyDestination = { ...rule, dest: undefined };
   // Filter by port first, which is much cheaper than by address. `derive` caches each service's packets.
   const packets = derive(service, internetPackets).filter((packet) => matchTraffic(rule, packet).result !== 'no-match');
-  return packets.some((packet) => matchesInbound(anyTarget, packet, names));
+  return packets.some((packet) => matchesInbound(forAnyDestination, packet, names));
 }
 
 function allPortsText({ proto }: FirewallRule): string {

@@ -86,14 +86,17 @@ export function tracePath(facts: PathFacts): PathResult {
     ...facts.routers.flatMap((router) => forwardLevels(router, facts)),
     'node' in facts.to ? nodeLevel(facts.to, facts) : guestLevel(facts.to, 'in', facts),
   ];
-  const verdict = verdictOf(levels);
-  const isDatacenterUnread = facts.datacenterOn === undefined;
+  const { verdict, by } = verdictOf(levels);
+  // The datacenter's switch can't be read. If it is off, what the levels would block gets through after all.
+  const mayBeSwitchedOff = facts.datacenterOn === undefined;
   const blocksAnySource = levels.some((level) => blocks(level) || level.hasExceptions);
-  if (isDatacenterUnread && blocksAnySource && verdict.verdict !== 'unknown') {
-    const by = `can't tell whether the datacenter firewall is on; if it is: ${verdict.by}`;
-    return { verdict: 'unknown', by, levels };
-  }
-  return { ...verdict, levels };
+  if (mayBeSwitchedOff && blocksAnySource && verdict !== 'unknown')
+    return { verdict: 'unknown', by: `can't tell whether the datacenter firewall is on; if it is: ${by}`, levels };
+  return { verdict, by, levels };
+}
+
+function blocksEverySource(level: LevelResult): boolean {
+  return blocks(level) && !level.hasExceptions;
 }
 
 /** An unplugged interface passes no traffic, regardless of the firewall. */
@@ -107,13 +110,13 @@ function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
 function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
   const describe = (deciding: readonly LevelResult[]): string =>
     deciding.map((level) => `${level.level}: ${level.by}`).join('; ');
-  const blocking = levels.find((level) => blocks(level) && !level.hasExceptions);
+  const blocking = levels.find(blocksEverySource);
   if (blocking !== undefined) return { verdict: 'blocked', by: describe([blocking]) };
-  const limiting = levels.filter((level) => level.hasExceptions);
+  const withExceptions = levels.filter((level) => level.hasExceptions);
   const unknown = levels.filter((level) => level.outcome === 'unknown');
-  if (unknown.length > 0) return { verdict: 'unknown', by: describe([...unknown, ...limiting]) };
-  if (limiting.some(blocks)) return { verdict: 'blocked, except from some sources', by: describe(limiting) };
-  if (limiting.length > 0) return { verdict: 'allowed, except from some sources', by: describe(limiting) };
+  if (unknown.length > 0) return { verdict: 'unknown', by: describe([...unknown, ...withExceptions]) };
+  if (withExceptions.some(blocks)) return { verdict: 'blocked, except from some sources', by: describe(withExceptions) };
+  if (withExceptions.length > 0) return { verdict: 'allowed, except from some sources', by: describe(withExceptions) };
   const accepting = levels.filter((level) => level.outcome === 'accept');
   return accepting.length === 0
     ? { verdict: 'not filtered', by: describe(levels) }
@@ -121,7 +124,7 @@ function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
 }
 
 function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
-  const result = guestRules(side, direction, facts);
+  const result = applyGuestFirewall(side, direction, facts);
   return direction === 'in' && side.nicFirewall !== false ? withBlacklistCaveat(result, facts) : result;
 }
 
@@ -134,20 +137,18 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   if (prefilter?.outcome === 'drop') return prefilter;
   if (rules === undefined || options === undefined)
     return singleStepResult(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
-  if (nic === undefined && rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined))
-    return singleStepResult(
-      level,
-      'rules',
-      'unknown',
-      "some rules apply to one interface only, and the node's interfaces are not known",
-    );
+  const dependsOnInterface = rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined);
+  if (nic === undefined && dependsOnInterface) {
+    const why = "some rules apply to one interface only, and the node's interfaces are not known";
+    return singleStepResult(level, 'rules', 'unknown', why);
+  }
   const policy = policyOf(options, 'policy_in', 'DROP');
   const result = walkChain({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
-  return withBlacklistCaveat(afterPrefilter(prefilter, result), facts);
+  return withBlacklistCaveat(combineWithPrefilter(prefilter, result), facts);
 }
 
 function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
-  if (!isPartlyBlacklisted(facts) || (blocks(result) && !result.hasExceptions)) return result;
+  if (!isPartlyBlacklisted(facts) || blocksEverySource(result)) return result;
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
@@ -157,28 +158,30 @@ function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
 }
 
-function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
+function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
   const level = `${side.label} ${side.nic} ${direction}bound`;
   if (side.nicFirewall === false)
     return singleStepResult(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
-  const prefilter = direction === 'in' ? applyBlacklist(level, facts) : applyIpFilter(level, side);
+  const blacklist = direction === 'in' ? applyBlacklist(level, facts) : undefined;
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
-  if (direction === 'in' && side.nicFirewall === true && prefilter?.outcome === 'drop') return prefilter;
+  if (side.nicFirewall === true && blacklist?.outcome === 'drop') return blacklist;
+
   if (options === undefined)
     return singleStepResult(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
-  if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, direction === 'in' ? prefilter : undefined);
+  if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, blacklist);
   if (side.nicFirewall === undefined)
     return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
+
+  // The firewall is on for this interface. DHCP comes first, then the prefilter, then the rules.
   if (isAllowedDhcp(options, direction, facts.packet))
     return singleStepResult(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
-  if (prefilter !== undefined && prefilter.outcome !== 'unknown') return prefilter;
+  const prefilter = direction === 'in' ? blacklist : applyIpFilter(level, side);
+  if (prefilter?.outcome === 'drop') return prefilter;
   if (side.rules === undefined) return singleStepResult(level, 'rules', 'unknown', "the guest's rules can't be read");
   const policy = direction === 'in' ? policyOf(options, 'policy_in', 'DROP') : policyOf(options, 'policy_out', 'ACCEPT');
-  return afterPrefilter(
-    prefilter,
-    walkChain({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts),
-  );
+  const result = walkChain({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts);
+  return combineWithPrefilter(prefilter, result);
 }
 
 /** Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet. */
@@ -198,8 +201,8 @@ function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResu
  * Combines the result of the rules with an inconclusive prefilter, if there is one. The outcome is then unknown, unless the
  * rules block the packet anyway.
  */
-function afterPrefilter(prefilter: LevelResult | undefined, result: LevelResult): LevelResult {
-  if (prefilter === undefined || (blocks(result) && !result.hasExceptions))
+function combineWithPrefilter(prefilter: LevelResult | undefined, result: LevelResult): LevelResult {
+  if (prefilter === undefined || blocksEverySource(result))
     return { ...result, steps: [...(prefilter?.steps ?? []), ...result.steps] };
   const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${prefilter.by}` : prefilter.by;
   return { ...prefilter, by, steps: [...prefilter.steps, ...result.steps].map(asUndecided) };

@@ -25,6 +25,16 @@ interface Path {
   readonly to: GuestEnd | undefined;
 }
 
+interface GuestSeenFromNode {
+  readonly nic: GuestNic;
+  readonly cidrs: readonly string[];
+  /** Whether the guest runs on the node that is being judged. */
+  readonly isGuestsNode: boolean;
+}
+
+/** Whether a node routes the packet. */
+type Routes = RouterSide['routes'];
+
 interface NodeAddress {
   readonly iface: string;
   readonly cidr: string;
@@ -45,13 +55,13 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
       from && judgeGateway(router, from, packet.dest, packet, sdn),
       to && judgeGateway(router, to, packet.source, packet, sdn),
     ];
-    const routes = isOneNetwork(path) ? 'no' : strongestAnswer(answers);
+    const routes = isOneNetwork(path) ? 'no' : combineAnswers(answers);
     const hostsGuest = router.node === from?.node || router.node === to?.node;
     return routes === 'no' && !hostsGuest ? [] : [{ ...router, routes }];
   });
 }
 
-function strongestAnswer(answers: readonly (RouterSide['routes'] | undefined)[]): RouterSide['routes'] {
+function combineAnswers(answers: readonly (Routes | undefined)[]): Routes {
   if (answers.includes('yes')) return 'yes';
   return answers.includes('maybe') ? 'maybe' : 'no';
 }
@@ -76,22 +86,27 @@ function judgeGateway(
   peer: readonly IpRange[],
   { family }: Packet,
   sdn: Sdn | undefined,
-): RouterSide['routes'] {
+): Routes {
   const isGuestsNode = node === end.node;
   const { nic } = end;
+  // The node's bridges or the guest's bridge aren't known, so only the guest's own node is suspected.
   if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isGuestsNode ? 'maybe' : 'no';
+
   const { interfaces } = network;
   const isNodeBridge = interfaces.some(({ name }) => name === nic.bridge);
   const zone = zoneOf(nic.bridge, sdn);
-  if (isGuestsNode && !isNodeBridge && zone === undefined) return 'maybe';
-  if (!isGuestsNode && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
+  const isUnknownBridge = !isNodeBridge && zone === undefined;
+  if (isGuestsNode && isUnknownBridge) return 'maybe';
+  const isExitNodeOfZone = commaList(zone?.settings.get('exitnodes')).includes(node);
+  if (!isGuestsNode && isExitNodeOfZone) return 'maybe';
+
   const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
   const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
   // The zone's subnets may not have been read.
   if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
-  const reachable = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
-  const nodeAddresses = [...reachable.flatMap(addressesOfInterface), ...zoneGateways];
+  const reachableByGuest = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
+  const nodeAddresses = [...reachableByGuest.flatMap(addressesOfInterface), ...zoneGateways];
   const verdict = judgeByAddresses(nodeAddresses, { nic, cidrs: end.cidrs, isGuestsNode }, peer, family);
   if (verdict !== undefined) return verdict;
 
@@ -103,21 +118,21 @@ function judgeGateway(
 /** Compares a node's addresses with a guest's gateway and network. Undefined if they show nothing. */
 function judgeByAddresses(
   nodeAddresses: readonly NodeAddress[],
-  { nic, cidrs, isGuestsNode }: { readonly nic: GuestNic; readonly cidrs: readonly string[]; readonly isGuestsNode: boolean },
+  { nic, cidrs, isGuestsNode }: GuestSeenFromNode,
   peer: readonly IpRange[],
   family: Packet['family'],
-): RouterSide['routes'] | undefined {
-  const segment = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
+): Routes | undefined {
+  const guestBridge = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
   const onGuestNetwork = nodeAddresses
     .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
-    .filter(({ iface, cidr }) => (isGuestsNode && iface === segment) || cidrs.some((address) => isWithin(address, [cidr])));
+    .filter(({ iface, cidr }) => (isGuestsNode && iface === guestBridge) || cidrs.some((address) => isWithin(address, [cidr])));
   // The guest's address isn't known, but the node's shows that the peer is on the same network.
   if (cidrs.length === 0 && onGuestNetwork.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
 
   const gateway = family === 4 ? nic.gateway : nic.gateway6;
   // A link-local gateway can't be compared, because a node's link-local addresses aren't listed.
-  if (gateway !== undefined && !isWithin(gateway, ['fe80::/10']))
-    return nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
+  const hasComparableGateway = gateway !== undefined && !isWithin(gateway, ['fe80::/10']);
+  if (hasComparableGateway) return nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
 
   if (onGuestNetwork.length === 0) return undefined;
   if (isGuestsNode && onGuestNetwork.some(({ role }) => role === 'router')) return 'yes';

@@ -7,7 +7,7 @@ import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { type Family, type IpRange, parseIpRange, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type Packet, sourceInSet } from './match.ts';
-import type { FirewallNames } from './names.ts';
+import type { FirewallNames, RawSetEntry } from './names.ts';
 import { nodeRules } from './node-rules.ts';
 import { type GuestSide, type PathFacts, type PathResult, tracePath } from './path.ts';
 import type { GuestFirewall, NodeFirewall, NodePathReading, PathReading, VnetFirewall } from './read-path-facts.ts';
@@ -56,14 +56,14 @@ const MAX_NICS = 8;
 /** Traces the packet through each possible pair of interfaces, up to `MAX_NICS` on each side. */
 export function traceAll(question: PathQuestion, firewalls: PathReading): TracedPath {
   const target = firewalls.to.firewall;
-  const family = 'range' in question.source ? question.source.range.family : familyOf(target, firewalls.from?.firewall);
-  const nics = nicsOf(target, question.nic).slice(0, MAX_NICS);
+  const sender = firewalls.from?.firewall;
+  const family = 'range' in question.source ? question.source.range.family : familyOf(target, sender);
+  const nics = guestNicsToTrace(target, question.nic).slice(0, MAX_NICS);
   const traces = nics.flatMap((nic) => {
     // An address range has no interfaces, so it is traced once, with `undefined`.
-    const sendingNics =
-      firewalls.from === undefined ? [undefined] : sendingNicsFor(nic, firewalls.from.firewall).slice(0, MAX_NICS);
+    const sendingNics = sender === undefined ? [undefined] : sendingNicsFor(nic, sender).slice(0, MAX_NICS);
     return sendingNics.map((sendingNic): TracedNic => {
-      const facts = factsFor(question, firewalls, family, nic, sendingNic);
+      const facts = factsForGuestTarget(question, firewalls, family, nic, sendingNic);
       return {
         nic: nic?.key ?? '?',
         bridge: nic?.bridge,
@@ -73,7 +73,6 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
       };
     });
   });
-  const sender = firewalls.from?.firewall;
   return {
     traces,
     family,
@@ -89,8 +88,8 @@ export function traceToNode(connection: TracedConnection, firewalls: NodePathRea
   const { node, interfaces, nodeLevel, datacenter } = firewalls.to;
   const sender = firewalls.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
-  const sendingNics = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
-  const traces = entrancesOf(firewalls.to, connection.nic, family).flatMap(({ nic, addresses }) =>
+  const sendingNics = sender === undefined ? [undefined] : guestNicsToTrace(sender, undefined).slice(0, MAX_NICS);
+  const traces = nodeNicsToTrace(firewalls.to, connection.nic, family).flatMap(({ nic, addresses }) =>
     sendingNics.map((sendingNic): TracedNic => {
       const facts = factsBeforeTarget(connection, firewalls, family, sendingNic, addresses, undefined);
       const isOn = nodeLevel && levelEnabled('node', nodeLevel.options);
@@ -109,33 +108,35 @@ export function traceToNode(connection: TracedConnection, firewalls: NodePathRea
 }
 
 /** An interface on which a packet can reach a node. `nic` is undefined if none is known. */
-interface Entrance {
+interface NodeNic {
   readonly nic: string | undefined;
   readonly addresses: readonly string[];
 }
 
-function entrancesOf(
+function nodeNicsToTrace(
   { interfaces, nodeLevel, datacenter }: NodeFirewall,
   onlyNic: string | undefined,
   family: Family,
-): readonly Entrance[] {
-  const entrances = interfaces.map(({ name, addresses, method }) => ({
+): readonly NodeNic[] {
+  const nodeNics = interfaces.map(({ name, addresses, method }) => ({
     nic: name,
     addresses: addresses.map(withoutPrefixLength).filter((address) => parseIpRange(address)?.family === family),
     usesDhcp: family === 4 && method === 'dhcp',
   }));
   if (onlyNic === undefined) {
-    const addressed = entrances.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
+    const addressed = nodeNics.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
     return addressed.length > 0 ? addressed : [{ nic: undefined, addresses: [] }];
   }
-  const listed = entrances.filter(({ nic }) => nic === onlyNic);
+  const listed = nodeNics.filter(({ nic }) => nic === onlyNic);
   // The API doesn't list a VPN's interface, but a rule may name it.
-  const isNamed = [nodeLevel, datacenter].some((level) => level?.rules.some(({ iface }) => iface === onlyNic));
-  return listed.length === 0 && isNamed ? [{ nic: onlyNic, addresses: [] }] : listed;
+  const isNamedByRule = [nodeLevel, datacenter].some((level) => level?.rules.some(({ iface }) => iface === onlyNic));
+  return listed.length === 0 && isNamedByRule ? [{ nic: onlyNic, addresses: [] }] : listed;
 }
 
 function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): readonly string[] {
-  return sender === undefined ? [] : [...new Set(nicsOf(sender, undefined).flatMap((nic) => addressesOf(sender, nic, family)))];
+  return sender === undefined
+    ? []
+    : [...new Set(guestNicsToTrace(sender, undefined).flatMap((nic) => addressesOf(sender, nic, family)))];
 }
 
 /** IPv4, unless both ends are known to have only IPv6. */
@@ -148,7 +149,7 @@ function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Fam
 }
 
 /** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */
-function nicsOf(firewall: GuestFirewall, onlyNic: string | undefined): readonly (GuestNic | undefined)[] {
+function guestNicsToTrace(firewall: GuestFirewall, onlyNic: string | undefined): readonly (GuestNic | undefined)[] {
   const { network } = firewall;
   if (!network.nicsKnown) return [undefined];
   if (onlyNic !== undefined) return network.nics.filter((nic) => nic.key === onlyNic);
@@ -164,7 +165,7 @@ function unpluggedOf({ network }: GuestFirewall): readonly string[] {
 
 /** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
 function sendingNicsFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
-  const senderNics = nicsOf(sender, undefined);
+  const senderNics = guestNicsToTrace(sender, undefined);
   const sameNetwork = senderNics.filter(
     (candidate) => candidate !== undefined && nic !== undefined && candidate.bridge === nic.bridge && candidate.vlan === nic.vlan,
   );
@@ -189,7 +190,7 @@ function toGuestEnd(firewall: GuestFirewall, nic: GuestNic | undefined, family: 
   return { node: firewall.guest.node, nic, cidrs: cidrsOf(firewall, nic, family) };
 }
 
-function factsFor(
+function factsForGuestTarget(
   question: PathQuestion,
   firewalls: PathReading,
   family: Family,
@@ -198,7 +199,7 @@ function factsFor(
 ): PathFacts {
   const target = toGuestEnd(firewalls.to.firewall, nic, family);
   const facts = factsBeforeTarget(question, firewalls, family, sendingNic, target.cidrs.map(withoutPrefixLength), target);
-  return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, false) };
+  return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, 'target') };
 }
 
 /**
@@ -228,7 +229,7 @@ function factsBeforeTarget(
   const crossedVnets = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(firewalls, end))));
   const vnets = [...crossedVnets].map((vnet) => ({ ...vnet, names }));
   const routers = routersOn({ packet, from: origin, to: target }, firewalls.routing);
-  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sendingNic, packet, true), vnets, routers };
+  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sendingNic, packet, 'sender'), vnets, routers };
 }
 
 function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {
@@ -239,7 +240,7 @@ function toGuestSide(
   side: { readonly firewall: GuestFirewall; readonly names: FirewallNames },
   nic: GuestNic | undefined,
   packet: Packet,
-  isSender: boolean,
+  role: 'sender' | 'target',
 ): GuestSide {
   const { firewall, names } = side;
   return {
@@ -250,7 +251,7 @@ function toGuestSide(
     options: firewall.options,
     rules: firewall.rules,
     names,
-    ipfilter: isSender && nic !== undefined ? ipFilter(firewall, nic, packet, names) : undefined,
+    ipfilter: role === 'sender' && nic !== undefined ? passesIpFilter(firewall, nic, packet, names) : undefined,
   };
 }
 
@@ -258,19 +259,26 @@ function toGuestSide(
  * Whether a guest's IP filter lets it send from its address. An IP set such as `ipfilter-net0` applies even if the `ipfilter`
  * option is off. The option alone acts as an empty set, and a container's configured addresses are always added.
  */
-function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names: FirewallNames): GuestSide['ipfilter'] {
+function passesIpFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names: FirewallNames): GuestSide['ipfilter'] {
   const name = `ipfilter-${nic.key}`;
   const set = names.set('guest', name);
-  if (set === 'hidden' || (set === 'missing' && firewall.options === undefined)) return 'unknown';
-  if (set === 'missing' && boolOf(firewall.options?.['ipfilter']) !== true) return undefined;
-  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => withoutPrefixLength(address ?? '')) : [];
-  const configuredEntries = configured
-    .filter((cidr) => parseIpRange(cidr) !== undefined)
-    .map((cidr) => ({ cidr, nomatch: false }));
-  const allowed = [...(set === 'missing' ? [] : set), ...configuredEntries];
+  if (set === 'hidden') return 'unknown';
+  // Without such a set, the option decides whether there is a filter at all.
+  if (set === 'missing') {
+    if (firewall.options === undefined) return 'unknown';
+    if (boolOf(firewall.options['ipfilter']) !== true) return undefined;
+  }
+  const listed = set === 'missing' ? [] : set;
+  const allowed = [...listed, ...(firewall.guest.type === 'lxc' ? configuredAddresses(nic) : [])];
   // An empty filter drops everything, whichever address the guest has.
   if (allowed.length === 0) return 'no';
   // Look the address up in the completed set, in place of the configured one.
   const verdict = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
   return verdict === 'missing' ? undefined : verdict;
+}
+
+/** Returns the interface's static addresses as entries of an IP set. `ip=dhcp` gives none. */
+function configuredAddresses({ ip, ip6 }: GuestNic): readonly RawSetEntry[] {
+  const addresses = [ip, ip6].map((address) => withoutPrefixLength(address ?? ''));
+  return addresses.filter((cidr) => parseIpRange(cidr) !== undefined).map((cidr) => ({ cidr, nomatch: false }));
 }
