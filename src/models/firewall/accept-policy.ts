@@ -1,6 +1,14 @@
 /**
- * Judges a firewall whose inbound policy is ACCEPT: its rules show whether all other traffic is really let in, and on
- * purpose.
+ * Judges a firewall whose inbound policy is ACCEPT, which lets in whatever no rule drops. The rules show whether their owner
+ * meant that:
+ *
+ *     inbound rules, in order                    result      because
+ *     ACCEPT SSH; DROP                           closed      the last rule drops the rest, so the policy doesn't matter
+ *     ACCEPT SSH                                 mistaken    SSH would get in anyway, so the owner thinks the rest is closed
+ *     ACCEPT SSH from 198.51.100.7; DROP SSH     selective   one port is closed to everyone, so the rest is meant to be open
+ *     DROP from 203.0.113.0/24                   open        at most some sources are kept out
+ *
+ * A *macro*, such as `SSH`, is a name for a set of protocols and ports.
  */
 
 import type { FirewallRule } from '../../pve/firewall/read-rules.ts';
@@ -12,11 +20,8 @@ import { coversService, isFromEveryone } from './open-ports.ts';
 import { protoName } from './ports.ts';
 
 /**
- * - `closed`: a rule drops all the rest, so the policy doesn't matter
- * - `mistaken`: a rule allows something that nothing would drop, as if the rest were closed
- * - `selective`: some ports or interfaces are closed to everyone, which shows that the rest is meant to be open
- * - `open`: at most some sources are kept out
- * - `unknown`: a rule with unknown settings may drop all the rest
+ * See the table above. `selective` also covers a closed interface. `unknown`: a rule has settings that this server doesn't know,
+ * and may drop all the rest.
  */
 export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open' | 'unknown';
 
@@ -87,9 +92,10 @@ function coversEveryPort(rules: readonly FirewallRule[]): boolean {
 function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
   const dropped = sourceRanges(drop, names);
   const accepted = sourceRanges(accept, names);
-  // An ACCEPT for everyone is an exception only to a drop of private addresses: an inner network may be limited to a few
-  // ports, but nobody opens a port for the members of a block list.
+  // The ACCEPT is for everyone. That is an exception only to a drop of private addresses: an inner network may be limited to
+  // a few ports, but nobody opens a port for the members of a block list.
   if (accept.source === undefined) return dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
+  // The sources can't be compared, so the ACCEPT gets the benefit of the doubt.
   if (dropped === undefined || accepted === undefined) return true;
   return accepted.some((range) => relationToAny(range, dropped) !== 'outside');
 }
@@ -108,10 +114,7 @@ function isForAllTraffic(rule: FirewallRule): boolean {
   return isForAllPorts(rule) && rule.proto === undefined;
 }
 
-/**
- * Whether two rules are for the same service, going by the first port that `accept` names. Without one, they are taken to
- * overlap.
- */
+/** Whether `drop` covers the first port that `accept` names. If `accept` names no protocol or no port number, it is taken to. */
 function isForSameService(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
   const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
   const { proto, dport } = service ?? {};

@@ -1,11 +1,23 @@
-/** Runs a packet through one chain of firewall rules, such as a guest's inbound rules, and records each step. */
+/**
+ * Runs a packet through one *chain*, which is an ordered list of firewall rules with a default policy, and records each step.
+ * For a connection to port 22 of a guest:
+ *
+ *     rule   what                    result
+ *     0      ACCEPT HTTP             no-match
+ *     1.0    group ssh: ACCEPT SSH   match
+ *
+ * The outcome is `accept`, by `rule 1.0 (group ssh: ACCEPT SSH)`. Rule 1 inserts the security group `ssh`, a named list of rules.
+ *
+ * The packet's source can be a whole range, such as 10.0.0.0/8. A rule for 10.1.2.0/24 then matches `partly`, and the walk goes
+ * on for the other addresses. A *level* is the place that the chain belongs to, such as `guest 100 net0 inbound`.
+ */
 
 import { type FirewallOptions, type FirewallRule, isForDirection } from '../../pve/firewall/read-rules.ts';
 import { type IpRange, relationOf, relationToAny, type SetEntry } from '../../pve/inventory/ip-ranges.ts';
 import { matchRule, type Packet, type RuleMatch, whyRuleCannotApply } from './match.ts';
 import { datacenterOnly, type FirewallNames, type Groups } from './names.ts';
 
-/** A rule that isn't known by its position alone, because its chain is made of several lists. */
+/** A rule in a chain. If the chain joins several lists, such as a node's and the datacenter's, `place` replaces its position. */
 export interface ChainRule extends FirewallRule {
   /** For example, `dc:3`. */
   readonly place?: string;
@@ -29,7 +41,7 @@ interface PathStep {
 export interface LevelResult {
   readonly level: string;
   readonly outcome: Outcome;
-  /** A description of what decided the outcome. */
+  /** What decided the outcome, such as `rule 3 (ACCEPT SSH)` or `policy_in DROP`. */
   readonly by: string;
   /** Set if a part of the source's addresses gets the opposite outcome. */
   readonly hasExceptions?: boolean;
@@ -58,7 +70,9 @@ interface Chain {
   readonly rules: readonly ChainRule[];
   readonly policy: { readonly key: string; readonly action: string };
   readonly direction: 'in' | 'out' | 'forward';
+  /** The packet's interface. If it is undefined, a rule's interface isn't compared. */
   readonly nic: string | undefined;
+  /** Looks up the aliases and IP sets that the rules refer to. */
   readonly names: FirewallNames;
 }
 
@@ -91,6 +105,7 @@ export function walkChain(chain: Chain, traffic: Traffic): LevelResult {
       earlier.push(evaluation);
     }
   }
+  // No rule matched for certain, so the policy decides.
   const { key, action } = chain.policy;
   const isCertain = earlier.every(({ step }) => step.result !== 'unknown' && step.result !== 'partly');
   const why = isCertain ? 'no rule matched' : 'applies if no rule matches';
@@ -106,6 +121,7 @@ function evaluateRule(rule: FirewallRule, position: string, chain: Chain, { pack
   return [{ step, action: rule.action, part }];
 }
 
+/** Evaluates the rules of a security group. `rule` is the one that inserts the group, and its `action` is the group's name. */
 function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traffic: Traffic): readonly Evaluation[] {
   const what = `group ${rule.action}`;
   const stepWithoutRules = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
@@ -158,7 +174,7 @@ function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluatio
   return evaluation;
 }
 
-/** Returns the ranges that a set certainly covers: none if an entry with `nomatch` may cut a hole in the others. */
+/** Returns the ranges that an IP set certainly covers: none if an exclusion (`nomatch`) may cut a hole in the other entries. */
 function certainRanges(entries: readonly SetEntry[]): readonly IpRange[] {
   return entries.some(({ nomatch }) => nomatch) ? [] : entries.map(({ range }) => range);
 }

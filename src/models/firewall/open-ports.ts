@@ -1,4 +1,16 @@
-/** What the rules open to everyone, above all the ports for remote access and databases. */
+/**
+ * Finds the firewall rules that open ports for remote access or databases to the whole internet. Take these inbound rules:
+ *
+ *     0   ACCEPT SSH from 198.51.100.7
+ *     1   ACCEPT tcp port 22,443
+ *     2   ACCEPT tcp port 80
+ *
+ * They have one *opening*: rule 1 opens `port 22`, and so undoes the limit that rule 0 sets. Ports 80 and 443 aren't among the
+ * `ADMIN_PORTS`.
+ *
+ * A rule is tested by matching made-up packets from `INTERNET_SAMPLES` against it. `names` looks up the aliases and IP sets that
+ * rules refer to, and a rule's `unknown` lists the settings that this server doesn't know.
+ */
 
 import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
 import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
@@ -10,6 +22,7 @@ import type { PublicUplink } from './reach.ts';
 
 export const SSH_PORT = 22;
 export const WEB_PORT = 8006;
+/** The ports of remote logins, consoles, file sharing and databases. */
 const ADMIN_PORTS = [
   ...[SSH_PORT, 23, 445, 623, 3128, 3306, 3389, 5432, 5900, 6379, WEB_PORT, 27017].map((port) => ({ proto: 'tcp', port })),
   ...[623, 3389].map((port) => ({ proto: 'udp', port })),
@@ -37,7 +50,7 @@ export interface Opening {
   readonly undoesLimit: boolean;
 }
 
-/** One opening for each port that a rule names, or one for a rule that names none. */
+/** Returns an opening for each admin port that a rule opens by name, and a single one for a rule that names no ports. */
 export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
   const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
   return inbound.flatMap((rule, index) => (rule.action === 'ACCEPT' ? openingsOfRule(rule, index, inbound, names) : []));
@@ -80,7 +93,10 @@ function mayBlockEveryone(drops: readonly FirewallRule[], services: readonly Ser
   return services.every(isBlocked) || drops.some(({ unknown }) => unknown !== undefined);
 }
 
-/** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */
+/**
+ * Returns the inbound rules that are in force. A rule that inserts a security group is replaced by that group's rules, or by none
+ * if the group wasn't read.
+ */
 export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
   const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
   const expandGroup = (rule: FirewallRule): readonly FirewallRule[] =>
@@ -91,7 +107,10 @@ export function inboundRules(rules: readonly FirewallRule[], groups: readonly Se
     .filter((rule) => isInForce(rule) && isForDirection(rule, 'in'));
 }
 
-/** Returns the first rule that matches everyone's connections to a TCP port of this uplink, going by its known settings. */
+/**
+ * Returns the first rule that matches everyone's connections to a TCP port of a node's public address. Settings that this server
+ * doesn't know are ignored.
+ */
 export function ruleForStrangers(
   rules: readonly FirewallRule[],
   names: FirewallNames,
@@ -135,6 +154,7 @@ export function isManagedByEveryone(names: FirewallNames): boolean {
   );
 }
 
+/** Returns two packets for the service, one for IPv4 and one for IPv6. Each has all its family's samples as its source. */
 function internetPackets(service: Service): readonly Packet[] {
   return INTERNET_SAMPLES.map(({ family, addresses }) => ({
     ...service,
@@ -144,6 +164,7 @@ function internetPackets(service: Service): readonly Packet[] {
   }));
 }
 
+/** Whether a rule applies to connections to this service from the whole IPv4 or IPv6 internet, whatever their destination. */
 function matchesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const forAnyDestination = { ...rule, dest: undefined };
   // Filter by port first, which is much cheaper than by address. `derive` caches each service's packets.

@@ -1,7 +1,17 @@
 /**
- * Decides whether a packet gets through. A level is one place that can filter it: a guest's interface, a VNet, or a node.
- * Each level has an `outcome`, explained in `by`, and together they give the path's `verdict`. Before a level's rules, a
- * prefilter can drop the packet: the datacenter's blacklist inbound, and the guest's IP filter outbound.
+ * Decides whether a packet gets through Proxmox VE's firewalls. For SSH from guest 200 to guest 100, neither of which has rules:
+ *
+ *     level                      outcome   by
+ *     guest 200 net0 outbound    accept    policy_out ACCEPT
+ *     guest 100 net0 inbound     drop      policy_in DROP
+ *
+ * The `verdict` is `blocked`, by `guest 100 net0 inbound: policy_in DROP`.
+ *
+ * A *level* is one place that can filter the packet: a guest's interface, a VNet (a virtual network of SDN), or a node. A *side*
+ * holds that place's settings. `walkChain` applies a level's rules, and `singleStepResult` stands for a level that one setting
+ * decides. Before the rules, a *prefilter* can drop the packet: the datacenter's blacklist inbound, the guest's IP filter outbound.
+ *
+ * The source can be a range of addresses. A level `hasExceptions` if a part of that range gets the opposite outcome.
  */
 
 import { boolOf } from '../../api/lenient.ts';
@@ -107,6 +117,7 @@ function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
   return singleStepResult(`${to.label} ${to.nic} in`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
 }
 
+/** Combines the levels. A certain block wins, then an unknown outcome, then any exceptions. */
 function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
   const describe = (deciding: readonly LevelResult[]): string =>
     deciding.map((level) => `${level.level}: ${level.by}`).join('; ');
@@ -117,6 +128,7 @@ function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
   if (unknown.length > 0) return { verdict: 'unknown', by: describe([...unknown, ...withExceptions]) };
   if (withExceptions.some(blocks)) return { verdict: 'blocked, except from some sources', by: describe(withExceptions) };
   if (withExceptions.length > 0) return { verdict: 'allowed, except from some sources', by: describe(withExceptions) };
+  // The packet gets through. It is `allowed` if some level accepted it, and `not filtered` if none looked at it.
   const accepting = levels.filter((level) => level.outcome === 'accept');
   return accepting.length === 0
     ? { verdict: 'not filtered', by: describe(levels) }
@@ -147,6 +159,7 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   return withBlacklistCaveat(combineWithPrefilter(prefilter, result), facts);
 }
 
+/** Mentions the blacklist if it may hold some of the sources, unless the level blocks them all anyway. */
 function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
   if (!isPartlyBlacklisted(facts) || blocksEverySource(result)) return result;
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
@@ -158,6 +171,7 @@ function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
 }
 
+/** Goes through the settings of a guest's interface. The first that decides, or that can't be read, gives the result. */
 function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
   const level = `${side.label} ${side.nic} ${direction}bound`;
   if (side.nicFirewall === false)
@@ -184,7 +198,11 @@ function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: Pat
   return combineWithPrefilter(prefilter, result);
 }
 
-/** Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet. */
+/**
+ * Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet.
+ *
+ * @param blacklist undefined if the blacklist doesn't stop the packet
+ */
 function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResult | undefined): LevelResult {
   const unfiltered = singleStepResult(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
   if (blacklist === undefined) return unfiltered;
