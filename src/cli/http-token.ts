@@ -24,7 +24,7 @@ export function makeHttpToken(
   flags: HttpTokenFlags,
   now: number,
 ): { readonly token: string; readonly entry: Readonly<Record<string, unknown>> } | { readonly wrong: string } {
-  if (!CALLER_NAME.test(name)) return { wrong: 'the name is not valid; use letters, digits and @ . _ + -, at most 64' };
+  if (!CALLER_NAME.test(name)) return { wrong: 'the name is not valid; use ASCII letters, digits and @ . _ + -, at most 64' };
   const clusters = flags.clusters === undefined ? undefined : splitNames(flags.clusters);
   if (clusters?.some((cluster) => cluster === '')) return { wrong: '--clusters has an empty entry' };
   const toolsets = flags.toolsets === undefined ? undefined : splitNames(flags.toolsets.toLowerCase());

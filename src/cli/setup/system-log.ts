@@ -18,6 +18,7 @@ export function reportSystemLogMismatch(ui: Dialog, tokenId: string, wantsAccess
   if (hasAccess && !wantsAccess)
     ui.warn(
       'This token can read the system log already, so answers will quote it. ' +
-        'Take Sys.Syslog from the token, or add PROXMOX_LOG_EXCERPTS=false to the settings file.',
+        'Take Sys.Syslog from the token, or add PROXMOX_LOG_EXCERPTS=false to the settings file. ' +
+        'Either way, health checks then miss faults that only the log shows, such as a degraded RAID array.',
     );
 }
