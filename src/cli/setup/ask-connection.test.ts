@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { generate } from 'selfsigned';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { askConnection } from './ask-connection.ts';
+import { askConnection, askHowToTrust } from './ask-connection.ts';
 import { Skipped } from './dialog.ts';
-import { SERVER } from './setup-targets.ts';
+import { CLUSTER, SERVER } from './setup-targets.ts';
 
 test("the defaults lead past a proposed backup server that can't be reached", async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
@@ -48,4 +48,21 @@ test("asks for another URL if the user wants none of the certificate's names", a
   // With its answers used up, the dialog throws the next question.
   await expect(askConnection(ui, SERVER)).rejects.toThrow(SERVER.whereQuestion);
   expect(labels).toEqual([]);
+});
+
+test('asks about several certificates in the plural, and one yes pins them all', async () => {
+  const urls = await Promise.all(
+    ['pve1', 'pve2'].map(async (value) => {
+      const { cert, private: key } = await generate([{ name: 'commonName', value }], { keyType: 'ec', algorithm: 'sha256' });
+      const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
+      onTestFinished(() => server.close());
+      await once(server, 'listening');
+      return `https://127.0.0.1:${server.address().port}`;
+    }),
+  );
+  const ui = { show: vi.fn(), choose: vi.fn(async () => 'pin'), confirm: vi.fn(async () => true) };
+  const answers = await askHowToTrust(ui, CLUSTER, urls, undefined);
+  expect(answers.TLS_FINGERPRINT.split(',')).toHaveLength(2);
+  expect(ui.choose.mock.calls.map(([question]) => question)).toEqual(['How do you want to trust them?']);
+  expect(ui.confirm.mock.calls.map(([question]) => question)).toEqual([expect.stringMatching(/^Do they all match\?/)]);
 });

@@ -143,8 +143,10 @@ async function askTrustMethod(
   urls: readonly string[],
   nodes: readonly InspectedNode[],
 ): Promise<TlsAnswers | 'url' | undefined> {
-  const method = await ui.choose('How do you want to trust it?', [
-    { value: 'pin', label: 'Pin it', hint: `if the ${target.host} itself shows the same fingerprint` },
+  const areSeveral = hasSeveralNewCertificates(nodes);
+  const [pronoun, hosts] = areSeveral ? ['them', `each ${target.host}`] : ['it', `the ${target.host}`];
+  const method = await ui.choose(`How do you want to trust ${pronoun}?`, [
+    { value: 'pin', label: `Pin ${pronoun}`, hint: `if ${hosts} itself shows the same fingerprint` },
     { value: 'ca', ...target.caChoice },
     { value: 'url', label: 'Change the URL' },
   ]);
@@ -211,17 +213,28 @@ export function certificateLines(leaf: Leaf, now: number): readonly string[] {
  * other checks, so every node must be pinned, even one with a trusted certificate.
  */
 async function askToPin(ui: Dialog, target: SetupTarget, nodes: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
-  if (!(await confirmFingerprint(ui, target))) return undefined;
+  if (!(await confirmFingerprints(ui, target, nodes))) return undefined;
   const pins = new Set(nodes.flatMap(({ tls }) => tls.leaf?.fingerprint ?? []));
   return { TLS_FINGERPRINT: [...pins].join(',') };
 }
 
-/** Asks the user to compare the fingerprint with the server's own. Only an explicit yes counts. */
-export async function confirmFingerprint(ui: Dialog, target: SetupTarget): Promise<boolean> {
-  ui.show(`Compare the SHA-256 fingerprint with the one that the ${target.host} shows:`, target.fingerprintPlaces);
-  const isSame = await ui.confirm('Is it the same? If not, someone may be intercepting the connection.', false);
-  if (!isSame) ui.warn('The certificate was not pinned.');
-  return isSame;
+/** Whether the user has been shown more than one untrusted certificate. Two URLs of one node have the same. */
+function hasSeveralNewCertificates(nodes: readonly InspectedNode[]): boolean {
+  const untrustedNodes = nodes.filter(({ tls }) => tls.state === 'untrusted');
+  return new Set(untrustedNodes.map(({ tls }) => tls.leaf?.fingerprint)).size > 1;
+}
+
+/** Asks the user to compare each untrusted fingerprint with the server's own. Only an explicit yes counts. */
+export async function confirmFingerprints(ui: Dialog, target: SetupTarget, nodes: readonly InspectedNode[]): Promise<boolean> {
+  const areSeveral = hasSeveralNewCertificates(nodes);
+  const comparison = areSeveral
+    ? 'each SHA-256 fingerprint with the one that its'
+    : 'the SHA-256 fingerprint with the one that the';
+  ui.show(`Compare ${comparison} ${target.host} shows:`, target.fingerprintPlaces);
+  const question = areSeveral ? 'Do they all match?' : 'Is it the same?';
+  const isConfirmed = await ui.confirm(`${question} If not, someone may be intercepting the connection.`, false);
+  if (!isConfirmed) ui.warn(areSeveral ? 'No certificate was pinned.' : 'The certificate was not pinned.');
+  return isConfirmed;
 }
 
 /** Asks for a CA file, and checks every node's certificate against it. Returns undefined if one isn't trusted. */

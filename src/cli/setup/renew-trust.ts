@@ -6,7 +6,7 @@ import { systemClock } from '../../util/time/clock.ts';
 import {
   askHowToTrust,
   certificateLines,
-  confirmFingerprint,
+  confirmFingerprints,
   type InspectedNode,
   inspectNodes,
   NO_TLS_ANSWERS,
@@ -35,7 +35,7 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
   const hasOnlyPinMismatches = untrustedNodes.every(({ tls }) => tls.why === 'pin');
   if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
-  if (!(await confirmFingerprint(ui, target))) return 'untrusted';
+  if (!(await confirmFingerprints(ui, target, nodes))) return 'untrusted';
 
   // Drop the pins that match no certificate only if every node responded, and a new fingerprint replaces each. Otherwise,
   // one may belong to a node that is off, or to another node behind the same address.
