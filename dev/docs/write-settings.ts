@@ -1,15 +1,14 @@
 import { z } from 'zod';
-import { serveCommand } from '../../src/cli/serve-command.ts';
 import { configJsonSchema } from '../../src/config/config-schema.ts';
 
-const NOTE = '<!-- Generated: `npm run docs` writes this page from .env.example, the help text and the schema. -->';
+const NOTE = '<!-- Generated: `npm run docs` writes this page from .env.example and the schema. -->';
 
 /** The fields that only `accept` writes. The schema describes them. */
 const WRITTEN_BY_ACCEPT = ['exact', 'clusterIdentity', 'identity', 'cause', 'allWarnings'].map(
   (name) => `health.ignore[].${name}`,
 );
 
-/** Generates docs/settings.md, which lists every variable, flag and field that a user sets. */
+/** Generates docs/settings.md, which lists every variable and field that a user sets. */
 export function settingsPage(envExample: string): string {
   return [
     NOTE,
@@ -32,15 +31,7 @@ export function settingsPage(envExample: string): string {
     '',
     '## Flags',
     '',
-    'The server takes these flags. Other commands list theirs with `--help`.',
-    '',
-    '```text',
-    serveCommand()
-      .configureHelp({ helpWidth: 130 })
-      .helpInformation()
-      .trim()
-      .replace('Usage: serve', 'Usage: mcp-proxmox [serve]'),
-    '```',
+    '`mcp-proxmox serve --help` lists the flags of the server. Every other command has a `--help` too.',
     '',
     '## The configuration file',
     '',
@@ -53,10 +44,6 @@ export function settingsPage(envExample: string): string {
     '| other fields of `health.ignore[]` | `accept` writes them; leave them as they are. |',
     '',
     '`backupServers.NAME` takes the same fields as `clusters.NAME`, except `toolsets`.',
-    '',
-    '## Limits',
-    '',
-    "- `--env-file` is another name for `--settings`, but it doesn't expand `~/` in a client's entry, because Node.js reads that flag first. Use `--settings`, or give the full path.",
     '',
   ].join('\n');
 }

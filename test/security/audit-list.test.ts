@@ -1,5 +1,5 @@
 /**
- * SECURITY.md lists the files that an auditor must read. A file belongs there because of what it does, so a new file that only
+ * dev/audit.md lists the files that an auditor must read. A file belongs there because of what it does, so a new file that only
  * reads, judges or shows data changes nothing here.
  */
 import { readFileSync } from 'node:fs';
@@ -12,8 +12,8 @@ const sources = new Map(
     .map((file) => [file, readFileSync(file, 'utf8')]),
 );
 
-const [, section = ''] = /^## What an auditor must read\n(.*?)^## /ms.exec(readFileSync('SECURITY.md', 'utf8')) ?? [];
-const rows = [...section.matchAll(/^\| (.+) \| (`src.+) \| ([\d,]+) \|$/gm)].map(([, guarantee, cell = '', lines = '']) => ({
+const page = readFileSync('dev/audit.md', 'utf8');
+const rows = [...page.matchAll(/^\| (.+) \| (`src.+) \| ([\d,]+) \|$/gm)].map(([, guarantee, cell = '', lines = '']) => ({
   guarantee,
   // A name that ends in a slash is a folder.
   names: [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name),

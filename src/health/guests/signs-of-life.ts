@@ -1,4 +1,8 @@
-/** Tells from a VM's balloon driver and disk activity whether the operating system inside is still alive. */
+/**
+ * Tells from a VM's balloon driver and disk activity whether the operating system inside is still alive.
+ *
+ * Limit: a frozen VM can be missed if it has no balloon driver, and a VM in standby can be mistaken for a frozen one.
+ */
 
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';

@@ -3,6 +3,8 @@
  * probe is a request that waits for the file system on a separate thread, so most hangs cost no worker at all. A file
  * system's cache can answer for known names, and a single file can hang, so the best probe opens everything that the real
  * request will open.
+ *
+ * Limit: a server with a single core can still freeze, if a mount dies just after its probe.
  */
 import { randomBytes } from 'node:crypto';
 import { oncePerCall } from '../../api/call-cache.ts';

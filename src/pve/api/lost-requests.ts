@@ -2,6 +2,9 @@
  * Classifies the recorded requests that may be holding a node's API workers. A request is lost if it can hang for ever (it
  * is unbounded) and we no longer listen for its answer. It keeps one of the node's two slots: see
  * src/api/workers/limiter.ts.
+ *
+ * Limit: a request that takes over 30 seconds counts as lost even if nothing hangs, as with a very large storage or a disk that
+ * is slow to wake.
  */
 import { allowedPath } from '../../api/allow-list.ts';
 import { boolOf, rawOf, textOf } from '../../api/lenient.ts';

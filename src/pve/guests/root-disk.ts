@@ -3,6 +3,8 @@
  * shows a full container at about 95%.
  *
  * Limit: histories, and `boot_disk` in lists, aren't corrected. They show Proxmox VE's size, which includes the reserve.
+ *
+ * Limit: if ext4's reserve was removed with `tune2fs -m 0`, the disk is called full while 5% is still free.
  */
 
 import { shareOf } from '../../answer/units.ts';

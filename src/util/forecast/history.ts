@@ -1,4 +1,8 @@
-/** A history of used space, as samples and as one value per day. Both are ordered oldest first. */
+/**
+ * A history of used space, as samples and as one value per day. Both are ordered oldest first.
+ *
+ * Limit: before Proxmox VE 9, a month's history holds only 12-hour averages, so a forecast misses nightly peaks.
+ */
 
 import { groupBy } from '../collections/group-by.ts';
 import { median } from '../collections/quantile.ts';

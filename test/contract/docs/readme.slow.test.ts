@@ -24,7 +24,7 @@ it('the README counts the tools and checks', () => {
   keepPart('README.md', 'scope', `It has ${tools} and ${checks}, for Proxmox VE 7.4 to 9.3 and Backup Server 3 and 4.`);
 });
 
-it('the README creates the token with the same commands as setup', () => {
-  const readme = readFileSync('README.md', 'utf8').replaceAll("'", '');
-  for (const line of pveumLines('mcp@pve!assistant')) expect(readme).toContain(line.replaceAll("'", ''));
+it('SETUP.md creates the token with the same commands as setup', () => {
+  const page = readFileSync('SETUP.md', 'utf8').replaceAll("'", '');
+  for (const line of pveumLines('mcp@pve!assistant')) expect(page).toContain(line.replaceAll("'", ''));
 });

@@ -10,7 +10,7 @@ it("a backup server takes a cluster's fields except toolsets, as docs/settings.m
   expect([...listFields('backupServers'), 'toolsets']).toEqual(listFields('clusters'));
 });
 
-it('docs/settings.md lists every variable, flag and field', () => {
+it('docs/settings.md lists every variable and field', () => {
   const page = settingsPage(readFileSync('.env.example', 'utf8'));
   for (const name of VARIABLES) expect(page).toContain(`\`${name}=`);
   for (const field of ['clusters.NAME.tokenId', 'toolsets', 'health.ignore[].id']) expect(page).toContain(`\`${field}\``);

@@ -134,18 +134,18 @@ async function checkout(): Promise<string> {
   return folder;
 }
 
-it("the README's client entry reads the README's settings file, once their placeholders are filled in", async () => {
+it("the README's client entry reads SETUP.md's settings file, once their placeholders are filled in", async () => {
   const HOME = join(home, 'by-hand');
   mkdirSync(join(HOME, '.config'), { recursive: true });
   const ca = join(HOME, 'pve-root-ca.pem');
   await writeFile(ca, demo.ca);
   const readme = readFileSync('README.md', 'utf8');
-  const [, pastedSettings = ''] = /```ini\n(.*?)```/s.exec(readme) ?? [];
+  const [, pastedSettings = ''] = /```ini\n(.*?)```/s.exec(readFileSync('SETUP.md', 'utf8')) ?? [];
   const settings = pastedSettings
     .replace('/path/to/pve-root-ca.pem', ca)
-    .replace('https://pve1.example.com:8006', demo.url)
+    .replace('https://pve1.example.com:8006,https://pve2.example.com:8006', demo.url)
     .replace('mcp@pve!assistant', demo.token('auditor').id)
-    .replace('the secret from step 2', demo.token('auditor').secret);
+    .replace('the UUID from step 1', demo.token('auditor').secret);
   await writeFile(join(HOME, '.config/mcp-proxmox.env'), settings, { mode: 0o600 });
   const [, pastedEntry = ''] = /```json\n(.*?)```/s.exec(readme) ?? [];
   const filled = pastedEntry.replace('/usr/bin/node', process.execPath).replace('/path/to/mcp-proxmox', project);
@@ -169,12 +169,6 @@ describe.runIf(hasTerminal)('every command block', () => {
     async (_, block) => {
       if (block === 'npm test' || block === 'npm run demo') {
         if (full) await bash(block, await checkout());
-      } else if (block.includes('inspector')) {
-        // The MCP Inspector's UI needs a browser, so use its CLI mode instead.
-        if (full && Number.parseInt(process.versions.node, 10) >= 22)
-          expect(await bash(block.replace('inspector ', 'inspector --cli ').concat(' --method tools/list'))).toContain(
-            'list_nodes',
-          );
       } else if (block === 'npm run setup') {
         // Without the script's build, which would delete files that other tests are using.
         await answerSetup(manifest.scripts.setup.split(' && ').at(-1) ?? '');

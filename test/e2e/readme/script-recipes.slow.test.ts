@@ -22,7 +22,7 @@ const rows = [...readFileSync('docs/shell.md', 'utf8').matchAll(/^\| ([^|]+\?) \
 const recipes = new Map([
   ...rows.map(([, question, call, test]) => [question, pipeline.replace('CALL', call).replace('TEST', test)]),
   ['For monitoring', blockAfter('docs/report.md', '## For monitoring').replace(' --demo', '')],
-  ['Nagios', blockAfter('docs/shell.md', '### A Nagios check')],
+  ['Nagios', readFileSync('packaging/nagios/check-proxmox', 'utf8')],
 ]);
 
 async function runWithOutput(recipe: string, lab: HomeLab, variables = {}) {
