@@ -75,14 +75,15 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
     return flaw === undefined ? [] : [{ ...flaw, copy }];
   });
   const byKindAndStorage = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
-  const flaws = byKindAndStorage.map((group) => {
+  const fatalFlaws = byKindAndStorage.map((group) => {
     const [{ kind, why, copy }] = group;
     const includesNewest = copy === copies[0];
     const verb = group.length === 1 ? 'is' : 'are';
     const opening = includesNewest ? 'newest backup is' : `${counted(group.length, 'older backup')} ${verb}`;
     return { kind, copy, text: `${opening} unusable: ${why} (${placeAndTime(copy)})` };
   });
-  return [...flaws, ...findShrinkage(copies.filter((copy) => fatalFlawOf(copy, now) === undefined))];
+  const usableCopies = copies.filter((copy) => fatalFlawOf(copy, now) === undefined);
+  return [...fatalFlaws, ...findShrinkage(usableCopies)];
 }
 
 export function describeBackupFlaws(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {

@@ -43,12 +43,14 @@ export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], 
   const deadlines = [...groupBy(usableCopies, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
     const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
-    const scheduledMaxAge = maxAgeBySchedule(times, findDisabledJobs(storageJobs, [guest]));
-    if (scheduledMaxAge !== undefined) return (times[0] ?? 0) + scheduledMaxAge;
-    const maxAge = clampMaxAge(maxAgeByHistory(times) ?? maxAgeByJobs(guest, times, storageJobs));
-    return (times[0] ?? 0) + maxAge;
+    return (times[0] ?? 0) + maxAgeOnStorage(guest, times, storageJobs);
   });
   return Math.max(...deadlines) - newest;
+}
+
+function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): number {
+  const byDisabledJob = maxAgeByDisabledJobs(times, findDisabledJobs(storageJobs, [guest]));
+  return byDisabledJob ?? clampMaxAge(maxAgeByPauses(times) ?? maxAgeByLikelyJobs(guest, times, storageJobs));
 }
 
 /**
@@ -60,7 +62,7 @@ export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | u
   const successes = runs.filter(({ ok }) => ok);
   const [last] = successes;
   if (last?.isOutside !== true) return undefined;
-  return now - last.time <= clampMaxAge(maxAgeByHistory(successes.map(({ time }) => time))) ? last : undefined;
+  return now - last.time <= clampMaxAge(maxAgeByPauses(successes.map(({ time }) => time))) ? last : undefined;
 }
 
 /**
@@ -73,14 +75,14 @@ function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
 
 /** @param times newest first */
 export function showsSchedule(times: readonly number[]): boolean {
-  return maxAgeByHistory(times) !== undefined;
+  return maxAgeByPauses(times) !== undefined;
 }
 
 /**
  * Returns the maximum age by the strictest of the jobs that most pauses fit, so that a few missed nights don't extend it.
  * Undefined if something else seems to make the backups.
  */
-function maxAgeBySchedule(times: readonly number[], disabledJobs: readonly BackupJob[]): number | undefined {
+function maxAgeByDisabledJobs(times: readonly number[], disabledJobs: readonly BackupJob[]): number | undefined {
   const pauses = listPauses(dropThinnedBackups(times));
   const fitsMostPauses = (job: BackupJob): boolean =>
     pauses.filter((pause) => fitsSchedule(pause, job)).length > pauses.length / 2;
@@ -98,7 +100,7 @@ function listPauses(times: readonly number[]): readonly number[] {
 }
 
 /** Undefined if the backups are too few to show a schedule. */
-function maxAgeByHistory(times: readonly number[]): number | undefined {
+function maxAgeByPauses(times: readonly number[]): number | undefined {
   const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(dropThinnedBackups(times), offset));
   if (rhythms.some(({ interval }) => interval === undefined)) return undefined;
   return Math.max(...rhythms.map((rhythm) => rhythm.allowedAge));
@@ -120,7 +122,7 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
  * Returns the maximum age by the strictest job that may have made these backups. Its schedule must allow the pause between
  * the last two. Jobs that still name the guest are preferred; others count only if that pause looks scheduled.
  */
-function maxAgeByJobs(
+function maxAgeByLikelyJobs(
   guest: Guest,
   [newest = 0, previous]: readonly number[],
   storageJobs: readonly BackupJob[],
@@ -128,7 +130,8 @@ function maxAgeByJobs(
   const pause = previous === undefined ? undefined : newest - previous;
   const fittingJobs = storageJobs.filter((job) => (pause ?? 0) <= allowedAge(job));
   const namingJobs = fittingJobs.filter((job) => namesGuest(job, guest));
-  const formerJobs = namingJobs.length === 0 && (pause ?? 0) >= MIN_SCHEDULED_PAUSE ? fittingJobs : namingJobs;
+  const looksScheduled = (pause ?? 0) >= MIN_SCHEDULED_PAUSE;
+  const formerJobs = namingJobs.length === 0 && looksScheduled ? fittingJobs : namingJobs;
   return formerJobs.length === 0 ? undefined : Math.min(...formerJobs.map(allowedAge));
 }
 

@@ -54,13 +54,10 @@ export async function readLeftOut(
   // These guests count as unread until their configurations say more.
   for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
     leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
-  const needsConfig = ({ vmid, type }: Guest): boolean => {
-    const { volumes, included, isUnread }: LeftOut = leftOut.get(vmid) ?? NOTHING_LEFT_OUT;
-    if (isUnread === true || volumes.length > 0) return true;
-    // Only its configuration shows that a VM boots from a passed-through device. In a list, only VMs without a disk are read for that.
-    return type === 'qemu' && included !== undefined && (included.length === 0 || guests.length === 1);
-  };
-  const guestsToRead = guests.filter((guest) => needsConfig(guest) && isOnline(nodes, guest.node));
+  const isOnlyGuest = guests.length === 1;
+  const guestsToRead = guests.filter(
+    (guest) => needsConfig(guest, leftOut.get(guest.vmid) ?? NOTHING_LEFT_OUT, isOnlyGuest) && isOnline(nodes, guest.node),
+  );
   const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({
     guest: item,
@@ -78,6 +75,13 @@ export async function readLeftOut(
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${guestsToRead.length} guests; use node= or pool=`,
     ),
   );
+}
+
+function needsConfig({ type }: Guest, { volumes, included, isUnread }: LeftOut, isOnlyGuest: boolean): boolean {
+  if (isUnread === true || volumes.length > 0) return true;
+  const isVmInJob = type === 'qemu' && included !== undefined;
+  // Only its configuration shows that a VM boots from a passed-through device. In a list, only VMs without a disk are read for that.
+  return isVmInJob && (included.length === 0 || isOnlyGuest);
 }
 
 /** Asks each job for its volumes, and merges the answers. */
@@ -153,12 +157,12 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     const vmid = vmidOf(row['id']);
     const allVolumes = rowsOf(row['children']).flatMap((volume) => parseVolume(volume) ?? []);
     const volumes = allVolumes
-      .flatMap(({ isOut, ...volume }) => (isOut ? [volume] : []))
+      .flatMap(({ isLeftOut, ...volume }) => (isLeftOut ? [volume] : []))
       .sort((a, b) => compareKeys(a.key, b.key));
     if (vmid === undefined || (allVolumes.length === 0 && row['type'] !== 'qemu')) continue;
     // An EFI disk or a TPM state holds no user data.
     const included = allVolumes
-      .filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key))
+      .filter(({ key, isLeftOut }) => !isLeftOut && !/^(?:efidisk|tpmstate)/.test(key))
       .map(({ key, volume }) => ({ key, volume }));
     const loss = included.length === 0 ? 'all' : 'some';
     guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
@@ -166,11 +170,11 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
   return guests;
 }
 
-/** Parses one volume of a job. `isOut` is true if backups leave it out. */
+/** Parses one volume of a job. `isLeftOut` is true if backups leave it out. */
 function parseVolume(row: Readonly<Record<string, unknown>>) {
   const key = textOf(row['id'])?.split(':').at(-1);
   if (key === undefined) return undefined;
   const name = cleanText(textOf(row['name']) ?? '');
   const bind = key.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
-  return { key: cleanText(key), volume: name || undefined, ...bind, isOut: boolOf(row['included']) === false };
+  return { key: cleanText(key), volume: name || undefined, ...bind, isLeftOut: boolOf(row['included']) === false };
 }

@@ -40,7 +40,7 @@ export function traceSnapshots(
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
   const isTaskListUnread = guest !== undefined && !Number.isFinite(history.listedSince.get(guest.node));
-  const isBackupRunningUnlisted = guest?.lock === 'backup' && isTaskListUnread;
+  const isLockedByUnseenBackup = guest?.lock === 'backup' && isTaskListUnread;
   let hasUsableSnapshot = false;
   let hasNewerFailure = false;
   for (const snapshot of snapshots) {
@@ -50,7 +50,7 @@ export function traceSnapshots(
     // An untraced snapshot counts as finished, but not if a backup whose task we can't see may be writing it now, or if
     // newer runs have failed and none has left a usable snapshot.
     const isNewest = traced.length === 0;
-    const isDoubtful = hasNewerFailure || (isNewest && isBackupRunningUnlisted);
+    const isDoubtful = hasNewerFailure || (isNewest && isLockedByUnseenBackup);
     if (completion === 'untraced' && !hasUsableSnapshot && isDoubtful) completion = 'unconfirmed';
     traced.push({ snapshot, completion, runs });
 
@@ -60,7 +60,8 @@ export function traceSnapshots(
 
     // Only a run that didn't succeed needs its log read. Stop at such a run once a usable snapshot is known, or a job that
     // always fails on another guest would cost a log for each older snapshot.
-    if (hasUsableSnapshot && completion !== 'failed' && !haveAllSucceeded(runs)) break;
+    const hasUnsuccessfulRun = !haveAllSucceeded(runs);
+    if (hasUsableSnapshot && hasUnsuccessfulRun && completion !== 'failed') break;
   }
   return traced;
 }
@@ -122,7 +123,8 @@ function judgeByLogs(candidates: readonly Candidate[]): Completion | undefined {
   for (const { run, guestPart, namesSnapshot } of candidates) {
     if (guestPart === undefined) continue;
     if (guestPart.result === 'ok' || guestPart.isSaved || hasSucceeded(run.task)) return 'whole';
-    completion = guestPart.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
+    const isStillWriting = guestPart.result === 'unfinished' && run.task.state === 'running';
+    completion = isStillWriting ? 'running' : 'failed';
     if (namesSnapshot) break;
   }
   return completion;

@@ -42,8 +42,8 @@ export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySource
   const isForOtherGuest = vmid !== undefined && vmid !== run.vmid;
   if (isForOtherGuest || !wasActiveAfter(task, run.time)) return false;
   // If the task's storage no longer exists, it may be the backup's storage under a former name, and is taken for that.
-  const isGone = sources.definitions.every((definition) => definition.storage !== storage);
-  return isStoredOn(run, isGone ? run.storage : storage, task.node, sources);
+  const isStorageGone = sources.definitions.every((definition) => definition.storage !== storage);
+  return isStoredOn(run, isStorageGone ? run.storage : storage, task.node, sources);
 }
 
 /** Whether a backup lies on what a node knows as this storage. */
@@ -71,8 +71,8 @@ function decideFate(
   const removedVolumes = [...deletedVolumes, ...listPrunedVolumes(laterBackups)];
   // The removal of a known later backup says nothing about this one.
   const isLaterBackup = (volume: string | undefined): boolean => laterBackups.some((laterRun) => isVolumeOf(laterRun, volume));
-  const unidentifiedVolumes = removedVolumes.filter((volume) => !isLaterBackup(volume));
-  return { fate: unidentifiedVolumes.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
+  const mayBeGone = removedVolumes.some((volume) => !isLaterBackup(volume) && castsDoubt(volume, run));
+  return { fate: mayBeGone ? 'unsure' : 'kept' };
 }
 
 /** Returns undefined if nothing suggests that the backup was pruned. */
@@ -83,13 +83,14 @@ function judgePruning(
 ): 'pruned' | 'unsure' | undefined {
   // A log lists the volumes that its run pruned. If it doesn't name them, a marker replaces the list: `all` if the retention
   // keeps only one backup, and otherwise `unnamed`.
-  const prunedPerRun = laterBackups.map(({ log }) => log?.pruned ?? []);
-  const namedVolumes = listPrunedVolumes(laterBackups);
-  if (prunedPerRun.includes('all') || namedVolumes.some((volume) => isVolumeOf(run, volume))) return 'pruned';
+  const wereAllOlderPruned = laterBackups.some(({ log }) => log?.pruned === 'all');
+  const isNamedAsPruned = listPrunedVolumes(laterBackups).some((volume) => isVolumeOf(run, volume));
+  if (wereAllOlderPruned || isNamedAsPruned) return 'pruned';
+  const mayBePrunedByRun = laterBackups.some(({ log }) => log?.pruned === 'unnamed');
   // A prune keeps the newest backup, so it can only have removed this one after a later one was made.
   const prunes = removals.filter((task) => isTaskType(task, 'prune'));
   const mayBePrunedByHand = laterBackups.some(({ time }) => prunes.some((task) => wasActiveAfter(task, time)));
-  return prunedPerRun.includes('unnamed') || mayBePrunedByHand ? 'unsure' : undefined;
+  return mayBePrunedByRun || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
 /** The volumes that these runs' logs name as pruned. */

@@ -23,7 +23,8 @@ export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Gu
   if (run?.log?.command === undefined) return false;
   const { command, guests } = run.log;
   // If the run failed before its first guest, the job is broken, and the guest isn't merely waiting.
-  if (guests.length === 0 && !hasSucceeded(run.task)) return false;
+  const hasFailedBeforeFirstGuest = guests.length === 0 && !hasSucceeded(run.task);
+  if (hasFailedBeforeFirstGuest) return false;
   if (job.selection.kind === 'guests') return !command.vmids.includes(guest.vmid);
   return isExcludedBy(command, guest.vmid);
 }
@@ -50,7 +51,8 @@ function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[
   if (guestStartedAt <= start) return true;
   // The guest has started since, so HA may have moved it from any node without a task. Every node's last run must lack it.
   const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
-  return areAllNodesListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
+  const lastRunPerNode = [...groupBy(runs, ({ task }) => task.node).values()].map(([newest]) => newest);
+  return areAllNodesListed && lastRunPerNode.every(lacksGuest);
 }
 
 /**

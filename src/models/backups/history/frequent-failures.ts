@@ -1,4 +1,4 @@
-/** How often a backup job has failed lately. A *spell* is one failed run, or several in a row. */
+/** How often a backup job has failed lately. A *streak* is one failed run, or several in a row. */
 
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -8,7 +8,7 @@ import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
 import { findFailureStreak, jobRunsByNode } from './job-results.ts';
 
 const COUNTED_RUNS = 14;
-const MIN_SPELLS = 3;
+const MIN_STREAKS = 3;
 /** A day more than a week, so that a weekly rhythm counts. */
 const RECENT_S = 8 * DAY;
 
@@ -45,14 +45,18 @@ function countFailures(
   const [lastFailure, ...earlierFailures] = countedRuns.filter(hasFailed);
   if (lastFailure === undefined) return undefined;
 
-  // A spell that is still going on counts as one run, or it would push the earlier spells out, and look like an improvement.
-  const ongoingFailures = runs.findIndex((run) => !hasFailed(run));
-  const judgedRuns = runs.slice(Math.max(0, ongoingFailures - 1)).slice(0, COUNTED_RUNS);
-  const spells = judgedRuns.filter((run, index) => hasFailed(run) && !hasFailed(judgedRuns[index - 1]));
   const isFailing = findFailureStreak(history, job, possibleRuns) !== undefined;
   const isRecent = isFailing || wasActiveAfter(lastFailure.task, history.now - RECENT_S);
-  const failsOften = isRecent && spells.length >= MIN_SPELLS;
+  const failsOften = isRecent && countStreaks(runs) >= MIN_STREAKS;
   return { job, failedRuns: [lastFailure, ...earlierFailures], runCount: countedRuns.length, failsOften };
+}
+
+function countStreaks(runs: readonly BackupRun[]): number {
+  // A streak that is still going on counts as one run, or it would push the earlier ones out, and look like an improvement.
+  const lastSuccessIndex = runs.findIndex((run) => !hasFailed(run));
+  const judgedRuns = runs.slice(Math.max(0, lastSuccessIndex - 1)).slice(0, COUNTED_RUNS);
+  const streakEnds = judgedRuns.filter((run, index) => hasFailed(run) && !hasFailed(judgedRuns[index - 1]));
+  return streakEnds.length;
 }
 
 /**
@@ -68,17 +72,16 @@ function selectOwnRuns(
   node: string,
   possibleRuns: readonly BackupRun[],
 ): readonly BackupRun[] {
-  const certainRuns = possibleRuns.filter(isCertain);
+  const certainRuns = possibleRuns.filter(hasResultAndOneJob);
   const keepsToSchedule = certainRuns.some((run) => hasCommand(run) && wasDue(job, run.task));
   if (!keepsToSchedule) return certainRuns;
-  const tasks = runsOn(history, node).map(({ task }) => task);
+  const nodeTasks = runsOn(history, node).map(({ task }) => task);
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
-  const dueJobs = findDueJobs(tasks, enabledJobs);
+  const dueJobs = findDueJobs(nodeTasks, enabledJobs);
   const plausibleRuns = possibleRuns.filter((run) => hasCommand(run) || dueJobs.get(run.task)?.includes(job));
   const runByTask = new Map(plausibleRuns.map((run) => [run.task, run]));
-  return groupByStart([...runByTask.keys()]).flatMap((together) =>
-    pickOwnRun(together.flatMap((task) => runByTask.get(task) ?? [])),
-  );
+  const runsByStart = groupByStart([...runByTask.keys()]).map((tasks) => tasks.flatMap((task) => runByTask.get(task) ?? []));
+  return runsByStart.flatMap(pickOwnRun);
 }
 
 /**
@@ -89,10 +92,10 @@ function selectOwnRuns(
  */
 function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
   const haveAllSucceeded = together.every(({ task }) => hasSucceeded(task));
-  return (haveAllSucceeded ? together : together.filter(isCertain)).slice(0, 1);
+  return (haveAllSucceeded ? together : together.filter(hasResultAndOneJob)).slice(0, 1);
 }
 
-function isCertain(run: BackupRun): boolean {
+function hasResultAndOneJob(run: BackupRun): boolean {
   return run.jobs.length === 1 && (hasFailed(run) || hasSucceeded(run.task));
 }
 

@@ -44,7 +44,7 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
 function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): readonly BackupRun[] {
   const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
   return matchedRuns.map((run) => {
-    const confirmedJobs = run.jobs.filter((job) => !isLookalike(run, job, matchedRuns));
+    const confirmedJobs = run.jobs.filter((job) => !onlyResemblesJob(run, job, matchedRuns));
     return createRun(run, confirmedJobs);
   });
 }
@@ -60,8 +60,10 @@ function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtSta
   const { task, log } = run;
   const dueJobs = log === undefined ? jobsDueAtStart : undefined;
   const possibleJobs = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
-  const isDecidedByTime = task.state === 'failed' && possibleJobs.length > 1 && possibleJobs.some((job) => wasDue(job, task));
-  return createRun(run, isDecidedByTime ? possibleJobs.filter((job) => wasDue(job, task) !== false) : possibleJobs, dueJobs);
+  const isAmbiguousFailure = task.state === 'failed' && possibleJobs.length > 1;
+  const canScheduleDecide = isAmbiguousFailure && possibleJobs.some((job) => wasDue(job, task));
+  const likelyJobs = canScheduleDecide ? possibleJobs.filter((job) => wasDue(job, task) !== false) : possibleJobs;
+  return createRun(run, likelyJobs, dueJobs);
 }
 
 /** Lists the fields one by one: spreading would give each of thousands of runs its own object shape, which slows all access. */
@@ -84,7 +86,7 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
  * Whether a run only resembles the job's: a script or a deleted job can share some of its guests. The sign is that the job
  * ran with exactly its own guests shortly before, and so wasn't due again.
  */
-function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
+function onlyResemblesJob(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
   // The scheduler's commands have the option `quiet`.
   const similarityIfScheduled = ({ log }: BackupRun): number =>
     log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
@@ -181,7 +183,8 @@ function toCandidate(job: BackupJob, loggedRuns: readonly BackupRun[], guests: r
 function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
   if (task.user !== SCHEDULER_USER) return [];
   const possibleCandidates = candidates.filter(({ job, loggedTasks }) => {
-    if (target !== undefined && target !== (job.directory ?? targetStorageOn(job, task.node))) return false;
+    const hasOtherTarget = target !== undefined && target !== (job.directory ?? targetStorageOn(job, task.node));
+    if (hasOtherTarget) return false;
     return loggedTasks.every((other) => !startedTogether(task, other));
   });
   const fittingCandidates = possibleCandidates.filter((candidate) => fitsTaskId(candidate, task));

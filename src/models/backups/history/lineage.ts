@@ -107,15 +107,18 @@ function findRestoredBackupTime(
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
   const archive = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
   if (archive !== undefined && archive.vmid !== guest.vmid) return undefined;
-  const wasMadeByThisCluster = history.runs.some(
-    ({ task }) => archive && timeOfTask(task).from <= archive.time && wasActiveAfter(task, archive.time),
-  );
-  if (wasMadeByThisCluster) return archive?.time;
+  const wasMadeByThisCluster = archive !== undefined && wasBackupRunningAt(history, archive.time);
+  if (wasMadeByThisCluster) return archive.time;
   // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
-  const formerName = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.log?.name;
+  const previousBackup = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start);
+  const formerName = previousBackup?.log?.name;
   const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;
   if (hadOtherName) return undefined;
   return archive?.time ?? backupTimes.find((time) => time < start) ?? 0;
+}
+
+function wasBackupRunningAt({ runs }: BackupHistory, time: number): boolean {
+  return runs.some(({ task }) => timeOfTask(task).from <= time && wasActiveAfter(task, time));
 }
 
 /** Returns the task that last removed a guest with this VMID. */

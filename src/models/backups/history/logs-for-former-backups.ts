@@ -42,7 +42,7 @@ const MAX_BISECTIONS = 8;
 export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search {
   return (history) => {
     const unsavedGuests = guests.filter(
-      (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInRunningJob(guest, history),
+      (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInJobThatRan(guest, history),
     );
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
@@ -74,8 +74,7 @@ function chooseRunsOfFormerJobs(guests: readonly Guest[], runs: readonly Task[],
 export function searchBackupsOfRemoved(vmid: number, unreachableStorages: ReadonlySet<string | undefined>): Search {
   return (history) => {
     const tasks = history.tasksByGuest.get(vmid) ?? [];
-    if (tasks.length === 0)
-      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, SPOT_CHECK_RUNS));
+    if (tasks.length === 0) return listNewestRunsPerNode(history);
     const removedAt = findLastRemoval(history, vmid)?.start ?? history.now;
     const hostNodes = hostNodesOf(history, vmid, undefined);
     const runsBeforeRemoval = tasksOf(history.runs).filter(
@@ -95,12 +94,16 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
   };
 }
 
+function listNewestRunsPerNode({ byNode }: BackupHistory): readonly Task[] {
+  return [...byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, SPOT_CHECK_RUNS));
+}
+
 function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
   return history.now - lastKeptBackupTime(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
 }
 
 /** Whether a job selects the guest, and has had its chance to back it up. */
-function isInRunningJob(guest: Guest, history: BackupHistory): boolean {
+function isInJobThatRan(guest: Guest, history: BackupHistory): boolean {
   const jobs = history.jobs.filter((job) => job.enabled && jobSelects(job, guest));
   return jobs.some((job) => !awaitsFirstRun(history, job, guest) && derive(history, listJobsThatRan).has(job));
 }
@@ -112,8 +115,9 @@ function listJobsThatRan({ runs }: BackupHistory): ReadonlySet<BackupJob> {
 /** Keeps one run a day of the jobs that run more often, which would crowd out the others. */
 function withoutFrequentRuns(runs: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
   const frequent = jobs.filter((job) => job.enabled && isFrequent(job));
-  const repeats = groupBy([...findDueJobs(runs, frequent).keys()], ({ start = 0 }) => Math.floor(start / DAY));
-  const dropped = new Set([...repeats.values()].flatMap((ofDay) => ofDay.slice(1)));
+  const frequentRuns = [...findDueJobs(runs, frequent).keys()];
+  const frequentRunsByDay = groupBy(frequentRuns, ({ start = 0 }) => Math.floor(start / DAY));
+  const dropped = new Set([...frequentRunsByDay.values()].flatMap((ofDay) => ofDay.slice(1)));
   return runs.filter((task) => !dropped.has(task));
 }
 
@@ -144,7 +148,7 @@ function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], h
   ]);
   return [
     ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
-    ...startingPoints.flatMap((task) => halfwayAfter(task, runs, history)),
+    ...startingPoints.flatMap((task) => nextBisectionBatch(task, runs, history)),
     ...listRunsShowingSchedule(savingRuns, runs, history.now),
   ];
 }
@@ -157,7 +161,7 @@ function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefin
 /** Returns the runs just before the recent backups. They show the schedule, which decides when the next backup is overdue. */
 function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
   return endedSince(now - UNKNOWN_SCHEDULE, savingRuns).flatMap((task) => {
-    const earlierBatches = seriesOf(task, endedBefore(task.start ?? 0, runs));
+    const earlierBatches = batchesAtTimeOf(task, endedBefore(task.start ?? 0, runs));
     return earlierBatches.slice(0, BATCHES_FOR_SCHEDULE).flat();
   });
 }
@@ -180,16 +184,17 @@ function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { recor
 }
 
 /** Returns the runs at the same time of day as this one, newest first, grouped into those that started together. */
-function seriesOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
+function batchesAtTimeOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
   return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
 }
 
 /** Returns the batch halfway between a run and the next batch of its series that has been read. */
-function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
-  const newer = seriesOf(run, runs).filter(([task]) => newestTaskFirst(task, run) < 0 && !startedTogether(task, run));
-  const lastRead = newer.findLastIndex((together) => together.every(({ upid }) => records.has(upid)));
-  const between = newer.slice(lastRead + 1);
-  return between[Math.floor(between.length / 2)] ?? [];
+function nextBisectionBatch(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
+  const isNewer = (task: Task): boolean => newestTaskFirst(task, run) < 0 && !startedTogether(task, run);
+  const newerBatches = batchesAtTimeOf(run, runs).filter(([task]) => isNewer(task));
+  const nearestReadIndex = newerBatches.findLastIndex((batch) => batch.every(({ upid }) => records.has(upid)));
+  const unreadBatches = newerBatches.slice(nearestReadIndex + 1);
+  return unreadBatches[Math.floor(unreadBatches.length / 2)] ?? [];
 }
 
 /** Picks about ten batches, ever further apart, down to the oldest. On average, it takes at most `SPOT_CHECK_RUNS` of each. */

@@ -68,7 +68,7 @@ const listTasks = oncePerCall(
     const auditPrivilege = hasAnswered
       ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`))
       : NOT_ASKED;
-    return { ...list, seesAll: auditPrivilege.data };
+    return { ...list, seesAllTasks: auditPrivilege.data };
   },
   (node) => node,
 );
@@ -83,12 +83,12 @@ async function readSources(
   const allNodes = inventory.nodes.map(({ node }) => node);
   const nodesToList = doOtherNodesMatter(query) ? allNodes : nodesInScope;
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
-  const lacksNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
+  const hasUnlistedNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
   // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
-    lacksNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
+    hasUnlistedNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
     Promise.all(nodesToList.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
   const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
@@ -127,7 +127,8 @@ function mergeTaskLists(
 ): Pick<HistorySources, 'tasks' | 'listedSince'> {
   const answeredLists = lists.filter(({ data }) => data?.answered === 1);
   const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
-  for (const { node, data, seesAll } of answeredLists) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
+  for (const { node, data, seesAllTasks } of answeredLists)
+    if (seesAllTasks) listedSince.set(node, data?.keptSince.get(node) ?? 0);
   const otherNodesTasks = clusterTasks.filter((task) => answeredLists.every(({ node }) => node !== task.node));
   const tasks = [...answeredLists.flatMap(({ data }) => data?.tasks ?? []), ...otherNodesTasks].sort(newestTaskFirst);
   return { tasks, listedSince };
@@ -224,8 +225,10 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
       readBackupLog(timedCall, task).then(complete),
       { node },
     );
-    gaps.push(record === undefined && ms <= 0 ? lateGaps('time ran out while reading the logs of backups') : failure);
-    if (failure.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage)) giveUpOn(node);
+    const hasRunOutOfTime = record === undefined && ms <= 0;
+    gaps.push(hasRunOutOfTime ? lateGaps('time ran out while reading the logs of backups') : failure);
+    const wouldFailAgain = failure.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage);
+    if (wouldFailAgain) giveUpOn(node);
     if (record === undefined) return;
     records.set(upid, record);
     budget.lines -= record.length;
