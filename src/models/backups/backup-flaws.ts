@@ -1,4 +1,12 @@
-/** Finds the flaws of individual backups. All but a suspicious drop in size are fatal: they make the backup unusable. */
+/**
+ * Finds what is wrong with a guest's individual backups (*copies*), and says it in one sentence for each kind of flaw and
+ * storage:
+ *
+ *     newest backup is unusable: only 161 bytes (dir, 2033-05-18T02:33Z)
+ *     2 older backups are unusable: failed verification (pbs, 2033-05-18T01:33Z)
+ *
+ * Such flaws are *fatal*: the backup doesn't count. The one flaw that isn't fatal is a suspicious drop in size.
+ */
 
 import { counted, formatBytes, isoMinute } from '../../answer/units.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -24,7 +32,6 @@ export interface Flaw {
   readonly kind: FlawKind;
   /** The newest backup that has it. */
   readonly copy: BackupCopy;
-  /** Such as `newest backup is unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. */
   readonly text: string;
 }
 
@@ -50,7 +57,10 @@ function fatalFlawOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; 
   return (copy.time ?? 0) > now + DAY ? { kind: 'future', why: 'dated in the future' } : undefined;
 }
 
-/** The newest finished backup on a storage of a backup server, if it failed verification. Expects the newest first. */
+/**
+ * Returns a storage's newest finished backup if it failed verification, among those that a backup server has listed itself
+ * (`source: 'snapshot'`). Expects the newest first.
+ */
 export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefined {
   return [...groupBy(copies, ({ storage }) => storage).values()]
     .flatMap((onStorage) => onStorage.find(({ unfinished }) => unfinished !== true) ?? [])
@@ -60,8 +70,9 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
 /** Returns the backup that is being written now, which looks like an interrupted one. Expects the newest first. */
 export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
-  // Backups that a prune dry run lists have been matched to their tasks already. For the others, the guest's lock decides.
+  // A backup that was listed by a dry run of pruning has already been matched to its task, which shows whether it is running.
   if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
+  // Otherwise an unfinished backup counts as running if the guest is locked for a backup, and it began less than a day ago.
   if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return undefined;
   return now - (newest.time ?? 0) < DAY ? newest : undefined;
 }
@@ -90,6 +101,7 @@ export function describeBackupFlaws(allCopies: readonly BackupCopy[], lock: stri
   return findBackupFlaws(allCopies, lock, now).map(({ text }) => text);
 }
 
+/** Compares the newest backup with the one before it on the same storage. */
 function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
   const previousSize = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
   if (newest?.size === undefined || previousSize < MIN_COMPARED_BYTES || newest.size * SHRINK_FACTOR > previousSize) return [];

@@ -1,4 +1,18 @@
-/** How old the last backup of a guest in no job can be. The schedule that it used to have shows what its owner expects. */
+/**
+ * Decides how old the last backup of a guest that is in no enabled job can be, before it counts as too old.
+ *
+ * No job sets a limit for such a guest, so the schedule that it used to have shows what its owner expects. That is taken from a
+ * disabled job, or from the *pauses*: the times between one backup and the next.
+ *
+ *     ages of its backups, in days   its jobs                 the newest backup is
+ *     1.2, 2.2                       nightly, now disabled    recent
+ *     3                              nightly, now disabled    too old
+ *     3, 4, 5, 6, 7, 8, 9            none                     too old, because they were nightly
+ *     7, 14, 21                      none                     recent, because they are weekly
+ *
+ * Times and ages are in seconds, and lists have the newest first. `allowedAge(job)` is a job's interval with some slack: 36 hours
+ * for a nightly job. `UNKNOWN_SCHEDULE` is eight days.
+ */
 
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -11,7 +25,7 @@ import type { BackupCopy } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { findDisabledJobs } from './near-miss.ts';
 
-/** However often a guest was saved, a job that is disabled for a day's maintenance raises no alarm. */
+/** The lowest limit, even for hourly backups, so that disabling a job for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
 
 /**
@@ -48,15 +62,15 @@ export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], 
   return Math.max(...deadlines) - newest;
 }
 
+/** Goes by a disabled job that fits the backups, or else by their pauses, or else by the jobs that may have made them. */
 function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): number {
   const byDisabledJob = maxAgeByDisabledJobs(times, findDisabledJobs(storageJobs, [guest]));
   return byDisabledJob ?? clampMaxAge(maxAgeByPauses(times) ?? maxAgeByLikelyJobs(guest, times, storageJobs));
 }
 
 /**
- * Returns the guest's last successful run if it wrote outside the storages, and the next one isn't overdue.
- *
- * @param runs newest first
+ * Returns the guest's last successful backup task if it wrote outside the storages, as `vzdump --dumpdir` does, and the next one
+ * isn't overdue.
  */
 export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
   const successes = runs.filter(({ ok }) => ok);
@@ -66,21 +80,20 @@ export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | u
 }
 
 /**
- * Keeps a maximum age between 36 hours and `UNKNOWN_SCHEDULE` (eight days). An unknown one becomes the upper limit, because
- * a script may save the guest only once a week.
+ * Keeps a maximum age between 36 hours and eight days. An unknown one becomes eight days, because a script may run only weekly.
  */
 function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
   return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
 }
 
-/** @param times newest first */
+/** Whether there are enough backups, over a long enough time, to show a schedule. */
 export function showsSchedule(times: readonly number[]): boolean {
   return maxAgeByPauses(times) !== undefined;
 }
 
 /**
- * Returns the maximum age by the strictest of the jobs that most pauses fit, so that a few missed nights don't extend it.
- * Undefined if something else seems to make the backups.
+ * Returns the limit of the strictest job whose schedule fits most of the pauses, so that a few missed nights don't extend it.
+ * Returns undefined if something other than these jobs seems to make the backups.
  */
 function maxAgeByDisabledJobs(times: readonly number[], disabledJobs: readonly BackupJob[]): number | undefined {
   const pauses = listPauses(dropThinnedBackups(times));
@@ -107,8 +120,8 @@ function maxAgeByPauses(times: readonly number[]): number | undefined {
 }
 
 /**
- * Cuts the list after its oldest pause of the usual length. Beyond that, pruning has thinned the backups out. A weekend's
- * long pause stays in, because usual ones lie on both sides of it.
+ * Drops the old backups that pruning has thinned out: of those from 5, 6, 7, 12, 19 and 26 days ago, it keeps the first three.
+ * The cut comes after the oldest pause of the usual length, so a weekend between two working weeks stays in.
  */
 function dropThinnedBackups(times: readonly number[]): readonly number[] {
   const pauses = listPauses(times);

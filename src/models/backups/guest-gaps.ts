@@ -1,4 +1,9 @@
-/** Narrows the gaps of a search for backups to those that matter to one guest. */
+/**
+ * Decides which gaps (data that couldn't be read) an answer about one guest's backups mentions.
+ *
+ * Say that VM 100 has a fresh backup on `nas`, and that the storage `usb`, which it doesn't use, can't be read. That problem is
+ * dropped. If VM 100 had no fresh backup, it would be kept, because `usb` might hold one.
+ */
 
 import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -6,6 +11,10 @@ import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import type { GuestCoverage } from './coverage.ts';
 import type { ServerListing } from './servers/listing.ts';
 
+/**
+ * @param coverage the guest's verdict, with its backups (`copies`) and the storages of its jobs (`targets`)
+ * @param listing what the configured backup servers hold, if there are any
+ */
 export async function backupGapsForGuest(
   call: Call,
   coverage: GuestCoverage,
@@ -13,6 +22,7 @@ export async function backupGapsForGuest(
   searchGaps: readonly Gaps[],
 ): Promise<Gaps> {
   const { guest, targets = [], copies, judged, best, restorable, safety } = coverage;
+  // The answer shows the backup whose age was judged, and the best one to restore. The token may not see all their details.
   const backupsInAnswer = [judged, best].filter((copy) => copy !== undefined);
   const detailGaps = await hiddenDetails(call, backupsInAnswer);
   const serverGaps = listing?.gaps ?? NO_GAPS;

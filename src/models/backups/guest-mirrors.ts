@@ -1,6 +1,13 @@
 /**
- * Finds a guest's mirrors: the places to which the backup servers' sync jobs copy its backups. A place is a namespace of a
- * datastore, and a group holds one guest's backups there.
+ * Finds a guest's *mirrors*: the places to which the backup servers' sync jobs copy its backups.
+ *
+ * Say that the cluster backs up VM 100 to the datastore `main` on the server `pbs`, and that a sync job copies `main` to
+ * `second`. VM 100 then has one mirror, labelled `second on pbs`. Its state is `current` while the job keeps up, and `behind`
+ * once it has missed a backup.
+ *
+ * A *place* is a namespace of a datastore. A *group*, such as `vm/100`, holds one guest's backups there, and the *original* is
+ * the group that the cluster writes to. The `listing` is what the configured backup servers hold. A `SyncedCopy` is what one sync
+ * job (`route.job`) has made of one group.
  */
 
 import { placeText } from '../../pbs/datastores/place.ts';
@@ -79,6 +86,7 @@ function findOriginalGroups(guest: GuestId, { backupTargets }: ServerListing): r
 function toMirror(guest: GuestId, original: ServerGroup, sync: SyncedCopy, { listing, creationTimes }: MirrorFacts): GuestMirror {
   const { job, server } = sync.route;
   const label = nameTarget(sync);
+  // If other clusters write to the original too, its synced backups may be their guests' as well.
   const backupsAtTarget =
     sync.group === undefined ? [] : groupToCopies(listing, sync.group, label, otherClaimsOn(listing, original));
   return {
@@ -98,6 +106,7 @@ function toMirror(guest: GuestId, original: ServerGroup, sync: SyncedCopy, { lis
 function judgeSyncJob(sync: SyncedCopy): GuestMirror['state'] {
   const { job } = sync.route;
   if (sync.state === 'unseen') return 'unseen';
+  // A job without a schedule is behind only if it has been used, includes the guest, and has left an outdated copy.
   if (!isScheduled(job)) {
     const hasRun = job.last !== undefined;
     return hasRun && !sync.isFiltered && isTargetOutdated(sync) ? 'behind' : 'manual';
@@ -117,6 +126,7 @@ function hasUnlistedTarget(sync: SyncedCopy): boolean {
   return sync.state === 'unseen' || isJudgedBySourceAlone;
 }
 
+/** Whether one of the job's `exclude:` filters matches the group. */
 function hasExclusionFor(groupName: string, filters: readonly string[]): boolean {
   const exclusions = filters.filter((filter) => filter.startsWith('exclude:'));
   const isSelected = filterVerdicts(exclusions, [groupName]).get(groupName);

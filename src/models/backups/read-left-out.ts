@@ -1,3 +1,14 @@
+/**
+ * Reads which volumes the guests' backups leave out, and whether those hold data.
+ *
+ * Say that a job's list of volumes shows `100:scsi1` as not included. That list has no sizes, so VM 100's configuration is read
+ * next. If scsi1 has 400 GiB, it counts as lost data. If it has only 4 GiB, it is taken for swap, unless the VM's agent reports a
+ * path such as /var/lib/mysql on it.
+ *
+ * In the resulting `LeftOut`, `volumes` are all that backups leave out, `data` are those of them that matter, and `included` are
+ * the ones that are saved. `loss` says how much of the guest's data a restore would lose.
+ */
+
 import { capFor } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
@@ -43,7 +54,8 @@ export async function readLeftOut(
   const { leftOut, vmidsWithMounts } = jobVolumes;
   const guestsWithoutAnswer = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
 
-  // A job lists a volume as included even if it skips its path, so containers with mount points need a closer check.
+  // A job lists a mount point as included even if an `exclude-path` of the job or the node skips it. So find the containers of
+  // which every job skips something other than scratch space.
   const containers = guests.filter(({ vmid, node }) => vmidsWithMounts.has(vmid) && isOnline(nodes, node));
   const patterns = await readNodePatterns(call, containers, enabledJobs);
   const exclusions = { jobs: enabledJobs, nodePatterns: patterns.data };
@@ -77,10 +89,12 @@ export async function readLeftOut(
   );
 }
 
+/** Whether the guest's configuration has to be read, given what the jobs say about its volumes. */
 function needsConfig({ type }: Guest, { volumes, included, isUnread }: LeftOut, isOnlyGuest: boolean): boolean {
   if (isUnread === true || volumes.length > 0) return true;
   const isVmInJob = type === 'qemu' && included !== undefined;
-  // Only its configuration shows that a VM boots from a passed-through device. In a list, only VMs without a disk are read for that.
+  // Only its configuration shows that a VM boots from a passed-through device. If there are several guests, that is checked only
+  // for the VMs without a saved disk.
   return isVmInJob && (included.length === 0 || isOnlyGuest);
 }
 
@@ -126,8 +140,8 @@ export async function readRearrangedGuests(
 }
 
 /**
- * Judges guests by their configurations, by vmid. A VM with a disk that looks like swap is asked whether it holds a database. An agent
- * that doesn't answer is no gap: the disk is then judged like that of a VM without one.
+ * Works out what backups leave out from the guests' configurations, by vmid. If a VM's excluded disk looks like swap, its agent
+ * is asked whether it holds a database. An agent that doesn't answer isn't reported: the disk is then judged by its size.
  */
 export async function readLeftOutByConfigs(
   call: Call,
@@ -150,7 +164,10 @@ function guestsWithMounts(data: unknown): readonly number[] {
   return volumes.flatMap(({ id }) => vmidOf(/^(\d+):mp/.exec(textOf(id) ?? '')?.[1]) ?? []);
 }
 
-/** Parses a job's volumes into what it leaves out of each guest. */
+/**
+ * Parses a job's volumes into what it leaves out of each guest. The response is a tree of guests and their volumes:
+ * `{ children: [{ id: 100, children: [{ id: '100:scsi1', included: 0 }] }] }`.
+ */
 export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut> {
   const guests = new Map<number, LeftOut>();
   for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
@@ -159,6 +176,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     const volumes = allVolumes
       .flatMap(({ isLeftOut, ...volume }) => (isLeftOut ? [volume] : []))
       .sort((a, b) => compareKeys(a.key, b.key));
+    // A VM without volumes is kept, because it may boot from a passed-through device.
     if (vmid === undefined || (allVolumes.length === 0 && row['type'] !== 'qemu')) continue;
     // An EFI disk or a TPM state holds no user data.
     const included = allVolumes
@@ -170,7 +188,6 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
   return guests;
 }
 
-/** Parses one volume of a job. `isLeftOut` is true if backups leave it out. */
 function parseVolume(row: Readonly<Record<string, unknown>>) {
   const key = textOf(row['id'])?.split(':').at(-1);
   if (key === undefined) return undefined;

@@ -1,3 +1,11 @@
+/**
+ * Lists the backups on a set of storages (*places*), each from the best source.
+ *
+ * Say that the cluster has the storages `nas` and `pbs`. If the backup server behind `pbs` is configured with a token of its own,
+ * it is asked directly, and its backups are returned in `listing`. Only `nas` is then listed through the cluster, and is returned
+ * in `readings`. Without such a token, both are.
+ */
+
 import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { textOf } from '../../api/lenient.ts';
@@ -24,7 +32,11 @@ export interface SearchedStorages {
   readonly unreachable: readonly ReadProblem[];
 }
 
-/** Lists the backups on some storages, of all guests or of one. A configured backup server is asked instead of the cluster. */
+/**
+ * Lists the backups of all guests, or of one.
+ *
+ * @param unreachable the problems of the storages that the cluster can't reach, which a backup server may list all the same
+ */
 export async function readLocations(
   call: Call,
   places: readonly StorageLocation[],
@@ -52,6 +64,7 @@ export async function readLocations(
   return withGaps(searched, gaps, clusterLists.gaps);
 }
 
+/** Adds to the listing which guests' backups lie in a place to which another cluster backs up the same VMID. */
 async function addGroupSharing(
   call: Call,
   reading: Reading<ServerListing | undefined>,
@@ -61,6 +74,7 @@ async function addGroupSharing(
   return withGaps({ ...listing, sharing: await readGroupSharing(call, listing) }, reading);
 }
 
+/** Lists one storage through the cluster, and marks the backups that are unfinished, or need another caveat. */
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {
   const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
   const reading = { ...listed, data: await markUnfinishedSnapshots(call, listed.data) };

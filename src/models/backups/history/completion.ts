@@ -1,9 +1,18 @@
 /**
  * Judges whether a snapshot on a backup server was written whole.
  *
- * Some tokens can list backups only through a prune dry run. That lists every snapshot's directory, and with keep-all it
- * marks the unfinished ones like the rest, so only the backup task (the run) that made a snapshot can tell. Backup files
- * need no such check: a file gets its name once it is complete.
+ * Some tokens can list backups only through a dry run of pruning, in which an unfinished snapshot looks like any other. So the
+ * snapshot is matched to the backup task (the *run*) that was active at its time. For VM 100's snapshot of 02:00:
+ *
+ *     the run at 02:00                              completion
+ *     succeeded                                     whole
+ *     failed, but its log shows that 100 was saved  whole
+ *     failed, and its log shows that 100 failed     failed
+ *     is still saving 100                           running
+ *     failed, and its log wasn't read               unconfirmed
+ *     there is none                                 untraced
+ *
+ * Backup files need no such check, because a file gets its name once it is complete.
  */
 
 import type { Guest } from '../../../pve/inventory/inventory.ts';
@@ -28,9 +37,10 @@ export interface TracedSnapshot {
 }
 
 /**
- * Finds the runs behind each snapshot, and judges whether it is complete. Once a usable snapshot is found, older ones may be
- * left out of the result.
+ * Finds the runs behind each snapshot, and judges whether it is complete. Once a usable snapshot is found (`whole` or
+ * `untraced`), older ones may be left out of the result.
  *
+ * @param guest undefined if no visible guest has the snapshots' VMID
  * @param snapshots one guest's on one storage, newest first
  */
 export function traceSnapshots(
@@ -39,6 +49,7 @@ export function traceSnapshots(
   snapshots: readonly Backup[],
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
+  // `listedSince` is infinite for a node whose tasks weren't read.
   const isTaskListUnread = guest !== undefined && !Number.isFinite(history.listedSince.get(guest.node));
   const isLockedByUnseenBackup = guest?.lock === 'backup' && isTaskListUnread;
   let hasUsableSnapshot = false;
@@ -47,8 +58,8 @@ export function traceSnapshots(
     const runs = runsDuring(history, snapshot, guest);
     let completion = judgeCompletion(snapshot, runs, guest);
 
-    // An untraced snapshot counts as finished, but not if a backup whose task we can't see may be writing it now, or if
-    // newer runs have failed and none has left a usable snapshot.
+    // An untraced snapshot usually counts as finished. It is in doubt if the newer ones come from failed runs, or if it is the
+    // newest, and a task that can't be seen is backing the guest up now.
     const isNewest = traced.length === 0;
     const isDoubtful = hasNewerFailure || (isNewest && isLockedByUnseenBackup);
     if (completion === 'untraced' && !hasUsableSnapshot && isDoubtful) completion = 'unconfirmed';
@@ -58,8 +69,8 @@ export function traceSnapshots(
     const mayHaveFailed = completion === 'failed' || completion === 'unconfirmed';
     if (mayHaveFailed && runs.some(({ task }) => task.state !== 'running')) hasNewerFailure = true;
 
-    // Only a run that didn't succeed needs its log read. Stop at such a run once a usable snapshot is known, or a job that
-    // always fails on another guest would cost a log for each older snapshot.
+    // Once a usable snapshot is known, stop at a run that didn't succeed, unless this snapshot failed with it. Each such run
+    // needs its log read, so a job that always fails on another guest would cost one log for every older snapshot.
     const hasUnsuccessfulRun = !haveAllSucceeded(runs);
     if (hasUsableSnapshot && hasUnsuccessfulRun && completion !== 'failed') break;
   }
@@ -108,6 +119,9 @@ function toCandidate(run: BackupRun, snapshot: Backup): Candidate {
   return { run, guestPart, namesSnapshot: guestPart?.snapshotTime !== undefined && guestPart.snapshotTime === snapshot.time };
 }
 
+/**
+ * Rules out a run that wrote to another storage and, if there are several runs, one that logged another snapshot of the guest.
+ */
 function mayHaveMade({ run, guestPart, namesSnapshot }: Candidate, snapshot: Backup, runCount: number): boolean {
   if (namesSnapshot) return true;
   const hasOtherStorage = run.target !== undefined && run.target !== snapshot.storage;
@@ -130,6 +144,7 @@ function judgeByLogs(candidates: readonly Candidate[]): Completion | undefined {
   return completion;
 }
 
+/** Returns the guess from the first run that may have made the snapshot. */
 function guessFromTasks(candidates: readonly Candidate[], guest: Guest | undefined): Completion {
   const guesses = candidates.map(({ run }) => guessFromTask(run, guest));
   return guesses.find((guess) => guess !== 'untraced') ?? 'untraced';
@@ -144,8 +159,9 @@ function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   // A task has an id only if it is for a single guest, and `runsDuring` has dropped those for other guests.
   const isForThisGuestAlone = task.id !== undefined;
   const isOnGuestNode = task.node === guest?.node;
-  // A node that crashes loses the end of the log.
+  // A task in the state `unknown` died without a result. If its node crashed, the end of the log is lost.
   const isLogComplete = !lacksWholeLog(run) && task.state !== 'unknown';
+  // The whole log is known and doesn't name the guest, so this run didn't back it up.
   if (isLogComplete && !isForThisGuestAlone) return 'untraced';
   if (hasSucceeded(task)) return isForThisGuestAlone || isOnGuestNode ? 'whole' : 'untraced';
   const isWriting = isForThisGuestAlone || (isOnGuestNode && guest?.lock === 'backup');

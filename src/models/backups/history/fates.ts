@@ -1,6 +1,18 @@
 /**
- * Decides the fate of each backup that a run (a backup task) has logged. A `kept` backup can become `deleted`,
- * `pruned` or `unsure`. A run that made no backup has no fate.
+ * Decides whether a backup that a task has logged still exists, for storages whose backups can't be listed. The result is the
+ * backup's *fate*.
+ *
+ * Say that VM 101 was backed up to `nas` on Monday and Tuesday, and somebody then deleted Tuesday's backup. That one's fate is
+ * `deleted`. The fate of Monday's depends on the log of Tuesday's backup:
+ *
+ *     Tuesday's log                           Monday's backup
+ *     shows no pruning                        kept
+ *     names Monday's backup as pruned         pruned
+ *     shows unnamed pruning, keep-last=1      pruned
+ *     shows unnamed pruning, keep-last=7      unsure
+ *
+ * A *run* here is one guest's result in one backup task. It has a fate only if it made a backup. A *removal* is a task that
+ * deletes a volume or prunes a storage, and `records` holds the logs that have been read.
  */
 
 import { vmidOf } from '../../../api/lenient.ts';
@@ -16,10 +28,9 @@ export function parseDeletionTarget(task: Task): { readonly vmid: number | undef
 }
 
 /**
- * Updates the fates of the backups on storages that can't be listed. Elsewhere, the list shows what exists.
+ * Returns the runs with their fates updated. Only a backup that is `kept` so far, on a storage that can't be listed, is judged.
  *
  * @param runs one guest's, newest first, so that a backup's fate can depend on those of the later ones
- * @param removals the tasks that deleted or pruned backups
  */
 export function withFates(runs: readonly GuestRun[], removals: readonly Task[], sources: HistorySources): readonly GuestRun[] {
   if (removals.length === 0) return runs;
@@ -35,24 +46,28 @@ export function withFates(runs: readonly GuestRun[], removals: readonly Task[], 
   return judgedRuns;
 }
 
+/** Whether a removal may have included the run's backup, going by its guest, time and storage. This needs no log. */
 export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
   const target = parseDeletionTarget(task);
   if (target === undefined) return false;
   const { storage, vmid } = target;
   const isForOtherGuest = vmid !== undefined && vmid !== run.vmid;
   if (isForOtherGuest || !wasActiveAfter(task, run.time)) return false;
-  // If the task's storage no longer exists, it may be the backup's storage under a former name, and is taken for that.
+  // If the task's storage no longer exists, assume that it is the backup's storage under a former name.
   const isStorageGone = sources.definitions.every((definition) => definition.storage !== storage);
   return isStoredOn(run, isStorageGone ? run.storage : storage, task.node, sources);
 }
 
-/** Whether a backup lies on what a node knows as this storage. */
+/** Whether the run's backup lies on this storage, as seen from this node. pve1's `local` isn't the same place as pve2's. */
 function isStoredOn(run: GuestRun, storage: string | undefined, node: string, { definitions }: HistorySources): boolean {
   const isLocal = definitions.some((definition) => definition.storage === storage && !definition.shared);
   return run.storage === storage && (!isLocal || run.task.node === node);
 }
 
-/** @param laterBackups the guest's later backups in the same place */
+/**
+ * @param laterBackups the guest's later backups in the same place, with their fates
+ * @param removals those that may have removed this backup
+ */
 function decideFate(
   run: GuestRun,
   laterBackups: readonly GuestRun[],
@@ -63,10 +78,12 @@ function decideFate(
   const deletions = removals.filter((task) => isTaskType(task, 'delete-volume'));
   const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
   if (deletion !== undefined) return { fate: 'deleted', deletion };
-  // While a later backup exists, pruning is ignored: the older ones decide no verdict, and still show the guest's schedule.
+  // A later backup still exists, so no verdict depends on this one. It counts as kept even if it was pruned, because its time
+  // helps to show the guest's schedule.
   if (laterBackups.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
   const fateByPruning = judgePruning(run, laterBackups, removals);
   if (fateByPruning !== undefined) return { fate: fateByPruning };
+  // Other volumes have been removed. Those that are known as later backups say nothing about this one, but the rest may.
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
   const removedVolumes = [...deletedVolumes, ...listPrunedVolumes(laterBackups)];
   // The removal of a known later backup says nothing about this one.
@@ -102,14 +119,13 @@ function isVolumeOf({ log }: GuestRun, volume: string | undefined): boolean {
   return volume?.endsWith(`/${log?.archive}`) === true;
 }
 
-/**
- * Whether the removal of a volume puts this run's backup in doubt. If either name is unknown, the two may be the same. If
- * the volume is a later backup, the unread run that made it may have pruned this one.
- */
+/** Whether the removal of a volume puts this run's backup in doubt. */
 function castsDoubt(volume: string | undefined, { log }: GuestRun): boolean {
+  // The deletion's log wasn't read or names no volume, so it may have been this very backup.
   if (volume === undefined) return true;
   if (!volume.includes(':backup/')) return false;
   if (log?.archive === undefined) return true;
+  // If the volume is a newer backup, the run that made it wasn't read, and may have pruned this one.
   const timeInName = (name: string): number => parseArchiveName(name, 0)?.time ?? 0;
   return timeInName(volume) > timeInName(log.archive);
 }

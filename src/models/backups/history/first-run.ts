@@ -1,4 +1,11 @@
-/** Tells a guest that has just joined a job from one that the job has missed. */
+/**
+ * Tells a guest that has just joined a backup job from one that the job has missed.
+ *
+ * Say that VM 102 is added to a weekly job on Tuesday. The job's last run, on Sunday, logged the command `vzdump 100 101`. That
+ * lacks 102, so the VM is only waiting for its first run. Once the job has had no run for eight days, that excuse ends.
+ *
+ * A *run* is a backup task on one node. It doesn't name its job, so `run.jobs` lists all that it may belong to.
+ */
 
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
@@ -13,43 +20,50 @@ import { allowedAge } from '../../../util/time/schedule.ts';
 import { wasDue } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, lacksWholeLog } from './history.ts';
 
-/** Whether the job's last run was on time, and didn't select the guest. */
+/** For a guest that the job selects today: whether the job's last run was on time, and didn't select it yet. */
 export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Guest): boolean {
   const runs = listRecentRuns(history, job);
   const lastOnNode = runs.find(({ task }) => task.node === guest.node);
   if (job.selection.kind === 'pool') return lastOnNode !== undefined && wasOutsidePool(guest, lastOnNode, runs, history);
-  // Any node's run will do, since all log the same selection. The guest's node has none if the job had no guest there.
+  // The guest's node has no run if the job had no guest there. Any other node's will do, since all log the same selection.
   const run = lastOnNode ?? runs.find(({ log }) => log !== undefined);
   if (run?.log?.command === undefined) return false;
   const { command, guests } = run.log;
-  // If the run failed before its first guest, the job is broken, and the guest isn't merely waiting.
+  // A job that fails at once is broken, so the guest isn't merely waiting.
   const hasFailedBeforeFirstGuest = guests.length === 0 && !hasSucceeded(run.task);
   if (hasFailedBeforeFirstGuest) return false;
   if (job.selection.kind === 'guests') return !command.vmids.includes(guest.vmid);
+  // The job is for all guests, so this one is new to it only if the last run still excluded it.
   return isExcludedBy(command, guest.vmid);
 }
 
 const listExcluded = ({ options }: BackupCommand): ReadonlySet<string> => new Set(commaList(options.get('exclude')));
 
+/** Whether the VMID is in the command's `--exclude`. `derive` caches the parsed list. */
 export function isExcludedBy(command: BackupCommand, vmid: number): boolean {
   return derive(command, listExcluded).has(String(vmid));
 }
 
 /**
- * Whether the guest wasn't yet in the job's pool at its last run. A command names only the pool, so this needs the whole log
- * of the node that the guest was on.
+ * Whether the guest wasn't yet in the job's pool at its last run. The command names only the pool, so the evidence is a complete
+ * log that doesn't mention the guest, from the node that the guest was on.
+ *
+ * @param last the job's last run on the guest's node
+ * @param runs the job's recent runs on all nodes
  */
 function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[], history: BackupHistory): boolean {
   const lacksGuest = (run: BackupRun): boolean =>
     hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
   if (!lacksGuest(last)) return false;
+  // This node's run lacks the guest, but the guest may have been on another node then.
   const { start = 0 } = last.task;
   const guestTasks = history.tasksByGuest.get(guest.vmid);
   const hasMigratedSince = guestTasks?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, start));
   if (hasMigratedSince) return false;
   const guestStartedAt = history.now - (guest.uptime ?? 0);
   if (guestStartedAt <= start) return true;
-  // The guest has started since, so HA may have moved it from any node without a task. Every node's last run must lack it.
+  // The guest has started since, so HA may have moved it from any node without leaving a task. So every node's tasks must be
+  // known back to that run, and each node's last run must lack the guest.
   const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
   const lastRunPerNode = [...groupBy(runs, ({ task }) => task.node).values()].map(([newest]) => newest);
   return areAllNodesListed && lastRunPerNode.every(lacksGuest);
@@ -66,7 +80,7 @@ const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob):
   return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
 });
 
-/** Whether a run tried every guest, and its log shows them all. */
+/** Whether a run tried every guest, and its log shows them all. The status `job errors` means that it did, but failed on some. */
 function hasReachedAllGuests(run: BackupRun): boolean {
   return !lacksWholeLog(run) && (hasSucceeded(run.task) || hasJobErrors(run.task));
 }

@@ -1,4 +1,17 @@
-/** How often a backup job has failed lately. A *streak* is one failed run, or several in a row. */
+/**
+ * Counts a backup job's recent failures on each node, and decides whether it *fails often*.
+ *
+ * A *run* is the job's task on one node, and a *streak* is one failed run, or several in a row. A job fails often if its last 14
+ * runs have three streaks, and it is still failing or has failed within eight days. For a nightly job, with the oldest night
+ * first and `F` for a failure:
+ *
+ *     .F.F.F.          fails often
+ *     .F.F.            no: only two streaks
+ *     .FFFFFFFF.       no: one long streak
+ *     .F.F.F........   no: the last failure is too long ago
+ *
+ * A task doesn't name its job, so `run.jobs` lists all that it may belong to. Lists of runs have the newest first.
+ */
 
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { hasSucceeded, wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
@@ -33,6 +46,7 @@ export function findRecentFailures(history: BackupHistory): readonly RecentFailu
   );
 }
 
+/** @param possibleRuns the finished runs on the node that may be the job's */
 function countFailures(
   history: BackupHistory,
   job: BackupJob,
@@ -52,7 +66,8 @@ function countFailures(
 }
 
 function countStreaks(runs: readonly BackupRun[]): number {
-  // A streak that is still going on counts as one run, or it would push the earlier ones out, and look like an improvement.
+  // If the job is failing now, skip all but the first failure of that streak. Otherwise a long streak would push the earlier ones
+  // out of the 14 runs, and look like an improvement.
   const lastSuccessIndex = runs.findIndex((run) => !hasFailed(run));
   const judgedRuns = runs.slice(Math.max(0, lastSuccessIndex - 1)).slice(0, COUNTED_RUNS);
   const streakEnds = judgedRuns.filter((run, index) => hasFailed(run) && !hasFailed(judgedRuns[index - 1]));
@@ -60,8 +75,7 @@ function countStreaks(runs: readonly BackupRun[]): number {
 }
 
 /**
- * Returns the runs that have a result, and can't be another job's. One without a logged command can also be that of a job which
- * is now disabled or removed. So if this job keeps to its schedule, the schedule must account for the run.
+ * Returns those of the possible runs that count as the job's own.
  *
  * Limit: after a change of schedule, or to or from summer time, the schedule may no longer account for older runs. The count of
  * failures then restarts, and the warning can end early.
@@ -73,8 +87,11 @@ function selectOwnRuns(
   possibleRuns: readonly BackupRun[],
 ): readonly BackupRun[] {
   const certainRuns = possibleRuns.filter(hasResultAndOneJob);
+  // If no log shows the job running at its scheduled time, as with one that is started by hand, the times say nothing.
   const keepsToSchedule = certainRuns.some((run) => hasCommand(run) && wasDue(job, run.task));
   if (!keepsToSchedule) return certainRuns;
+  // A run without a logged command may be that of a job which has since been disabled or removed. So it counts only if this job
+  // was due when it began.
   const nodeTasks = runsOn(history, node).map(({ task }) => task);
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
   const dueJobs = findDueJobs(nodeTasks, enabledJobs);
@@ -95,6 +112,7 @@ function pickOwnRun(together: readonly BackupRun[]): readonly BackupRun[] {
   return (haveAllSucceeded ? together : together.filter(hasResultAndOneJob)).slice(0, 1);
 }
 
+/** Whether the run has succeeded or failed, and fits no other job. */
 function hasResultAndOneJob(run: BackupRun): boolean {
   return run.jobs.length === 1 && (hasFailed(run) || hasSucceeded(run.task));
 }

@@ -1,8 +1,17 @@
 /**
- * Decides which backup job a task was a run of. Proxmox VE logs the `vzdump` command, but never the job's id.
+ * Decides which backup job a task (a *run*) belongs to. Proxmox VE logs the `vzdump` command, but never the job's id.
  *
- * If the command is known, it is compared with each job's storage, guests and options. Otherwise the job is guessed from the
- * task's user, id and start time. Several jobs can fit one run, and a manual backup usually fits none.
+ * If the run's log was read, its command is compared with each job's storage, guests and options. Take two jobs that write to
+ * `nas`: `some` for VMs 100 and 101, and `more` for 100 to 102. For scheduled runs to that storage, the result is:
+ *
+ *     command              jobs
+ *     vzdump 100 101       some
+ *     vzdump 100 101 102   more
+ *     vzdump 103 104       none
+ *
+ * Without a command, the job is guessed from the task's user, id and start time. Several jobs can fit one run, and a manual
+ * backup usually fits none. A run's `target` is the storage or directory that it wrote to. `wasDue` says whether a task began at
+ * one of a job's scheduled times, and returns undefined if that isn't known.
  */
 
 import { commaList } from '../../../api/lenient.ts';
@@ -29,7 +38,7 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   const loggedRuns = matchLoggedRuns(runs, jobs);
   const loggedRunByTask = new Map(loggedRuns.map((run) => [run.task, run]));
 
-  // The logged runs help to guess the jobs of the others.
+  // The other runs have no known command. The logged ones help to guess their jobs.
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => toCandidate(job, loggedRuns, guests));
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
   const punctualJobs = candidates
@@ -50,11 +59,12 @@ function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): read
 }
 
 /**
- * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are
- * dropped.
+ * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are dropped.
  *
  * Limit: a task doesn't name its job. A failure that fits several jobs which were due together is therefore reported only as a
  * failed task.
+ *
+ * @param jobsDueAtStart the jobs that regularly run at the time when this task began
  */
 function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtStart: BackupRun['dueJobs']): BackupRun {
   const { task, log } = run;
@@ -83,8 +93,8 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
 }
 
 /**
- * Whether a run only resembles the job's: a script or a deleted job can share some of its guests. The sign is that the job
- * ran with exactly its own guests shortly before, and so wasn't due again.
+ * Whether a run shares some guests with the job, but must be that of a script or a deleted job. Say that a nightly job for 100
+ * and 101 ran as scheduled at 02:00. A `vzdump 100 102 --quiet 1` at 04:00 isn't its run, because the job wasn't due again.
  */
 function onlyResemblesJob(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
   // The scheduler's commands have the option `quiet`.
@@ -122,9 +132,11 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   const { options, vmids } = command;
   const similarity = selectionSimilarity(job, command);
   if (similarity === 0) return false;
+  // The scheduler runs as root, and adds `--quiet 1`.
   const isScheduled = user === SCHEDULER_USER && options.get('quiet') === '1';
   if (isScheduled) return true;
   if (isTokenId(user)) return false;
+  // The web interface's "Run now" passes both of these options.
   const isRunNow = options.has('all') && options.has('node');
   if (isRunNow) return true;
   if (user !== SCHEDULER_USER || similarity < 1) return false;
@@ -141,11 +153,12 @@ function selectionSimilarity({ selection }: BackupJob, { vmids, options }: Backu
   if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
   if (options.get('all') !== '1') return 0;
   const excluded = commaList(options.get('exclude')).map(Number);
-  // The placeholder stands for the guests that both include, so that two selections of all guests never score 0.
+  // Both are for all guests, so compare their exclusions. `the rest` stands for the guests that both include, so that the score
+  // is never 0.
   return overlap(['the rest', ...selection.exclude], ['the rest', ...excluded]);
 }
 
-/** The size of the intersection, divided by that of the union. */
+/** The size of the intersection, divided by that of the union: 2/3 for `[100, 101]` and `[100, 101, 102]`. */
 function overlap(left: readonly unknown[], right: readonly unknown[]): number {
   const { size: unionSize } = new Set([...left, ...right]);
   return (left.length + right.length - unionSize) / Math.max(1, unionSize);

@@ -1,10 +1,16 @@
 /**
- * Tells apart the guests that have had one VMID, by the tasks that created, restored and destroyed them.
+ * Tells apart the guests that have had one VMID, so that a guest isn't credited with an earlier guest's backups.
  *
- * If guest 101 is destroyed and a new 101 is created, the old backups aren't the new guest's. But if 101 is restored from
- * one of those backups, it is the old guest again, and they are its own.
+ * The evidence is the tasks that created, restored and destroyed them. Say that container 101 was created in May, backed up in
+ * June, and destroyed in July:
  *
- * Times are in seconds since the epoch, and lists have the newest first. A result of 0 rules out no backup.
+ *     in August                             101's own backups begin in
+ *     a new 101 is created                  August
+ *     101 is restored from June's backup    May, because it is the old guest again
+ *     101 is restored from a backup of 102  August
+ *
+ * Times are in seconds since the epoch, and lists have the newest first. A result of 0 rules out no backup. `tasksByGuest` has
+ * the tasks under each VMID, `runs` has the backup tasks, and `records` has the logs that have been read.
  */
 
 import type { Guest } from '../../../pve/inventory/inventory.ts';
@@ -19,8 +25,8 @@ export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): reado
 }
 
 /**
- * Returns when a task created the guest, or 0 if none is listed. It is also 0 after a restore, which can bring back an
- * earlier guest.
+ * Returns when a task created the guest, or 0 if none is listed. It is also 0 after a restore, which can bring back an earlier
+ * guest. This needs only the task list, whereas `loggedCreationOf` also follows the restores through their logs.
  */
 export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
   const tasks = tasksByGuest.get(vmid) ?? [];
@@ -29,8 +35,8 @@ export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number):
 }
 
 /**
- * Returns the time from which the backups under a VMID belong to the guest that `removal` removed, or 0 if unknown. That is
- * its creation or, since a clone has no task under its VMID, the removal before it.
+ * Returns the time from which the backups under a VMID belong to the guest that `removal` removed, or 0 if unknown. That is when
+ * the guest was created. A clone has no task under its own VMID, so for one the previous guest's removal counts instead.
  */
 export function removedGuestExistedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
   const tasks = tasksByGuest.get(vmid) ?? [];
@@ -50,7 +56,8 @@ function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: num
   return lifecycleTasks.filter((task, at) => {
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
     if (!isTaskType(task, 'restore')) return false;
-    // A restore that failed may have left the guest untouched, so it counts only if the VMID had no guest.
+    // This restore is still running, or has failed. It counts only if its log names the archive. A failed one may have left the
+    // guest untouched, so the VMID must also have been free.
     const previousSuccess = lifecycleTasks.slice(at).find(hasSucceeded);
     const wasVmidFree = isTaskType(previousSuccess, 'destroy');
     const isArchiveKnown = records.get(task.upid)?.volume !== undefined;
@@ -67,7 +74,8 @@ export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTim
   const changes = listIdentityChanges(history, guest.vmid);
   const findBackupTime = (restore: Task) => findRestoredBackupTime(history, restore, guest, backupTimes);
   const createdAt = traceCreation(Number.POSITIVE_INFINITY, changes, findBackupTime);
-  // Between this guest's removal and its restore, another may have had the VMID. Only backups after that one's last count.
+  // Another guest may have had the VMID between this one's removal and its restore. Then only the backups after that guest's last
+  // one count.
   const isOtherGuestsBackup = (time: number): boolean => traceCreation(time, changes, findBackupTime) !== createdAt;
   const otherGuestsLastBackup = backupTimes.find((time) => time >= createdAt && isOtherGuestsBackup(time));
   return otherGuestsLastBackup === undefined ? createdAt : otherGuestsLastBackup + 1;
@@ -109,7 +117,8 @@ function findRestoredBackupTime(
   if (archive !== undefined && archive.vmid !== guest.vmid) return undefined;
   const wasMadeByThisCluster = archive !== undefined && wasBackupRunningAt(history, archive.time);
   if (wasMadeByThisCluster) return archive.time;
-  // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
+  // The archive is unknown, or may be from another cluster's guest with this VMID. So compare the guest's name with that in the
+  // VMID's last backup before the restore. Only a run that made a backup has a `fate`.
   const previousBackup = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start);
   const formerName = previousBackup?.log?.name;
   const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;

@@ -1,9 +1,14 @@
 /**
- * The searches for the logs of a guest that no job backs up now. Most such guests never had a backup, so the runs (backup
- * tasks) are only sampled.
+ * Chooses which logs to read in order to find the last backup of a guest that no job backs up now, or that has been removed.
+ *
+ * Only the log of a backup task (a *run*) says which guests it saved, and each log costs a request. Most such guests never had a
+ * backup, so the runs are only sampled. Say that VM 101 was taken out of a nightly job 20 nights ago, that pve1 lists 90 nights
+ * of runs, and that the storage gives no list of backups (`query.lacksList`):
+ * - The sample goes back 0, 1, 2, 4, 8, 16 and 32 nights. The last of these is the first log that has 101.
+ * - Its last backup must then lie between 16 and 32 nights ago, so the search bisects: 24 nights, then 20, and so on.
  *
  * A `Search` returns the runs whose logs it wants next, and is called again once some have been read (`history.records`). A
- * batch is the runs that began together, and a series is the batches at one time of day.
+ * *batch* is the runs that began together. Lists of runs have the newest first.
  */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
@@ -46,8 +51,10 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     );
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
+    // A script's runs are told apart by their time of day, so try the latest run at each time of the last eight days.
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
     const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
+    // The storages' lists show any older backups.
     if (!query.lacksList) return scriptRuns;
     const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
     const formerJobRuns = chooseRunsOfFormerJobs(unsavedGuests, multiGuestRuns, history);
@@ -55,7 +62,10 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
   };
 }
 
-/** Guests that the same jobs exclude were probably in the same runs, so they share one bisection. */
+/**
+ * Chooses the logs that may show what a job used to save. Guests that the same jobs exclude were probably in the same runs, so
+ * they share one bisection.
+ */
 function chooseRunsOfFormerJobs(guests: readonly Guest[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
   const excludingJobIds = (guest: Guest) => listExcludingJobs(guest, history).map(({ id }) => id);
   const byExcludingJobs = groupBy(guests, (guest) => excludingJobIds(guest).join());
@@ -80,6 +90,7 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
     const runsBeforeRemoval = tasksOf(history.runs).filter(
       (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
+    // Look no further back than the guest's creation, or its last known backup that can be reached.
     const reachableResults = history.byGuest.get(vmid)?.filter(({ storage }) => !unreachableStorages.has(storage)) ?? [];
     const since = Math.max(guestExistsSince(history, vmid), lastKeptBackupTime(reachableResults));
     const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
@@ -98,6 +109,7 @@ function listNewestRunsPerNode({ byNode }: BackupHistory): readonly Task[] {
   return [...byNode.values()].flatMap((runs) => tasksOf(runs).filter(isMultiGuestBackup).slice(0, SPOT_CHECK_RUNS));
 }
 
+/** Whether the logs show a backup from the last 36 hours. */
 function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
   return history.now - lastKeptBackupTime(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
 }
@@ -125,7 +137,9 @@ function listExcludingJobs({ vmid }: Guest, { jobs }: BackupHistory): readonly B
   return jobs.filter(({ selection }) => selection.kind === 'all' && selection.exclude.includes(vmid));
 }
 
-/** The runs of the jobs that exclude the guest, as far as the schedules tell them from those of the others. */
+/**
+ * If a job excludes the guest, that is probably its former job. So this drops the runs that began when only other jobs were due.
+ */
 function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistory): readonly Task[] {
   const { jobs } = history;
   const excluding = listExcludingJobs(guest, history);
@@ -171,7 +185,10 @@ function listRunsBeforeExclusions(vmids: readonly number[], runs: readonly Task[
   return vmids.flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? []);
 }
 
-/** The newest of the runs for all guests that didn't exclude this one, if a later run did. */
+/**
+ * Finds a run from before the guest was excluded. If Friday's command has `--all 1 --exclude 101` and Monday's has only
+ * `--all 1`, it returns Monday's.
+ */
 function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { records }: BackupHistory): Task | undefined {
   let wasExcludedLater = false;
   for (const task of readRuns) {
@@ -183,12 +200,12 @@ function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { recor
   return undefined;
 }
 
-/** Returns the runs at the same time of day as this one, newest first, grouped into those that started together. */
+/** Returns the batches that began at the same time of day as this run. */
 function batchesAtTimeOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
   return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
 }
 
-/** Returns the batch halfway between a run and the next batch of its series that has been read. */
+/** Returns the batch halfway between a run and the nearest newer batch that has been read, among those at its time of day. */
 function nextBisectionBatch(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
   const isNewer = (task: Task): boolean => newestTaskFirst(task, run) < 0 && !startedTogether(task, run);
   const newerBatches = batchesAtTimeOf(run, runs).filter(([task]) => isNewer(task));
@@ -197,7 +214,9 @@ function nextBisectionBatch(run: Task, runs: readonly Task[], { records }: Backu
   return unreadBatches[Math.floor(unreadBatches.length / 2)] ?? [];
 }
 
-/** Picks about ten batches, ever further apart, down to the oldest. On average, it takes at most `SPOT_CHECK_RUNS` of each. */
+/**
+ * Picks the runs of about ten batches, ever further apart, down to the oldest. It takes at most three runs per batch on average.
+ */
 function sampleRuns(runs: readonly Task[]): readonly Task[] {
   const batches = groupByStart(runs);
   const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (batches.length - 1)))]);

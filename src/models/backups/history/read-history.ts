@@ -1,6 +1,15 @@
 /**
- * Reads the history of backups: the nodes' task lists, and then some of the logs. Searches choose those logs. Each is a
- * function that looks at the history so far, and returns the tasks whose logs it wants next.
+ * Reads the history of backups: first the nodes' task lists, and then those of the tasks' logs that a question needs.
+ *
+ * Each log costs a request, so logs are read in rounds. A *search* is a function that looks at the history so far, and returns
+ * the tasks whose logs it wants next. Say that the question is when VM 101 was last backed up:
+ *
+ *     round 1   the search asks for last night's backup task, whose log shows that 101 failed
+ *     round 2   it asks for the task of the night before, whose log shows a backup of 101
+ *     round 3   it asks for nothing more
+ *
+ * The searches come in *stages*, and each stage begins once the earlier ones want no more logs. What couldn't be read is
+ * returned as *gaps*, beside the history. A *report* is a scheduled health check, and gets more time and more logs.
  */
 
 import { compareNatural } from '../../../answer/sort-key.ts';
@@ -26,9 +35,9 @@ import type { BackupHistory, HistorySources } from './history.ts';
 import type { HistoryQuery, Search } from './log-search.ts';
 import { planSearchStages } from './logs-to-read.ts';
 
-/** Maximum number of logs per node. A script makes a run for each guest. */
+/** Maximum number of logs per node. It is this high because a script may start a task for each guest. */
 const MAX_LOGS = 150;
-/** How many times as many logs and lines a report reads. */
+/** A report or a deep health check reads this many times as many logs and lines. */
 const REPORT_FACTOR = 4;
 /** After every this many rounds, each search reads one more log per round, so that a long search speeds up. */
 const ROUNDS_PER_STEP = 4;
@@ -54,7 +63,10 @@ export async function readBackupHistory(
   return withGaps(searched.data, sources, searched);
 }
 
-/** Lists a node's tasks of all types, because the API filters by one type at a time, and a node reads its whole list anyway. */
+/**
+ * Lists a node's tasks, once per call. It asks for all types, because the API can filter by only one at a time, and the node
+ * reads its whole list anyway.
+ */
 const listTasks = oncePerCall(
   async (call: Call, node: string, inventory: Inventory, ms: number) => {
     const read = readTasks(call, inventory, {
@@ -82,6 +94,7 @@ async function readSources(
 ): Promise<Reading<HistorySources>> {
   const allNodes = inventory.nodes.map(({ node }) => node);
   const nodesToList = doOtherNodesMatter(query) ? allNodes : nodesInScope;
+  // A node that the question isn't about gets less time, so that it can't hold up the answer.
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const hasUnlistedNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
   // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
@@ -108,7 +121,10 @@ async function readSources(
   );
 }
 
-/** A guest that started lately may have come from any node, and any node can delete a backup that no storage's list shows. */
+/**
+ * Whether all nodes' tasks are needed. They are if a guest started within eight days, because it may have come from any node.
+ * They are also needed if a storage gives no list of backups, because any node may have deleted one there.
+ */
 function doOtherNodesMatter({ followsMoves, guests, unlisted }: HistoryQuery): boolean {
   const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
   return mayHaveMoved || (unlisted !== undefined && unlisted.size > 0);
@@ -148,8 +164,8 @@ async function runSearches(
   let activeSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
     const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_STEP);
-    // The last round's searches go on first. Once they have ended, every stage is asked again, because a log can reopen a
-    // search.
+    // The last round's searches go on first. Once they have ended, all stages are asked again, because a new log can give an
+    // ended search more to ask for.
     const steps = planRound([activeSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
     if (steps.length === 0) return withGaps(history, reader.gaps());
     activeSearches = steps.map(({ search }) => search);
@@ -194,7 +210,10 @@ interface LogReader {
   gaps(): Gaps;
 }
 
-/** Creates a reader that gives up on a node once its budget is spent, or a request has failed for a lasting reason. */
+/**
+ * Creates a reader with a budget of logs and lines for each node. It gives up on a node once that is spent, or a request has
+ * failed for a lasting reason. A spent budget becomes the gap `further backup logs on pve1 were not read`.
+ */
 function createLogReader(call: Call, inventory: Inventory): LogReader {
   const factor = call.readsAll ? REPORT_FACTOR : 1;
   const budgets = new Map(
