@@ -8,7 +8,7 @@
 import { CHECK } from '../../findings/check-ids.ts';
 import type { BackupCount, CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CurrentRun, SavedRun } from '../runs.ts';
-import { announcedSeverity } from './paired-runs.ts';
+import { wasAnnouncedAsAlarm } from './paired-runs.ts';
 
 interface Handover {
   /** The earlier run, without what it had of today's findings of other clusters and never announced. */
@@ -20,7 +20,7 @@ interface Handover {
 export function keepAnnouncedAlarms(before: SavedRun | undefined, { ofOtherClusters = [] }: CurrentRun): Handover {
   if (before === undefined || ofOtherClusters.length === 0) return { before, kept: [] };
   const earlier = [...before.findings, ...before.carried, ...(before.owedAllClears ?? [])];
-  const announcedKeys = new Set(earlier.filter(isAnnouncedAlarm).map(keyOf));
+  const announcedKeys = new Set(earlier.filter(wasAnnouncedAsAlarm).map(keyOf));
   const isKept = (finding: CurrentFinding): boolean => announcedKeys.has(keyOf(finding)) || hidesOwnCopies(finding, before);
   const kept = ofOtherClusters.filter(isKept);
 
@@ -39,11 +39,6 @@ function hidesOwnCopies({ check, on: server }: CurrentFinding, { backups = [] }:
   const isOnServer = ({ place }: BackupCount): boolean => place.startsWith(`${server} `);
   const ownersElsewhere = new Set(backups.filter((each) => !isOnServer(each)).map(({ owner }) => owner));
   return backups.some((each) => isOnServer(each) && ownersElsewhere.has(each.owner));
-}
-
-function isAnnouncedAlarm(old: SavedFinding): boolean {
-  const severity = announcedSeverity(old);
-  return old.accepted !== true && severity !== undefined && severity !== 'info';
 }
 
 function keyOf({ check, on, fault }: SavedFinding): string {

@@ -9,7 +9,7 @@ import { MAX_CARRIED } from './carry-findings.ts';
 import { classifyGoneFindings, type FindingChange } from './classify-changes.ts';
 import { NO_LONGER_LISTED, RESOLVED, type StatusLookup } from './finding-status.ts';
 import { pairFindings } from './pair-findings.ts';
-import { isEvent, type PairedRuns, wasNeverAnnounced } from './paired-runs.ts';
+import { isEvent, type PairedRuns, wasAnnouncedAsAlarm } from './paired-runs.ts';
 
 export interface Settlement {
   /** The all-clears that are due today. */
@@ -45,7 +45,7 @@ export function settleAllClears(
   const hasEnded = (old: CarriedFinding): boolean => ['resolved', 'no longer listed'].includes(statusNow(old).state);
 
   const carriedKeys = new Set(carried.map(keyOf));
-  const forgotten = runs.gone.filter((old) => isAnnouncedAlarm(old, runs) && !carriedKeys.has(keyOf(old)));
+  const forgotten = runs.gone.filter((old) => needsAllClear(old, runs) && !carriedKeys.has(keyOf(old)));
   const owed = forgotten.filter((old) => ['open', 'not checked'].includes(statusOf(old).state)).map(toOwed);
 
   const openKeys = new Set([...runs.now.findings.filter(isAlarm), ...carried, ...owed].map(keyOf));
@@ -88,7 +88,7 @@ function isAlarm({ severity }: SavedFinding): boolean {
   return severity !== 'info';
 }
 
-/** An event isn't one of these: it has no end, and only leaves the period that its check covers. */
-function isAnnouncedAlarm(old: CarriedFinding, runs: PairedRuns): boolean {
-  return isAlarm(old) && old.accepted !== true && !wasNeverAnnounced(old) && !isEvent(old, runs);
+/** An announced alarm needs an all-clear, unless it is an event. That has no end, and only leaves the period that its check covers. */
+function needsAllClear(old: CarriedFinding, runs: PairedRuns): boolean {
+  return wasAnnouncedAsAlarm(old) && !isEvent(old, runs);
 }
