@@ -3,7 +3,7 @@
  * a check, and usually an object and a fault. An entry that accepts nothing any more has lapsed.
  */
 
-import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
+import type { Acceptance, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { isoDay } from '../util/time/typed-times.ts';
 import { speltAs } from '../util/words/spelt-as.ts';
@@ -92,29 +92,7 @@ export function applyEntries(
   objects: ClusterObjects,
   now: number,
 ): AppliedEntries {
-  const findingsFor = createMatcher(findings, objects);
-  const acceptedBy = new Map<CheckFinding, Acceptance>();
-  const covered = new Map<Acceptance, readonly CheckFinding[]>();
-  const lapsed: LapsedEntry[] = [];
-  // An entry with a `cause` applies only while that cause is still found, and is accepted in its own right.
-  const isCauseAccepted = (cause: AcceptedCause): boolean =>
-    findingsFor({ ...cause, exact: true }).some(
-      (result) => acceptedBy.has(result) && acceptedBy.get(result)?.cause === undefined,
-    );
-  const lapseFor = (entry: Acceptance, result: CheckFinding): Lapse | undefined =>
-    entry.cause === undefined || isCauseAccepted(entry.cause) ? lapseOf(entry, result, objects, now) : 'cause-gone';
-  // Entries with a `cause` go last, because `isCauseAccepted` looks at what the others have accepted.
-  const causesFirst = entries.toSorted((a, b) => Number(a.cause !== undefined) - Number(b.cause !== undefined));
-  for (const entry of causesFirst) {
-    const matches = findingsFor(entry);
-    const accepted = matches.filter((result) => lapseFor(entry, result) === undefined);
-    covered.set(entry, accepted);
-    for (const result of accepted) if (!acceptedBy.has(result)) acceptedBy.set(result, entry);
-    if (accepted.length > 0) continue;
-    const [firstMatch] = matches;
-    const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
-    lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
-  }
+  const { acceptedBy, covered, lapsed } = applyToMatches(findings, entries, objects, now);
   for (const result of findings.filter((candidate) => !acceptedBy.has(candidate))) {
     const entry = findEntryForSummary(result, entries, objects, now);
     if (entry !== undefined) acceptedBy.set(result, entry);
@@ -129,6 +107,50 @@ export function applyEntries(
     lapsed: lapsed.filter(({ entry, lapse }) => lapse !== 'unmatched' || !usedEntries.has(entry)),
     covered,
   };
+}
+
+interface EntryResults extends Pick<AppliedEntries, 'covered' | 'lapsed'> {
+  /** For each accepted finding, the first entry that accepts it. */
+  readonly acceptedBy: Map<CheckFinding, Acceptance>;
+}
+
+/** Applies each entry to the findings that it matches. */
+function applyToMatches(
+  findings: readonly CheckFinding[],
+  entries: readonly Acceptance[],
+  objects: ClusterObjects,
+  now: number,
+): EntryResults {
+  const findingsFor = createMatcher(findings, objects);
+  const acceptedBy = new Map<CheckFinding, Acceptance>();
+  const covered = new Map<Acceptance, readonly CheckFinding[]>();
+  const lapsed: LapsedEntry[] = [];
+
+  function isAcceptedInOwnRight(result: CheckFinding): boolean {
+    const entry = acceptedBy.get(result);
+    return entry !== undefined && entry.cause === undefined;
+  }
+
+  function lapseFor(entry: Acceptance, result: CheckFinding): Lapse | undefined {
+    // An entry with a `cause` applies only while that cause is still found, and is accepted in its own right.
+    const isCauseGone = entry.cause !== undefined && !findingsFor({ ...entry.cause, exact: true }).some(isAcceptedInOwnRight);
+    return isCauseGone ? 'cause-gone' : lapseOf(entry, result, objects, now);
+  }
+
+  // Entries with a `cause` go last, because they depend on what the others have accepted.
+  const withoutCause = entries.filter(({ cause }) => cause === undefined);
+  const withCause = entries.filter(({ cause }) => cause !== undefined);
+  for (const entry of [...withoutCause, ...withCause]) {
+    const matches = findingsFor(entry);
+    const accepted = matches.filter((result) => lapseFor(entry, result) === undefined);
+    covered.set(entry, accepted);
+    for (const result of accepted) if (!acceptedBy.has(result)) acceptedBy.set(result, entry);
+    if (accepted.length > 0) continue;
+    const [firstMatch] = matches;
+    const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
+    lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
+  }
+  return { acceptedBy, covered, lapsed };
 }
 
 /** Finds an entry that accepts a failure which this finding sums up. Neither that failure nor its cause need be there today. */

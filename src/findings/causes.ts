@@ -146,23 +146,25 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
  */
 export function problemsIn(findings: readonly RankedFinding[]): readonly Problem[] {
   const rankedByFinding = new Map(findings.map((result) => [result.finding, result]));
-  // Follows each finding's likeliest cause until there is none.
-  const rootOf = (start: RankedFinding): RankedFinding => {
-    const visited = new Set([start]);
-    let root = start;
-    for (;;) {
-      const cause = root.causes.flatMap(({ finding }) => rankedByFinding.get(finding) ?? [])[0];
-      if (cause === undefined) return root;
-      // Findings that blame each other have no first cause.
-      if (visited.has(cause)) return start;
-      visited.add(cause);
-      root = cause;
-    }
-  };
-  return [...groupBy(findings, rootOf)].map(([root, chain]) => {
-    const [worst] = chain.sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority);
+  const byRootCause = groupBy(findings, (result) => findRootCause(result, rankedByFinding));
+  return [...byRootCause].map(([root, members]) => {
+    const [worst] = members.sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority);
     const head = worst.severity === root.severity ? root : worst;
-    const consequences = chain.filter((result) => result !== root && result !== head);
+    const consequences = members.filter((result) => result !== root && result !== head);
     return { ...head, priority: worst.priority, cause: head === root ? undefined : root, consequences };
   });
+}
+
+/** Follows a finding's likeliest cause, and that one's, until there is none. */
+function findRootCause(start: RankedFinding, rankedByFinding: ReadonlyMap<Finding, RankedFinding>): RankedFinding {
+  const visited = new Set([start]);
+  let root = start;
+  for (;;) {
+    const cause = root.causes.flatMap(({ finding }) => rankedByFinding.get(finding) ?? [])[0];
+    if (cause === undefined) return root;
+    // Findings that blame each other have no first cause.
+    if (visited.has(cause)) return start;
+    visited.add(cause);
+    root = cause;
+  }
 }

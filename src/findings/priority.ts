@@ -45,25 +45,7 @@ export function prioritiesAmong(
   all: readonly CheckFinding[],
   stoppedGuests: ReadonlySet<number>,
 ): (result: CheckFinding) => number {
-  const brokenSafeguards = new Map<number, Set<Area>>();
-  for (const { check, finding } of all.filter(breaksSafeguard))
-    for (const vmid of vmidsOf(finding.on))
-      brokenSafeguards.set(vmid, (brokenSafeguards.get(vmid) ?? new Set<Area>()).add(check.area));
-
-  function reachOf(result: CheckFinding): number {
-    const vmids = vmidsOf(result.finding.on);
-    if (vmids.length === 0) return result.check.about === 'cluster' ? REACH.cluster : REACH.shared;
-    const inUse = vmids.filter((vmid) => !stoppedGuests.has(vmid));
-    if (inUse.length === 0) return REACH.idle;
-    // The broken safeguards of each affected guest that has lost more than one.
-    const multipleLosses = breaksSafeguard(result)
-      ? inUse.map((vmid) => brokenSafeguards.get(vmid)).filter((areas) => (areas?.size ?? 0) > 1)
-      : [];
-    if (multipleLosses.some((areas) => areas?.has('backups'))) return REACH.unprotected;
-    if (inUse.length > 1) return REACH.shared;
-    return multipleLosses.length > 0 ? REACH.weakened : REACH.guest;
-  }
-
+  const brokenSafeguards = findBrokenSafeguards(all);
   const outages = findOutages(all);
 
   return (result) => {
@@ -73,7 +55,7 @@ export function prioritiesAmong(
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
     if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;
-    const reach = reachOf(result);
+    const reach = reachOf(result, brokenSafeguards, stoppedGuests);
     const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
     const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
     // The hundreds rank the stake, and the tens the reach: data at stake on one guest gives 140. `runChecks` uses the units
@@ -81,6 +63,29 @@ export function prioritiesAmong(
     const priority = 100 * (STAKES.indexOf(rankedStake) + 1) + 10 * reach;
     return outages.has(result) ? Math.min(priority, OUTAGE_PRIORITY + Math.min(reach, REACH.guest)) : priority;
   };
+}
+
+/** For each VMID, the areas among `SAFEGUARDS` in which that guest has a warning or a critical finding. */
+type BrokenSafeguards = ReadonlyMap<number, ReadonlySet<Area>>;
+
+function findBrokenSafeguards(all: readonly CheckFinding[]): BrokenSafeguards {
+  const areasByVmid = new Map<number, Set<Area>>();
+  for (const { check, finding } of all.filter(breaksSafeguard))
+    for (const vmid of vmidsOf(finding.on)) areasByVmid.set(vmid, (areasByVmid.get(vmid) ?? new Set<Area>()).add(check.area));
+  return areasByVmid;
+}
+
+function reachOf(result: CheckFinding, brokenSafeguards: BrokenSafeguards, stoppedGuests: ReadonlySet<number>): number {
+  const vmids = vmidsOf(result.finding.on);
+  if (vmids.length === 0) return result.check.about === 'cluster' ? REACH.cluster : REACH.shared;
+  const inUse = vmids.filter((vmid) => !stoppedGuests.has(vmid));
+  if (inUse.length === 0) return REACH.idle;
+  // If this finding breaks a safeguard, look for those of its guests that have lost another one too.
+  const lossesByGuest = breaksSafeguard(result) ? inUse.flatMap((vmid) => brokenSafeguards.get(vmid) ?? []) : [];
+  const multipleLosses = lossesByGuest.filter((areas) => areas.size > 1);
+  if (multipleLosses.some((areas) => areas.has('backups'))) return REACH.unprotected;
+  if (inUse.length > 1) return REACH.shared;
+  return multipleLosses.length > 0 ? REACH.weakened : REACH.guest;
 }
 
 /** Returns the critical findings that a guest is down or hangs, and all their causes. */
@@ -100,12 +105,12 @@ function stopsGuests({ check, finding, severity }: CheckFinding): boolean {
   return isOfPool && finding.stopsWrites === 'all';
 }
 
-const LOOMING_DISK_FAULTS: readonly string[] = [CHECK.diskWornOut, CHECK.zfsPoolFillingUp];
+const FUTURE_DISK_FAULTS: readonly string[] = [CHECK.diskWornOut, CHECK.zfsPoolFillingUp];
 
 /** Whether a finding puts data at risk without damaging any yet, as a guest's stale replica does. */
 function isOnlyRisk(result: CheckFinding): boolean {
   const { check, finding } = result;
-  if (LOOMING_DISK_FAULTS.includes(check.id)) return finding.stopsWrites === undefined;
+  if (FUTURE_DISK_FAULTS.includes(check.id)) return finding.stopsWrites === undefined;
   return breaksSafeguard(result) && vmidsOf(finding.on).length > 0;
 }
 
