@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { excusedNames } from './compare-visibility.ts';
+import { nameExplainedPlaces } from './compare-visibility.ts';
 
 const PLACES = [{ node: 'n1' }, { node: 'n2', storage: 'nas' }, { storage: 'usb' }, { vmid: 100 }, { server: 'pbs' }];
 
@@ -10,5 +10,5 @@ test.each([
   [{ server: 'pbs' }, ['backup server pbs']],
   [{}, []],
 ])('an explained gap at %j excuses only %j', (where, names) => {
-  expect(excusedNames(PLACES, [where])).toEqual(names);
+  expect(nameExplainedPlaces(PLACES, [where])).toEqual(names);
 });

@@ -3,11 +3,11 @@
  * taken over from it, or its cause is still open. It is then saved, and gets its all-clear once nothing stands in the way.
  */
 
-import type { SavedFinding } from '../../findings/health-run.ts';
+import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
 import type { CarriedFinding, OwedAllClear } from '../runs.ts';
 import { MAX_CARRIED } from './carry-findings.ts';
 import { classifyGoneFindings, type FindingChange } from './classify-changes.ts';
-import { NO_LONGER_LISTED, RESOLVED, type StatusLookup } from './finding-status.ts';
+import { type FindingStatus, NO_LONGER_LISTED, RESOLVED, type StatusLookup } from './finding-status.ts';
 import { pairFindings } from './pair-findings.ts';
 import { isEvent, type PairedRuns, wasAnnouncedAsAlarm } from './paired-runs.ts';
 
@@ -17,6 +17,23 @@ export interface Settlement {
   /** The alarms that still have none, newest first. */
   readonly owed: readonly OwedAllClear[];
 }
+
+/** What today's run shows about the alarms that were owed an all-clear already. */
+interface Today {
+  readonly runs: PairedRuns;
+  readonly statusOf: StatusLookup;
+  readonly heldBack: ReadonlyMap<SavedFinding, unknown>;
+  /** For each of those alarms that is found again, today's finding. */
+  readonly foundAgain: ReadonlyMap<CarriedFinding, CurrentFinding>;
+  /** Maps a finding's key in the earlier run to its key today. They differ if, say, `/dev/sda` has become `/dev/sdb`. */
+  readonly currentKeys: ReadonlyMap<string, string>;
+}
+
+/** What becomes of an alarm that was owed an all-clear. */
+type Outcome =
+  | { readonly kind: 'still owed'; readonly alarm: OwedAllClear }
+  | { readonly kind: 'better'; readonly finding: CurrentFinding }
+  | { readonly kind: 'ended' | 'announced again' };
 
 /**
  * @param carried the earlier findings that the next comparison will know anyway
@@ -28,59 +45,87 @@ export function settleAllClears(
   carried: readonly CarriedFinding[],
   heldBack: ReadonlyMap<SavedFinding, unknown>,
 ): Settlement {
-  const keyOf = ({ check, on, fault }: SavedFinding): string => runs.keyOf(check, on, fault);
-  const toOwed = (old: OwedAllClear): OwedAllClear => {
-    const { state, why, successor } = statusOf(old);
-    const heldFor = old.heldFor ?? (state === 'open' ? why : undefined);
-    return { ...old, recurrence: undefined, successor: successor && keyOf(successor), heldFor };
+  const today: Today = {
+    runs,
+    statusOf,
+    heldBack,
+    foundAgain: new Map(pairFindings(runs.owedBefore, runs.now.findings, 'same', runs.keyOf).inBothRuns),
+    currentKeys: new Map(runs.inBothRuns.map(([old, finding]) => [keyOf(old, runs), keyOf(finding, runs)])),
   };
-  const statusNow = (old: OwedAllClear): ReturnType<StatusLookup> => {
-    const status = statusOf(old);
-    // The line that ended a state was seen on the day that its check passed, and may by now be too far back in the journal.
-    if (status.why === 'end not logged' && old.heldFor !== undefined) return RESOLVED;
-    // The alarm may have gone only because its backups have.
-    if (status.state === 'resolved' && old.heldFor === 'backups lost') return NO_LONGER_LISTED;
-    return status;
-  };
-  const hasEnded = (old: CarriedFinding): boolean => ['resolved', 'no longer listed'].includes(statusNow(old).state);
-
-  const carriedKeys = new Set(carried.map(keyOf));
-  const forgotten = runs.gone.filter((old) => needsAllClear(old, runs) && !carriedKeys.has(keyOf(old)));
-  const owed = forgotten.filter((old) => ['open', 'not checked'].includes(statusOf(old).state)).map(toOwed);
-
-  const openKeys = new Set([...runs.now.findings.filter(isAlarm), ...carried, ...owed].map(keyOf));
-  const renamedKeys = new Map(runs.kept.map(([old, finding]) => [keyOf(old), keyOf(finding)]));
-  const returns = new Map(pairFindings(runs.owedBefore, runs.now.findings, 'same', runs.keyOf).kept);
+  const owed = [...listNewlyOwed(carried, today)];
+  const notEnded = [...runs.now.findings.filter(isAlarm), ...carried, ...owed];
+  const notEndedKeys = new Set(notEnded.map((finding) => keyOf(finding, runs)));
   const ended: CarriedFinding[] = [];
-  const milder: FindingChange[] = [];
-
-  /** Returns the alarm as it is to be saved, or undefined if it has had its word. */
-  function settle(old: OwedAllClear): OwedAllClear | undefined {
-    const returned = returns.get(old);
-    // An alarm that is back is announced anew, and later ends like any other.
-    if (returned !== undefined && isAlarm(returned)) return heldBack.has(returned) ? old : undefined;
-    const successor = renamedKeys.get(old.successor ?? '') ?? old.successor;
-    if (successor !== undefined && openKeys.has(successor)) return { ...old, successor };
-    const hasImproved = returned !== undefined && allowsGoodNews(statusOf(old));
-    if (hasImproved) milder.push({ kind: 'better', finding: returned, was: old.severity });
-    else if (hasEnded(old)) ended.push(old);
-    else return toOwed(old);
-    return undefined;
-  }
+  const improvements: FindingChange[] = [];
 
   // A successor comes before the alarm that it took over from, so a chain of them is settled in one pass.
   for (const old of runs.owedBefore) {
-    const stillOwed = runs.checkById.has(old.check) ? settle(old) : undefined;
-    if (stillOwed === undefined) continue;
-    owed.push(stillOwed);
-    openKeys.add(keyOf(stillOwed));
+    const isCheckRemoved = !runs.checkById.has(old.check);
+    if (isCheckRemoved) continue;
+    const outcome = decideOutcome(old, notEndedKeys, today);
+    if (outcome.kind === 'ended') ended.push(old);
+    if (outcome.kind === 'better') improvements.push({ kind: 'better', finding: outcome.finding, was: old.severity });
+    if (outcome.kind === 'still owed') {
+      owed.push(outcome.alarm);
+      notEndedKeys.add(keyOf(outcome.alarm, runs));
+    }
   }
-  const changes = [...milder, ...classifyGoneFindings({ ...runs, gone: ended }, statusNow)];
-  return { changes, owed: owed.slice(0, MAX_CARRIED) };
+  const allClears = classifyGoneFindings({ ...runs, gone: ended }, (old) => statusOfOwed(old, statusOf));
+  return { changes: [...improvements, ...allClears], owed: owed.slice(0, MAX_CARRIED) };
+}
+
+/** Returns the alarms that go today without an all-clear, and that the next report would otherwise not know of. */
+function listNewlyOwed(carried: readonly CarriedFinding[], today: Today): readonly OwedAllClear[] {
+  const { runs, statusOf } = today;
+  const carriedKeys = new Set(carried.map((old) => keyOf(old, runs)));
+  const notCarried = runs.gone.filter((old) => needsAllClear(old, runs) && !carriedKeys.has(keyOf(old, runs)));
+  return notCarried.filter((old) => !hasEnded(statusOf(old))).map((old) => toOwed(old, today));
+}
+
+function decideOutcome(old: OwedAllClear, notEndedKeys: ReadonlySet<string>, today: Today): Outcome {
+  const { statusOf, heldBack, foundAgain, currentKeys } = today;
+  const finding = foundAgain.get(old);
+  // The alarm is back. Once it has been announced again, it ends like any other.
+  if (finding !== undefined && isAlarm(finding))
+    return heldBack.has(finding) ? { kind: 'still owed', alarm: old } : { kind: 'announced again' };
+
+  // The alarm that took over from it hasn't ended.
+  const successor = currentKeys.get(old.successor ?? '') ?? old.successor;
+  if (successor !== undefined && notEndedKeys.has(successor)) return { kind: 'still owed', alarm: { ...old, successor } };
+
+  // Only an info is left of it.
+  if (finding !== undefined && allowsGoodNews(statusOf(old))) return { kind: 'better', finding };
+
+  return hasEnded(statusOfOwed(old, statusOf)) ? { kind: 'ended' } : { kind: 'still owed', alarm: toOwed(old, today) };
+}
+
+/** Returns the alarm as it is saved: with its successor's key, and the first reason for which it counted as open (`heldFor`). */
+function toOwed(old: OwedAllClear, { runs, statusOf }: Today): OwedAllClear {
+  const { state, why, successor } = statusOf(old);
+  const heldFor = old.heldFor ?? (state === 'open' ? why : undefined);
+  return { ...old, recurrence: undefined, successor: successor && keyOf(successor, runs), heldFor };
+}
+
+/** Corrects today's status by what was known on the day that the alarm went. */
+function statusOfOwed(old: OwedAllClear, statusOf: StatusLookup): FindingStatus {
+  const status = statusOf(old);
+  // A state from the journal, such as a degraded RAID, was seen to end then. That line may by now be too old to be read.
+  if (status.why === 'end not logged' && old.heldFor !== undefined) return RESOLVED;
+  // An alarm about backups went on a day when backups vanished, and perhaps only for that reason.
+  if (status.state === 'resolved' && old.heldFor === 'backups lost') return NO_LONGER_LISTED;
+  return status;
+}
+
+function hasEnded({ state }: FindingStatus): boolean {
+  return state === 'resolved' || state === 'no longer listed';
+}
+
+function keyOf({ check, on, fault }: SavedFinding, runs: PairedRuns): string {
+  return runs.keyOf(check, on, fault);
 }
 
 /** Whether a milder finding counts as better. It doesn't if its protection is off, or if it can't be checked. */
-function allowsGoodNews({ state, why }: ReturnType<StatusLookup>): boolean {
+function allowsGoodNews({ state, why }: FindingStatus): boolean {
   return why !== 'object gone' && state !== 'not checked';
 }
 

@@ -9,14 +9,14 @@ import type { CarriedFinding } from '../runs.ts';
 
 export interface Pairing {
   /** The findings that both runs have. */
-  readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
+  readonly inBothRuns: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
   /** The findings that only today's run has. */
   readonly appeared: readonly CurrentFinding[];
   /**
    * The findings that may be new or old. An earlier release had one finding for all of their object's faults, and its
    * evidence doesn't mention this fault.
    */
-  readonly unshown: readonly CurrentFinding[];
+  readonly ofUnknownAge: readonly CurrentFinding[];
   /** The findings that only the earlier run has. */
   readonly gone: readonly CarriedFinding[];
 }
@@ -37,17 +37,17 @@ export function pairFindings(
   const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
   const findRenamed = createRenameLookup(unmatched, release, keyOf);
   const findMoved = createMoveLookup(before);
-  const kept: (readonly [CarriedFinding, CurrentFinding])[] = [];
+  const inBothRuns: (readonly [CarriedFinding, CurrentFinding])[] = [];
   const appeared: CurrentFinding[] = [];
-  const unshown: CurrentFinding[] = [];
+  const ofUnknownAge: CurrentFinding[] = [];
   for (const [identity, finding] of current) {
     const old = earlier.get(identity) ?? findRenamed(finding) ?? findMoved(finding);
     if (old === undefined) appeared.push(finding);
-    else if (wasFaultNotShown(old, finding)) unshown.push(finding);
-    else kept.push([old, finding]);
+    else if (wasFaultNotShown(old, finding)) ofUnknownAge.push(finding);
+    else inBothRuns.push([old, finding]);
   }
-  const matched = new Set(kept.map(([old]) => old));
-  return { kept, appeared, unshown, gone: unmatched.filter((old) => !matched.has(old)) };
+  const matched = new Set(inBothRuns.map(([old]) => old));
+  return { inBothRuns, appeared, ofUnknownAge, gone: unmatched.filter((old) => !matched.has(old)) };
 }
 
 /** Returns a function that finds a fault which moves from object to object by its code alone, on whichever object it was. */
@@ -105,9 +105,11 @@ function createRenameLookup(
     // Try former names even within one release: the earlier run may have carried the finding over, or not known its exact
     // object.
     const { formerNames = [], formerCheck } = finding;
+    const names = [finding.on, ...formerNames, nameWithoutNode(finding)];
+    const ofFormerCheck = formerCheck === undefined ? undefined : byName.get(keyOf(formerCheck, finding.on, finding.fault));
     const candidates = [
-      ...[finding.on, ...formerNames, nameWithoutNode(finding)].flatMap((name) => lookUp(byName, name)),
-      ...(formerCheck === undefined ? [] : (byName.get(keyOf(formerCheck, finding.on, finding.fault)) ?? [])),
+      ...names.flatMap((name) => lookUp(byName, name)),
+      ...(ofFormerCheck ?? []),
       ...lookUp(byStorage, finding.on),
       ...lookUp(byDevice, finding.device),
       ...lookUp(byGuest, finding.vmid?.toString()),

@@ -77,8 +77,8 @@ export function optionalDataVisibility(run: SavedRun): Visibility {
 }
 
 /** Returns the ids of the optional data that the finding's check uses and the token isn't allowed to read. */
-export function withheldDataIds({ check }: SavedFinding, withheld: readonly WithheldData[] = []): readonly string[] {
-  return withheld.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
+export function hiddenDataIds({ check }: SavedFinding, hiddenData: readonly WithheldData[] = []): readonly string[] {
+  return hiddenData.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
 }
 
 /** Every run needs these privileges, so a run that wasn't denied one had it. */
