@@ -1,6 +1,16 @@
 /**
- * Decides which findings the administrator has accepted. Each acceptance is an entry in the settings or in a file. It names
- * a check, and usually an object and a fault. An entry that accepts nothing any more has lapsed.
+ * Decides which findings the administrator has accepted (silenced). Each acceptance is an *entry* in the settings or in a file.
+ * Say that guest 100, called web-01, is on pve1, and has the warning PVE-B13, "Disk excluded from backups". An entry for that
+ * check gives:
+ *
+ *     on: '100', 'web-01' or 'pve1'       accepted
+ *     tag: 'lab'                          accepted, if the guest has that tag
+ *     on: '100', severity: 'info'         open, because the finding is `worse` than what was accepted
+ *     on: '100', until: (yesterday)       open, because the entry has `expired`
+ *
+ * An entry that accepts nothing any more, like the last two, has *lapsed*. An entry can also name a `fault`, such as `scsi1`,
+ * which tells several findings on one object apart. An `exact` entry for pve1 covers only that node itself, and not its disks or
+ * guests.
  */
 
 import type { Acceptance, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
@@ -93,10 +103,12 @@ export function applyEntries(
   now: number,
 ): AppliedEntries {
   const { acceptedBy, covered, lapsed } = applyToMatches(findings, entries, objects, now);
+  // A finding that sums up others, such as "Backup job fails often", is also accepted by an entry for one of those.
   for (const result of findings.filter((candidate) => !acceptedBy.has(candidate))) {
     const entry = findEntryForSummary(result, entries, objects, now);
     if (entry !== undefined) acceptedBy.set(result, entry);
   }
+  // An entry that accepts only such a summary matches no finding itself, but hasn't lapsed.
   const usedEntries = new Set(acceptedBy.values());
   return {
     open: findings.filter((result) => !acceptedBy.has(result)),
@@ -146,6 +158,7 @@ function applyToMatches(
     covered.set(entry, accepted);
     for (const result of accepted) if (!acceptedBy.has(result)) acceptedBy.set(result, entry);
     if (accepted.length > 0) continue;
+    // The entry accepts nothing. Its first match shows why, if it has one.
     const [firstMatch] = matches;
     const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
     lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
@@ -187,7 +200,10 @@ function createMatcher(
   };
 }
 
-/** Returns a lookup for `exact` entries, which give their object's full name. It yields undefined for one that gives none. */
+/**
+ * Returns a function that finds the findings of an `exact` entry, which gives its object's full name. That function returns
+ * undefined for an entry that gives no name, which is then matched loosely.
+ */
 function createExactLookup(findings: readonly CheckFinding[]): (entry: EntryTarget) => readonly CheckFinding[] | undefined {
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
   // Index each finding under all its names, both with each of its faults and without a fault.
@@ -261,6 +277,7 @@ export function directNamesOf(on: FindingTarget): readonly string[] {
   return [...currentAndFormerNames(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
 }
 
+/** Returns, say, `web-01` and `100 web-01`. */
 export function guestNamesOf(on: FindingTarget, objects: ClusterObjects): readonly string[] {
   const name = guestOf(on, objects)?.name;
   return name === undefined ? [] : [name, `${on.name} ${name}`];

@@ -1,6 +1,12 @@
 /**
- * Links findings to the findings that explain them, so that a cause and its effects form one problem, and take one row. A
- * finding's `causedBy` holds pointers (`Cause`), which this file resolves to other findings. There are three kinds of link:
+ * Links findings to the findings that explain them, so that a cause and its effects form one *problem*, and take one row:
+ *
+ *     warning    guest 100 has a stale lock                        the problem's root `cause`
+ *     critical   its backup job fails, because of the lock         its *head*, the most severe finding
+ *     warning    its last backup is too old, because of the job    one of its `consequences`
+ *
+ * A check doesn't see the other checks' findings. So it puts *pointers* (`Cause`) into a finding's `causedBy`, such as
+ * `{ check: 'PVE-G01', vmid: 100 }`, and this file resolves them. There are three kinds of link:
  *
  * | the other finding is | the pointer's flags | `explains` | `followsFrom` |
  * | --- | --- | --- | --- |
@@ -8,7 +14,8 @@
  * | the same fault, seen by another check | `isOnlyRelated`, `isSameFault` | yes | no |
  * | merely related | `isOnlyRelated` | no | no |
  *
- * A ranked finding's `causes` holds its links of all three kinds.
+ * A `CheckFinding` (often `result`) is a finding with its check and severity. A `RankedFinding` also has `causes`, its resolved
+ * links of all three kinds.
  */
 
 import { groupBy } from '../util/collections/group-by.ts';
@@ -73,7 +80,7 @@ export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Recor
   return { causes: idsOf(causes), related: idsOf(related) };
 }
 
-/** Returns the pointers in the `causedBy` of `from` that match the first finding. */
+/** Returns the pointers in the `causedBy` of `from` that match `target`. */
 export function pointersTo(target: CheckFinding, from: CheckFinding): readonly Cause[] {
   return (from.finding.causedBy ?? []).filter((pointer) => pointsTo(pointer, target));
 }
@@ -149,6 +156,7 @@ export function problemsIn(findings: readonly RankedFinding[]): readonly Problem
   const byRootCause = groupBy(findings, (result) => findRootCause(result, rankedByFinding));
   return [...byRootCause].map(([root, members]) => {
     const [worst] = members.sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority);
+    // The root cause heads its problem, unless one of its effects is more severe.
     const head = worst.severity === root.severity ? root : worst;
     const consequences = members.filter((result) => result !== root && result !== head);
     return { ...head, priority: worst.priority, cause: head === root ? undefined : root, consequences };

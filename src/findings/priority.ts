@@ -1,6 +1,14 @@
 /**
- * Orders findings of equal severity: first by their stake, which is what would be lost (data, a copy of it, a service, ...), and
- * then by their reach, which is how much they affect. A guest that is down ranks between lost data and a missing copy.
+ * Orders findings of equal severity by giving each a number, of which the lowest comes first. The hundreds rank its *stake*,
+ * which is what would be lost: data, a copy of it, a service, redundancy, or something else. The tens rank its *reach*, which is
+ * how much it affects. Among critical findings:
+ *
+ *     0     the cluster has no quorum     an exception that goes before all stakes
+ *     120   a node's disk is failing      data (100) that several guests share (20)
+ *     196   a VM has crashed              an *outage*, which ranks between lost data and a missing copy
+ *     240   a guest has no backup         a copy (200) of one guest (40)
+ *
+ * A guest's *safeguards* are its backups, its replication and HA.
  */
 
 import { causesAmong } from './causes.ts';
@@ -50,16 +58,17 @@ export function prioritiesAmong(
 
   return (result) => {
     const stake = result.finding.stake ?? result.check.stake;
-    // The advice for an offline node is to bring it back, which overwrites the newer data. So this must be read first.
+    // A guest runs from its replica. This must be read before the advice to bring its node back, which overwrites the newer data.
     if (result.check.id === CHECK.guestRunsFromReplica) return -1;
     // Without quorum every guest is at stake, and nothing else can be repaired.
     if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
+    // A check of the whole cluster reports one guest's part of the problem.
     if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;
     const reach = reachOf(result, brokenSafeguards, stoppedGuests);
+    // While a guest is down, a mere risk to data, such as a worn disk, drops to the rank of a missing copy, after that outage.
     const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
     const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
-    // The hundreds rank the stake, and the tens the reach: data at stake on one guest gives 140. `runChecks` uses the units
-    // to put a cause before its effects.
+    // The units stay free, because `runChecks` uses them to put a cause before its effects.
     const priority = 100 * (STAKES.indexOf(rankedStake) + 1) + 10 * reach;
     return outages.has(result) ? Math.min(priority, OUTAGE_PRIORITY + Math.min(reach, REACH.guest)) : priority;
   };
@@ -100,7 +109,8 @@ function findOutages(all: readonly CheckFinding[]): ReadonlySet<CheckFinding> {
 function stopsGuests({ check, finding, severity }: CheckFinding): boolean {
   if (severity !== 'critical') return false;
   if (check.meansGuestIsDown || finding.hindersIo) return true;
-  // Ceph's pools and thin pools exist to hold guests' disks, whereas a storage may hold only backups.
+  // A pool that takes no writes stops guests, because Ceph's pools and thin pools exist to hold their disks. A storage may hold
+  // only backups.
   const isOfPool = check.area === 'ceph' || (check.area === 'storage' && finding.on.storage === undefined);
   return isOfPool && finding.stopsWrites === 'all';
 }
@@ -122,7 +132,7 @@ function breaksSafeguard({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && SAFEGUARDS.has(check.area);
 }
 
-/** A missing copy is as bad as lost data if no other copy would do. */
+/** Ranks a missing copy like lost data if the guest has lost both its backup and another safeguard. */
 function effectiveStake(stake: Stake, reach: number): Stake {
   return stake === 'copy' && reach === REACH.unprotected ? 'data' : stake;
 }

@@ -1,6 +1,17 @@
 /**
- * Makes sure that every alarm which was announced ends with a word. An alarm can go without an all-clear, as when another has
- * taken over from it, or its cause is still open. It is then saved, and gets its all-clear once nothing stands in the way.
+ * Makes sure that the reader of the daily report hears of the end of every alarm that was announced. An *alarm* is a warning or a
+ * critical finding, and its *all-clear* is the line that calls it resolved.
+ *
+ *     Monday      a disk on pve1 has errors                    announced as new
+ *     Tuesday     that finding is gone, the pool is degraded   the pool is announced, and the disk gets no all-clear
+ *     Wednesday   the pool is healthy                          both are announced as resolved
+ *
+ * On Tuesday an all-clear would mislead, because the pool's alarm may be the same problem. It is the disk alarm's *successor*. So
+ * Tuesday's report saves the disk's alarm as *owed* an all-clear, and Wednesday's settles that. An alarm can also be owed one
+ * because its cause is still open, or because it couldn't be checked for a long time.
+ *
+ * `old` is a finding of an earlier report, and `statusOf(old)` says whether it is resolved today, still open, or can't be
+ * checked.
  */
 
 import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
@@ -36,7 +47,9 @@ type Outcome =
   | { readonly kind: 'ended' | 'announced again' };
 
 /**
- * @param carried the earlier findings that the next comparison will know anyway
+ * Returns the all-clears that are due today, and the alarms to save as still owed one.
+ *
+ * @param carried the earlier findings that are saved for the next report anyway, mostly because they can't be checked today
  * @param heldBack today's findings whose announcement is postponed
  */
 export function settleAllClears(
@@ -58,7 +71,7 @@ export function settleAllClears(
   const ended: CarriedFinding[] = [];
   const improvements: FindingChange[] = [];
 
-  // A successor comes before the alarm that it took over from, so a chain of them is settled in one pass.
+  // The saved list has a successor before the alarm that it took over from, so a chain of them is settled in one pass.
   for (const old of runs.owedBefore) {
     const isCheckRemoved = !runs.checkById.has(old.check);
     if (isCheckRemoved) continue;
@@ -124,7 +137,10 @@ function keyOf({ check, on, fault }: SavedFinding, runs: PairedRuns): string {
   return runs.keyOf(check, on, fault);
 }
 
-/** Whether a milder finding counts as better. It doesn't if its protection is off, or if it can't be checked. */
+/**
+ * Whether a milder finding counts as better. It doesn't if its firewall, job, HA or replication is off, or if it can't be
+ * checked.
+ */
 function allowsGoodNews({ state, why }: FindingStatus): boolean {
   return why !== 'object gone' && state !== 'not checked';
 }
@@ -133,7 +149,9 @@ function isAlarm({ severity }: SavedFinding): boolean {
   return severity !== 'info';
 }
 
-/** An announced alarm needs an all-clear, unless it is an event. That has no end, and only leaves the period that its check covers. */
+/**
+ * An announced alarm needs an all-clear, unless it is an *event*, such as a failed task. That only grows too old for its check.
+ */
 function needsAllClear(old: CarriedFinding, runs: PairedRuns): boolean {
   return wasAnnouncedAsAlarm(old) && !isEvent(old, runs);
 }

@@ -1,4 +1,14 @@
-/** Matches each finding with the same finding in the earlier run. */
+/**
+ * Matches each of today's findings with the same finding in the earlier report. Two findings are the same if they have the same
+ * `check`, object (`on`) and `fault`, which tells several findings on one object apart. But a finding can also change its name:
+ *
+ *     earlier         today           why it is the same
+ *     pve1/nas        nas             the storage now fails on more nodes
+ *     pve1 /dev/sda   pve1 /dev/sdb   the disk has the same serial number (`device`)
+ *     vzdump on pve1  pve1            today's finding lists the old name among its `formerNames`
+ *
+ * A *release* is a version of this program. Earlier ones named some findings differently.
+ */
 
 import { mentions } from '../../findings/evidence.ts';
 import { codeOf } from '../../findings/finding.ts';
@@ -50,7 +60,10 @@ export function pairFindings(
   return { inBothRuns, appeared, ofUnknownAge, gone: unmatched.filter((old) => !matched.has(old)) };
 }
 
-/** Returns a function that finds a fault which moves from object to object by its code alone, on whichever object it was. */
+/**
+ * Some of Ceph's problems name other daemons or pools each day. Returns a function that finds such a finding in the earlier run,
+ * on any object, by its code: the first word of its fault, such as `PG_DEGRADED`.
+ */
 function createMoveLookup(before: readonly CarriedFinding[]): (finding: CurrentFinding) => CarriedFinding | undefined {
   const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
   const byCode = groupBy(before, codeKeyOf);
@@ -80,7 +93,10 @@ export function nameWithoutNode({ on, node }: SavedFinding): string | undefined 
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
 
-/** Returns a function that finds the same finding in the earlier run under another name or check, or as part of a finding that named no fault. */
+/**
+ * Returns a function that finds the same finding in the earlier run under another name or check, or as part of a finding that
+ * named no fault.
+ */
 function createRenameLookup(
   unmatched: readonly CarriedFinding[],
   release: EarlierRelease,
@@ -121,8 +137,8 @@ function createRenameLookup(
 }
 
 /**
- * Whether the earlier finding's evidence should mention today's fault, and doesn't. Evidence is kept only from releases that
- * had one finding for all of an object's faults.
+ * Whether the earlier finding's evidence should mention today's fault, and doesn't. Some releases had one finding for all of an
+ * object's faults. If its evidence names only `scsi1`, it doesn't stand for today's finding about `scsi2`.
  */
 function wasFaultNotShown(
   { earlierEvidence }: SavedFinding,

@@ -1,4 +1,14 @@
-/** Says what one run could see: which checks ran, which data they lacked (their gaps), and which privileges the token had. */
+/**
+ * Says what one run of the health check could see, so that a report doesn't mistake missing data for a change. Say that pve2 was
+ * offline, so that the check "Disk failing" read the disks of pve1 only:
+ *
+ * - If that was today's run, it `wouldFind` yesterday's failing disk on pve1, whose absence therefore means something. It
+ *   wouldn't find the one on pve2.
+ * - If that was yesterday's run, it `missed` pve2, so a failing disk that is found there today may not be new.
+ *
+ * A *gap* is the data that one check lacked, with the `nodes` concerned and the `reasons`. A check judges its *main data*. Its
+ * *optional data* only names, grades or excuses its findings.
+ */
 
 import { holds } from '../../api/permissions.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
@@ -52,11 +62,14 @@ export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = [])
   };
 }
 
-/** A reason's id identifies it only if the location of the missing data is known. Otherwise its wording has to. */
+/**
+ * Returns what identifies a reason from run to run: its id if the place of the missing data is known, and otherwise its words.
+ */
 function identifyReason({ isExact: isLocationKnown, id, words }: GapReason): string {
   return isLocationKnown ? id : words;
 }
 
+/** Whether the gap may be why the run lacks an earlier finding. A gap that names no nodes may be on any. */
 function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: string | undefined): boolean {
   const isGapOnOtherNodes = currentNode !== undefined && gap.nodes.length > 0 && !gap.nodes.includes(currentNode);
   if (isGapOnOtherNodes) return false;
@@ -87,11 +100,12 @@ const ALWAYS_NEEDED: ReadonlySet<string> = new Set(['Sys.Audit', 'VM.Audit', 'Da
 /** Whether the token is known to have met the requirement in that run. One that it never met isn't lost. */
 export function hadPrivilege({ permissions, missingPrivileges }: SavedRun, needs: Requirement): boolean {
   const { privilege, path } = needs;
+  // The reports of earlier releases saved no denials, or no list of permissions.
   if (missingPrivileges === undefined) return false;
   if (permissions === undefined)
     return ALWAYS_NEEDED.has(privilege) && missingPrivileges.every((other) => other.privilege !== privilege);
-  // A denial overrules the permissions. They don't list a path on which the token has none, so they overlook a NoAccess
-  // entry.
+  // The token was denied, whatever its list of permissions suggests. That list omits a path on which the token has no privilege,
+  // so it doesn't show a NoAccess entry.
   if (missingPrivileges.some((other) => other.path === path && other.privilege === privilege)) return false;
   return isHeld({ permissions }, needs);
 }
