@@ -41,7 +41,7 @@ export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
     'yes',
     (onTarget) => (fitsHostCpu(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
   ],
-  ['CPU type', 'yes', 'yes', 'yes', otherVendor],
+  ['CPU type', 'yes', 'yes', 'yes', intelAmdChange],
 ];
 
 /** For VMs whose CPU type names a model or a level, such as `EPYC` or `x86-64-v3`. */
@@ -103,7 +103,8 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const type = onTarget.parsed.cpuType;
   const { source, target } = cpusOf(onTarget);
   if (target?.model === undefined) return undefined;
-  if (source?.model === target.model && !onTarget.parsed.isNewCpuType) return true;
+  const isProvenOnThisModel = source?.model === target.model && !onTarget.parsed.isNewCpuType;
+  if (isProvenOnThisModel) return true;
   const levelFlag = LEVEL_FLAGS.get(type);
   if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
   if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;
@@ -112,7 +113,7 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   return [...source.flags].every((flag) => target.flags.has(flag)) ? true : undefined;
 }
 
-function otherVendor(onTarget: GuestOnTarget): string | undefined {
+function intelAmdChange(onTarget: GuestOnTarget): string | undefined {
   const { config, cpuType } = onTarget.parsed;
   const applies = config.type === 'qemu' && !passesHostCpu(cpuType) && changesVendor(cpusOf(onTarget));
   return applies ? "Proxmox VE doesn't guarantee live migration between Intel and AMD" : undefined;

@@ -11,17 +11,20 @@ import type { GuestOnTarget } from './parsed-guest.ts';
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 // No row says `no`, because the API doesn't show an address from DHCP, a script or a file in `interfaces.d`.
 export const MIGRATION_NETWORK_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['migration network', 'unknown', 'unknown', 'yes', doubtfulAddress],
-  ['migration network', 'yes', 'yes', 'yes', unlistedNetwork],
+  ['migration network', 'unknown', 'unknown', 'yes', mayLackAddress],
+  ['migration network', 'yes', 'yes', 'yes', networkOnNoNode],
 ];
 
-function doubtfulAddress({ parsed: { model }, host }: GuestOnTarget): string | undefined {
+function mayLackAddress({ parsed: { model }, host }: GuestOnTarget): string | undefined {
   const network = model.facts.migrationNetwork;
   if (network === 'unread') return "can't see whether a migration network is set";
   if (network === undefined || showsAddress(model, host, network.cidr)) return undefined;
   const address = `address in the migration network ${network.cidr}`;
-  if (host.interfaces === undefined || model.facts.allBridges !== true) return `can't see whether ${host.node} has an ${address}`;
-  return isListedAnywhere(model, network.cidr) ? `${host.node} shows no ${address}; without one, a migration fails` : undefined;
+  const seesAllInterfaces = host.interfaces !== undefined && model.facts.allBridges === true;
+  if (!seesAllInterfaces) return `can't see whether ${host.node} has an ${address}`;
+  return anyNodeShowsAddress(model, network.cidr)
+    ? `${host.node} shows no ${address}; without one, a migration fails`
+    : undefined;
 }
 
 /**
@@ -29,13 +32,13 @@ function doubtfulAddress({ parsed: { model }, host }: GuestOnTarget): string | u
  *
  * Limit: a mistyped migration network looks the same, so it gets only a remark.
  */
-function unlistedNetwork({ parsed: { model } }: GuestOnTarget): string | undefined {
+function networkOnNoNode({ parsed: { model } }: GuestOnTarget): string | undefined {
   const network = model.facts.migrationNetwork;
-  if (typeof network !== 'object' || isListedAnywhere(model, network.cidr)) return undefined;
+  if (network === undefined || network === 'unread' || anyNodeShowsAddress(model, network.cidr)) return undefined;
   return `the migration network ${network.cidr} wasn't checked, because no node shows an address in it`;
 }
 
-function isListedAnywhere(model: Model, cidr: string): boolean {
+function anyNodeShowsAddress(model: Model, cidr: string): boolean {
   return model.online.some((host) => showsAddress(model, host, cidr));
 }
 

@@ -20,7 +20,8 @@ function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefin
       const detail = find(link, onTarget);
       if (detail !== undefined) parts.push({ key: nameOf(link), detail });
     }
-    return parts[0] && { detail: parts[0].detail, parts };
+    const [first] = parts;
+    return first === undefined ? undefined : { detail: first.detail, parts };
   };
 }
 
@@ -33,7 +34,7 @@ function nameOf({ name, vlans }: Link): string {
 // Without its bridge a guest doesn't start. Without its VLAN it starts, but is cut off.
 export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['bridge', 'no', 'no', 'no', anyLink(missingBridge)],
-  ['bridge', 'unknown', 'unknown', 'unknown', anyLink(unseenBridge)],
+  ['bridge', 'unknown', 'unknown', 'unknown', anyLink(uncheckedBridge)],
   ['bridge', 'risky', 'risky', 'risky', anyLink(bridgeDown)],
   ['VLAN', 'no', 'no', 'no', anyLink(missingVlans)],
   ['VLAN', 'no', 'no', 'no', anyLink(missingUplink)],
@@ -45,11 +46,11 @@ export const ZONE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['SDN', 'risky', 'risky', 'risky', anyLink(unloadedZone)],
 ];
 
-function isUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
+function isBridgeUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
   return bridge !== undefined && host.interfaces?.has(bridge) !== true;
 }
 
-function seesBridges({ parsed, host }: GuestOnTarget): boolean {
+function canSeeAllBridges({ parsed, host }: GuestOnTarget): boolean {
   if (host.interfaces === undefined || parsed.model.facts.allBridges !== true) return false;
   // If the guest's own node lists no bridge at all, they are set up where the API doesn't look, such as interfaces.d.
   // Limit: if the node lists any other bridge, one from interfaces.d counts as missing, also in a reboot plan.
@@ -59,13 +60,13 @@ function seesBridges({ parsed, host }: GuestOnTarget): boolean {
 /** Limit: a target whose bridge exists, but has lost its port, isn't ruled out. That node has an alarm of its own (PVE-W06). */
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
   if (link.isDeleted) return `the boot applies the pending deletion of VNet ${link.name}`;
-  return isUnlisted(link, onTarget) && seesBridges(onTarget)
+  return isBridgeUnlisted(link, onTarget) && canSeeAllBridges(onTarget)
     ? `bridge ${link.bridge} is missing on ${onTarget.host.node}`
     : undefined;
 }
 
-function unseenBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
-  if (!isUnlisted(link, onTarget) || seesBridges(onTarget)) return undefined;
+function uncheckedBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
+  if (!isBridgeUnlisted(link, onTarget) || canSeeAllBridges(onTarget)) return undefined;
   return `can't see whether bridge ${link.bridge} exists on ${onTarget.host.node}`;
 }
 
@@ -87,13 +88,13 @@ function unloadedZone({ name, zone }: Link, { host }: GuestOnTarget): string | u
 }
 
 /** The link's bridge on the target, unless the link is down and has nothing to lose. */
-function bridgeOn({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterface | undefined {
+function bridgeOnTarget({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterface | undefined {
   return bridge !== undefined && isUp ? host.interfaces?.get(bridge) : undefined;
 }
 
 function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
-  const targetBridge = bridgeOn(link, onTarget);
+  const targetBridge = bridgeOnTarget(link, onTarget);
   return sourceBridge?.active === true && targetBridge?.active === false
     ? `bridge ${targetBridge.name} is down on ${onTarget.host.node}`
     : undefined;
@@ -115,8 +116,9 @@ export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): bo
 
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
-  const targetBridge = bridgeOn(link, onTarget);
-  if (targetBridge?.vids === sourceBridge?.vids || link.vlans.every((vlan) => carriesVlan(targetBridge, vlan))) return undefined;
+  const targetBridge = bridgeOnTarget(link, onTarget);
+  const allowsSameVlans = targetBridge?.vids === sourceBridge?.vids;
+  if (allowsSameVlans || link.vlans.every((vlan) => carriesVlan(targetBridge, vlan))) return undefined;
   const lostVlans = link.vlans.filter((vlan) => !carriesVlan(targetBridge, vlan) && carriesVlan(sourceBridge, vlan));
   return lostVlans.length === 0
     ? undefined
@@ -125,7 +127,7 @@ function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
 
 function missingUplink(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
-  const targetBridge = bridgeOn(link, onTarget);
+  const targetBridge = bridgeOnTarget(link, onTarget);
   const isCutOff = sourceBridge !== undefined && sourceBridge.ports.length > 0 && targetBridge?.ports.length === 0;
   return isCutOff ? `${link.bridge} on ${onTarget.host.node} has no port` : undefined;
 }

@@ -30,8 +30,8 @@ export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
   ['replication', 'no', 'no', 'yes', jobBeingRemoved],
   ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, 'lasting')],
   ['first sync', 'risky', 'risky', 'yes', newerDataOnTarget],
-  ['first sync', 'unknown', 'unknown', 'yes', (onTarget) => possiblyNewerData(onTarget, 'unread')],
-  ['first sync', 'yes', 'yes', 'yes', (onTarget) => possiblyNewerData(onTarget, 'read')],
+  ['first sync', 'unknown', 'unknown', 'yes', (onTarget) => possiblyNewerData(onTarget, 'tasks unread')],
+  ['first sync', 'yes', 'yes', 'yes', (onTarget) => possiblyNewerData(onTarget, 'tasks read')],
   ['replication', 'risky', 'risky', 'yes', (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget)],
   ['replication', 'yes', 'yes', 'yes', replicaInSync],
   ['local disks', 'yes', 'yes', 'no', noReplica],
@@ -48,7 +48,7 @@ function longRun({ replicas, model }: ParsedGuest): string | undefined {
 }
 
 /** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
-const SNAPSHOT_SHARE = 0.05;
+const SNAPSHOT_SHARE_OF_DISK = 0.05;
 
 function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
   const { parsed } = onTarget;
@@ -56,7 +56,8 @@ function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
   if (source === undefined || parsed.config.type !== 'qemu') return undefined;
   for (const { storage = '', size = 0, storageFacts } of copiedVolumes(parsed).filter(isReplicable)) {
     const free = parsed.model.facts.freeSpace?.get(source)?.get(storage);
-    if (storageFacts?.sparse !== true && free !== undefined && free < size * SNAPSHOT_SHARE)
+    const isThick = storageFacts?.sparse !== true;
+    if (isThick && free !== undefined && free < size * SNAPSHOT_SHARE_OF_DISK)
       return `a migration first takes a snapshot, but ${storage} on ${source} has only ${formatBytes(free)} free`;
   }
   return undefined;
@@ -105,11 +106,11 @@ function newerDataOnTarget(onTarget: GuestOnTarget): string | undefined {
 }
 
 /** Applies to an HA guest's first sync without a known recovery, depending on whether the tasks that show one were read. */
-function possiblyNewerData(onTarget: GuestOnTarget, wantedTasks: 'read' | 'unread'): string | undefined {
+function possiblyNewerData(onTarget: GuestOnTarget, wantedCase: 'tasks read' | 'tasks unread'): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || !mayOverwriteNewerData(replica)) return undefined;
-  const tasks = replica.isRecoveryUnknown === true ? 'unread' : 'read';
-  if (tasks !== wantedTasks) return undefined;
+  const actualCase = replica.isRecoveryUnknown === true ? 'tasks unread' : 'tasks read';
+  if (actualCase !== wantedCase) return undefined;
   return `if HA has recovered it from ${onTarget.host.node}, a migration there overwrites its newest data, as job ${replica.job.id} has yet to sync`;
 }
 

@@ -30,11 +30,11 @@ function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGu
 
 // Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
-  ['container', 'no', 'yes', 'yes', container],
+  ['container', 'no', 'yes', 'yes', containerNotLive],
   ['host devices', 'no', 'no', 'no', hostDevices],
   ['devices', 'yes', 'risky', 'no', containerDevices],
   ['devices', 'yes', 'unknown', 'unknown', rawMounts],
-  ['mapped devices', 'no', 'yes', 'yes', offlineMappings],
+  ['mapped devices', 'no', 'yes', 'yes', offlineOnlyMappedDevices],
   ['encrypted memory', 'no', 'yes', 'yes', hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline')],
   ['display', 'no', 'yes', 'yes', hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/)],
   ['clipboard', 'no', 'yes', 'yes', vncClipboard('no')],
@@ -49,7 +49,7 @@ export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
   ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
   ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText)],
-  ['settings', 'unknown', 'unknown', 'unknown', mappedIds],
+  ['settings', 'unknown', 'unknown', 'unknown', customIdMap],
   ['snippets', 'unknown', 'unknown', 'unknown', localSnippets],
   ['hugepages', 'yes', 'yes', 'yes', hasSetting(/^hugepages$/, 'the target needs enough free hugepages')],
   ['CPU type', 'yes', 'yes', 'yes', hostCpu],
@@ -59,7 +59,7 @@ function unknownSettingsText(keys: readonly string[]): string {
   return `${keys.join(', ')}: effect on other nodes not known`;
 }
 
-function container({ config, guest }: ParsedGuest): string | undefined {
+function containerNotLive({ config, guest }: ParsedGuest): string | undefined {
   if (config.type !== 'lxc') return undefined;
   return isActive(guest) ? 'can only migrate in restart mode' : "containers can't be live-migrated";
 }
@@ -91,7 +91,7 @@ function rawMounts({ config, model }: ParsedGuest): string | undefined {
 }
 
 /** Finds a container that maps ids beyond the default ones. Each node has its own list of those, which the API doesn't show. */
-function mappedIds({ config }: ParsedGuest): string | undefined {
+function customIdMap({ config }: ParsedGuest): string | undefined {
   const needsOwnIds = config.rawLines.some(({ key, value }) => key === 'lxc.idmap' && !mapsToDefaultIds(value));
   return needsOwnIds ? 'lxc.idmap needs its ids in /etc/subuid and /etc/subgid on the target' : undefined;
 }
@@ -109,11 +109,13 @@ export function mappingEntriesOf({ model }: ParsedGuest, device: ClaimedDevice):
 }
 
 /** Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one. */
-function offlineMappings(parsed: ParsedGuest): string | undefined {
+function offlineOnlyMappedDevices(parsed: ParsedGuest): string | undefined {
   const offlineOnlyDevices = parsed.devices.filter((device) => {
     if (device.mapping === undefined) return false;
+    const isPci = device.key.startsWith('hostpci');
+    if (!isPci) return true;
     const [entry] = mappingEntriesOf(parsed, device);
-    return !device.key.startsWith('hostpci') || (entry !== undefined && entry.liveMigration !== true);
+    return entry !== undefined && entry.liveMigration !== true;
   });
   const names = offlineOnlyDevices.map(({ key, mapping }) => `${key} (${mapping})`);
   return describeIfAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);

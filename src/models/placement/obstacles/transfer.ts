@@ -45,37 +45,56 @@ export interface Transfer {
  *
  * @param volumes those whose storage the target lacks; at least one
  */
-export function judgeTransfer({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
-  if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
+export function judgeTransfer(onTarget: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
+  const { parsed, host } = onTarget;
+  const isManagedByHa = parsed.model.ha?.resources.has(parsed.guest.vmid) === true;
+  if (isManagedByHa)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
-  // Leave out the storages that Ceph has stopped, and those whose writes the health checks found failing.
-  const { stoppages: cephStoppages, writeStops } = parsed.model.facts;
-  const writable = [...host.storages.values()]
-    .filter(({ storage }) => !cephStoppages?.has(storage))
-    .filter(({ storage }) => worstWriteStop({ storage, nodes: [host.node] }, writeStops) === undefined);
+
+  const writable = writableStorages(onTarget);
   const possibleStorages = new Set<string>();
   let unknownTransfer: Transfer | undefined;
   for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
-    const offeredStorages = writable.filter((row) => isOffered(row, contentOf(storageVolumes[0], parsed.config.type)));
-    if (offeredStorages.length === 0)
+    const candidates = writable.filter((row) => canHold(row, contentOf(storageVolumes[0], parsed.config.type)));
+    if (candidates.length === 0)
       return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
+
     // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.
     const streamedVolumes = storageVolumes.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
-    const receivingStorages = offeredStorages.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
+    const receivingStorages = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
     for (const { storage } of receivingStorages) possibleStorages.add(storage);
     if (receivingStorages.length > 0) continue;
-    // No storage is known to receive these volumes. A "no" ends the search; an "unknown" is kept unless a later group gives
-    // a "no".
-    const types = inSentence([...new Set(offeredStorages.map(({ plugin = 'unknown' }) => plugin))], 'or');
-    const route = `from ${storageVolumes[0].storageFacts?.plugin} to ${types} on ${host.node}`;
-    if (offeredStorages.every((row) => receivesAll(row, streamedVolumes, parsed) === 'no'))
-      return { verdict: 'no', detail: `${volumeNames(streamedVolumes)} can't be copied ${route}; backup and restore works` };
-    unknownTransfer = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamedVolumes)} can be copied ${route}` };
+
+    // A "no" ends the search. An "unknown" is kept, unless the volumes of another storage give a "no".
+    const transfer = judgeWithoutKnownReceiver(onTarget, streamedVolumes, candidates);
+    if (transfer.verdict === 'no') return transfer;
+    unknownTransfer = transfer;
   }
   return unknownTransfer ?? { verdict: 'yes', detail: `choose a target storage: ${[...possibleStorages].join(', ')}` };
 }
 
-function isOffered({ status, content, plugin }: StorageRow, neededContent: string): boolean {
+/** Returns the target's storages, without those that Ceph has stopped and those whose writes the health checks found failing. */
+function writableStorages({ parsed, host }: GuestOnTarget): readonly StorageRow[] {
+  const { stoppages: cephStoppages, writeStops } = parsed.model.facts;
+  return [...host.storages.values()]
+    .filter(({ storage }) => !cephStoppages?.has(storage))
+    .filter(({ storage }) => worstWriteStop({ storage, nodes: [host.node] }, writeStops) === undefined);
+}
+
+/** Judges the volumes of one storage, if none of the candidates is known to receive them all. */
+function judgeWithoutKnownReceiver(
+  { parsed, host }: GuestOnTarget,
+  volumes: readonly Volume[],
+  candidates: readonly StorageRow[],
+): Transfer {
+  const types = inSentence([...new Set(candidates.map(({ plugin = 'unknown' }) => plugin))], 'or');
+  const route = `from ${volumes[0]?.storageFacts?.plugin} to ${types} on ${host.node}`;
+  if (candidates.every((row) => receivesAll(row, volumes, parsed) === 'no'))
+    return { verdict: 'no', detail: `${volumeNames(volumes)} can't be copied ${route}; backup and restore works` };
+  return { verdict: 'unknown', detail: `can't tell whether ${volumeNames(volumes)} can be copied ${route}` };
+}
+
+function canHold({ status, content, plugin }: StorageRow, neededContent: string): boolean {
   return status === 'available' && content.includes(neededContent) && !LUN_PLUGINS.has(plugin);
 }
 
@@ -85,7 +104,8 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
 }
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
-  if (!Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.storageFacts?.plugin === 'unknown') return 'unknown';
+  const isEitherTypeUnknown = !Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.storageFacts?.plugin === 'unknown';
+  if (isEitherTypeUnknown) return 'unknown';
   if (!STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume))) return 'no';
   const { release } = model.facts;
   if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
