@@ -1,5 +1,6 @@
 /**
- * Decides whether a packet gets through Proxmox VE's firewalls. For SSH from guest 200 to guest 100, neither of which has rules:
+ * Decides whether a packet gets through Proxmox VE's firewalls. For SSH from guest 200 to guest 100, whose firewalls are on but
+ * have no rules:
  *
  *     level                      outcome   by
  *     guest 200 net0 outbound    accept    policy_out ACCEPT
@@ -9,7 +10,8 @@
  *
  * A *level* is one place that can filter the packet: a guest's interface, a VNet (a virtual network of SDN), or a node. A *side*
  * holds that place's settings. `walkChain` applies a level's rules, and `singleStepResult` stands for a level that one setting
- * decides. Before the rules, a *prefilter* can drop the packet: the datacenter's blacklist inbound, the guest's IP filter outbound.
+ * decides. Before the rules, a *prefilter* can drop the packet: the datacenter's blacklist inbound, the guest's IP filter
+ * outbound.
  *
  * The source can be a range of addresses. A level `hasExceptions` if a part of that range gets the opposite outcome.
  */

@@ -1,4 +1,16 @@
-/** Which nodes route a packet. The API shows no routing table, so this goes by the guests' gateways and the nodes' addresses. */
+/**
+ * Works out which nodes route a packet, because only those apply their forward rules to it. The API shows no routing table, so
+ * this compares the guests' gateways with the nodes' addresses. Node n1 has 10.8.2.1/24 on bridge vmbr2, and a packet from the
+ * internet is for one of its guests on that bridge:
+ *
+ *     the guest has                    does n1 route the packet?
+ *     ip=10.8.2.5/24, gw=10.8.2.1      yes     n1 is its gateway
+ *     ip=10.8.2.5/24, gw=10.8.2.9      no      another router is
+ *     ip=dhcp                          maybe   its gateway isn't known
+ *
+ * A `Router` is any node that might route, with its network. With SDN (software-defined networking), a guest's bridge can be a
+ * *VNet*. Each VNet belongs to a *zone*, whose type decides whether the nodes route it.
+ */
 
 import { commaList } from '../../api/lenient.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
@@ -47,7 +59,7 @@ const ROUTING_OPTION = /ip[_-]forward|\.forwarding|\/forwarding|masquerade|\bsna
 /** In these zones, the nodes hold the subnets' gateway addresses. */
 const ROUTED_ZONES: readonly (string | undefined)[] = ['simple', 'evpn'];
 
-/** The guests' own nodes, and any other that may route the packet. */
+/** Returns the guests' own nodes and any other that may route the packet, each with the answer in `routes`. */
 export function routersOn(path: Path, { routers, sdn }: Routing): readonly RouterSide[] {
   const { packet, from, to } = path;
   return routers.flatMap((router): RouterSide[] => {
@@ -55,6 +67,7 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
       from && judgeGateway(router, from, packet.dest, packet, sdn),
       to && judgeGateway(router, to, packet.source, packet, sdn),
     ];
+    // Within one network, nothing is routed. Otherwise it is enough that the node is the gateway of one end.
     const routes = isOneNetwork(path) ? 'no' : combineAnswers(answers);
     const hostsGuest = router.node === from?.node || router.node === to?.node;
     return routes === 'no' && !hostsGuest ? [] : [{ ...router, routes }];
@@ -79,7 +92,11 @@ function liesIn(addresses: readonly IpRange[], subnets: readonly string[]): bool
   return addresses.some((address) => relationToAny(address, ranges) === 'inside');
 }
 
-/** Whether the node is the gateway between a guest and its peer. */
+/**
+ * Whether the node is the gateway between a guest and its peer.
+ *
+ * @param peer the addresses of the other end
+ */
 function judgeGateway(
   { node, network }: Router,
   end: GuestEnd,
@@ -100,17 +117,19 @@ function judgeGateway(
   const isExitNodeOfZone = commaList(zone?.settings.get('exitnodes')).includes(node);
   if (!isGuestsNode && isExitNodeOfZone) return 'maybe';
 
+  // The guest is on this node, in a zone that the nodes route. The gateways of its VNet then count as the node's addresses.
   const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
   const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
-  // The zone's subnets may not have been read.
+  // Such a zone shows no gateway, but its subnets may not have been read.
   if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
+  // A guest on another node reaches only the interfaces that lead out of this one.
   const reachableByGuest = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
   const nodeAddresses = [...reachableByGuest.flatMap(addressesOfInterface), ...zoneGateways];
   const verdict = judgeByAddresses(nodeAddresses, { nic, cidrs: end.cidrs, isGuestsNode }, peer, family);
   if (verdict !== undefined) return verdict;
 
-  // If the guest's network doesn't leave its node, that node may be the way out.
+  // The addresses show nothing. If the guest's network doesn't leave its node, that node may be the way out.
   const staysOnNode = isNodeBridge ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
   return isGuestsNode && staysOnNode ? 'maybe' : 'no';
 }
@@ -130,10 +149,12 @@ function judgeByAddresses(
   if (cidrs.length === 0 && onGuestNetwork.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
 
   const gateway = family === 4 ? nic.gateway : nic.gateway6;
-  // A link-local gateway can't be compared, because a node's link-local addresses aren't listed.
+  // The guest names its gateway, so the node routes if it has that address. A link-local gateway can't be compared, because
+  // a node's link-local addresses aren't listed.
   const hasComparableGateway = gateway !== undefined && !isWithin(gateway, ['fe80::/10']);
   if (hasComparableGateway) return nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
 
+  // The gateway isn't known, so go by how the node's interfaces on the guest's network are set up.
   if (onGuestNetwork.length === 0) return undefined;
   if (isGuestsNode && onGuestNetwork.some(({ role }) => role === 'router')) return 'yes';
   return onGuestNetwork.every(({ role }) => role === 'client') ? 'no' : 'maybe';
@@ -143,6 +164,7 @@ function addressesOfInterface(iface: NodeInterface): readonly NodeAddress[] {
   return iface.addresses.map((cidr) => ({ iface: iface.name, cidr, role: roleOf(iface) }));
 }
 
+/** An interface with routing commands and no gateway is a router's. One with a gateway and no such commands is a client's. */
 function roleOf({ gateways, options }: NodeInterface): NodeAddress['role'] {
   const hasRoutingOptions = options.some((line) => ROUTING_OPTION.test(line));
   if (gateways.length === 0) return hasRoutingOptions ? 'router' : 'unknown';
@@ -157,7 +179,7 @@ function zoneOf(vnet: string, sdn: Sdn | undefined): SdnObject | undefined {
 function gatewaysOf(vnet: string, sdn: Sdn | undefined): readonly NodeAddress[] {
   return (sdn?.subnets ?? []).flatMap((subnet): NodeAddress[] => {
     const gateway = subnet.settings.get('gateway');
-    // A subnet's id ends in its prefix length.
+    // A subnet's id, such as `z-10.8.3.0-24`, ends in its prefix length.
     const cidr = `${gateway}/${subnet.id.split('-').at(-1)}`;
     return subnet.vnet === vnet && gateway !== undefined ? [{ iface: vnet, cidr, role: 'router' }] : [];
   });

@@ -1,4 +1,17 @@
-/** Traces a connection through the firewalls, once for each pair of interfaces that it could use. */
+/**
+ * Traces a connection through the firewalls, once for each pair of interfaces that it could use. This file picks the pairs and
+ * builds the packet for each. `tracePath` then gives the verdict, such as `allowed` or `blocked`.
+ *
+ * Guest 200 connects to guest 100. The sender has net0 on vmbr0 and net1 on vmbr1, and the target net0 on vmbr0 and net1 on
+ * vmbr2:
+ *
+ *     to     from         because
+ *     net0   net0         both are on vmbr0
+ *     net1   net0, net1   the sender has no interface on vmbr2, so it may use either
+ *
+ * That makes three traces. `firewalls` holds all the settings that were read for the path, and `family` is the IP version, 4 or
+ * 6. Where an interface (`nic`) is undefined, it isn't known, or the source is an address range and has none.
+ */
 
 import { boolOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
@@ -124,11 +137,12 @@ function nodeNicsToTrace(
     usesDhcp: family === 4 && method === 'dhcp',
   }));
   if (onlyNic === undefined) {
+    // No interface was asked for, so take all that have an address.
     const addressed = nodeNics.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
     return addressed.length > 0 ? addressed : [{ nic: undefined, addresses: [] }];
   }
   const listed = nodeNics.filter(({ nic }) => nic === onlyNic);
-  // The API doesn't list a VPN's interface, but a rule may name it.
+  // The interface that was asked for may be a VPN's. The API doesn't list those, but a rule may name one.
   const isNamedByRule = [nodeLevel, datacenter].some((level) => level?.rules.some(({ iface }) => iface === onlyNic));
   return listed.length === 0 && isNamedByRule ? [{ nic: onlyNic, addresses: [] }] : listed;
 }
@@ -203,8 +217,10 @@ function factsForGuestTarget(
 }
 
 /**
- * The packet and what it passes before it reaches its target.
+ * Builds the packet, and collects what it passes before its target: the sender's firewall, VNets (SDN's virtual networks) and the
+ * nodes that may route it.
  *
+ * @param destination the target's addresses
  * @param target undefined for a node
  */
 function factsBeforeTarget(
@@ -272,7 +288,7 @@ function passesIpFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, 
   const allowed = [...listed, ...(firewall.guest.type === 'lxc' ? configuredAddresses(nic) : [])];
   // An empty filter drops everything, whichever address the guest has.
   if (allowed.length === 0) return 'no';
-  // Look the address up in the completed set, in place of the configured one.
+  // Look the sender's address up in `allowed`, which stands in for the configured set.
   const verdict = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
   return verdict === 'missing' ? undefined : verdict;
 }

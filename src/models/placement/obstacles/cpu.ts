@@ -1,4 +1,15 @@
-/** Whether a node's processor can run a VM. */
+/**
+ * Decides whether the processor of another node, the *target*, can run a VM. Take a VM with the CPU type `host`, and a target
+ * with another model of processor. Live migration is then risky, while offline migration and recovery work. The reason reads
+ * `different CPU (Intel Xeon E-2288G)`.
+ *
+ * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
+ * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
+ * has failed) work. A row with three times `yes` only adds a note.
+ *
+ * The tests get the VM's parsed configuration (`parsed`), all that was read of the cluster (`parsed.model`) and the target
+ * (`host`).
+ */
 
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import { LEVEL_FLAGS, type NodeCpu } from '../../../pve/nodes/read-node-cpu.ts';
@@ -10,6 +21,7 @@ import { cpuTypeOf, type GuestOnTarget, type ParsedGuest } from './parsed-guest.
 const BASELINE_TYPE = /^(?:(?:kvm|qemu)(?:32|64)|x86-64-v2(?:-AES)?)$/;
 const AMD_TYPE = /^(?:EPYC|Opteron|athlon|phenom)/;
 
+/** Whether the CPU type gives a VM all that its node's processor can do. */
 export function passesHostCpu(type: string): boolean {
   return type === 'host' || type === 'max';
 }
@@ -25,7 +37,7 @@ export function needsSpecificCpu({ config }: Pick<ParsedGuest, 'config'>): boole
   return config.type === 'qemu' && !passesHostCpu(type) && !BASELINE_TYPE.test(type);
 }
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
+// For every VM: what a live migration needs.
 export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
   [
     'CPU type',
@@ -103,8 +115,10 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   const type = onTarget.parsed.cpuType;
   const { source, target } = cpusOf(onTarget);
   if (target?.model === undefined) return undefined;
+  // The target has the same model as the VM's own node, and the type isn't a pending change that has yet to be tried.
   const isProvenOnThisModel = source?.model === target.model && !onTarget.parsed.isNewCpuType;
   if (isProvenOnThisModel) return true;
+  // A level, such as `x86-64-v3`, shows in one flag, such as `avx2`. A processor without any flags can't be judged.
   const levelFlag = LEVEL_FLAGS.get(type);
   if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
   if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;
@@ -119,6 +133,7 @@ function intelAmdChange(onTarget: GuestOnTarget): string | undefined {
   return applies ? "Proxmox VE doesn't guarantee live migration between Intel and AMD" : undefined;
 }
 
+/** For example, `not known whether pve2 can run CPU type EPYC`. */
 function unknownFitText({ parsed, host }: GuestOnTarget): string {
   const what = passesHostCpu(parsed.cpuType) ? 'has the same CPU' : `can run CPU type ${parsed.cpuType}`;
   return `not known whether ${host.node} ${what}`;

@@ -1,6 +1,15 @@
 /**
- * Whether a target has an address in the datacenter's migration network. Every migration needs one, even of a stopped
- * container, while a recovery doesn't.
+ * Checks that the node to which a guest would move has an address in the datacenter's migration network. Every migration needs
+ * one, even that of a stopped container.
+ *
+ * Say the network is 10.20.0.0/24, and n1 and n2 have an address in it, but n3 has only 192.0.2.13. A migration to n3 is then
+ * `unknown`: "n3 shows no address in the migration network 10.20.0.0/24; without one, a migration fails".
+ *
+ * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
+ * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
+ * has failed) work. A row with three times `yes` only adds a note.
+ *
+ * In the tests, `host` is the target node, and `model` holds all that was read of the cluster.
  */
 
 import { isWithin } from '../../../pve/inventory/ip-ranges.ts';
@@ -8,7 +17,6 @@ import type { Host, Model } from '../model.ts';
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 // No row says `no`, because the API doesn't show an address from DHCP, a script or a file in `interfaces.d`.
 export const MIGRATION_NETWORK_RULES: readonly Rule<GuestOnTarget>[] = [
   ['migration network', 'unknown', 'unknown', 'yes', mayLackAddress],
@@ -22,6 +30,7 @@ function mayLackAddress({ parsed: { model }, host }: GuestOnTarget): string | un
   const address = `address in the migration network ${network.cidr}`;
   const seesAllInterfaces = host.interfaces !== undefined && model.facts.allBridges === true;
   if (!seesAllInterfaces) return `can't see whether ${host.node} has an ${address}`;
+  // Other nodes show an address, and this one doesn't. If none does, `networkOnNoNode` applies instead.
   return anyNodeShowsAddress(model, network.cidr)
     ? `${host.node} shows no ${address}; without one, a migration fails`
     : undefined;
@@ -42,7 +51,10 @@ function anyNodeShowsAddress(model: Model, cidr: string): boolean {
   return model.online.some((host) => showsAddress(model, host, cidr));
 }
 
-/** Counts the node's address in the cluster, and those of its interfaces that are up. An alias has no state of its own. */
+/**
+ * Whether the node has an address in the network: the one that the cluster has for it, or one on an interface that is up. An
+ * alias such as `vmbr0:1` has no state of its own, so it counts as up.
+ */
 function showsAddress({ facts }: Model, host: Host, cidr: string): boolean {
   const interfaces = [...(host.interfaces?.values() ?? [])].filter(({ active, type }) => active || type === 'alias');
   const clusterAddress = facts.membership?.status?.members.find(({ node }) => node === host.node)?.ip ?? [];

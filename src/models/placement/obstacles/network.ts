@@ -1,6 +1,15 @@
 /**
- * Whether a guest would have its networks on another node. Only the nodes' settings are compared, since the API shows no
- * switches.
+ * Decides whether a guest would have its networks on another node, the *target* (`host`). Only the nodes' settings are compared,
+ * since the API shows no switches. If a VM uses VLAN 40 on vmbr0, and that bridge on hv02 doesn't allow it, the VM can't move
+ * there in any way: "vmbr0 on hv02 doesn't carry VLAN 40".
+ *
+ * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
+ * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
+ * has failed) work.
+ *
+ * A *link* is one interface of the guest: the bridge or VNet that it names (`name`), the node's bridge that carries it (`bridge`)
+ * and that bridge as it is on the guest's own node (`sourceBridge`). A VNet is a virtual network of SDN. It belongs to a *zone*,
+ * which can be limited to some nodes.
  */
 
 import { shortList } from '../../../answer/units.ts';
@@ -12,7 +21,9 @@ import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-/** Builds a row's test that runs `find` on each of the guest's network links. The first match gives the row's detail. */
+/**
+ * Builds a row's test that runs `find` on each of the guest's links. The first reason is the row's, and `parts` lists them all.
+ */
 function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): RuleTest<GuestOnTarget> {
   return (onTarget) => {
     const parts: ObstaclePart[] = [];
@@ -30,7 +41,6 @@ function nameOf({ name, vlans }: Link): string {
   return vlans.length === 1 ? `${name}.${vlans[0]}` : name;
 }
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 // Without its bridge a guest doesn't start. Without its VLAN it starts, but is cut off.
 export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['bridge', 'no', 'no', 'no', anyLink(missingBridge)],
@@ -50,6 +60,7 @@ function isBridgeUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
   return bridge !== undefined && host.interfaces?.has(bridge) !== true;
 }
 
+/** Whether a bridge that the target doesn't list can be taken not to exist. */
 function canSeeAllBridges({ parsed, host }: GuestOnTarget): boolean {
   if (host.interfaces === undefined || parsed.model.facts.allBridges !== true) return false;
   // If the guest's own node lists no bridge at all, they are set up where the API doesn't look, such as interfaces.d.
@@ -57,7 +68,11 @@ function canSeeAllBridges({ parsed, host }: GuestOnTarget): boolean {
   return host.node !== parsed.guest.node || [...host.interfaces.values()].some(isBridge);
 }
 
-/** Limit: a target whose bridge exists, but has lost its port, isn't ruled out. That node has an alarm of its own (PVE-W06). */
+/**
+ * Applies if the target lacks the bridge, or if a reboot would delete the VNet.
+ *
+ * Limit: a target whose bridge exists, but has lost its port, isn't ruled out. That node has an alarm of its own (PVE-W06).
+ */
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
   if (link.isDeleted) return `the boot applies the pending deletion of VNet ${link.name}`;
   return isBridgeUnlisted(link, onTarget) && canSeeAllBridges(onTarget)
@@ -74,6 +89,7 @@ function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | un
   return zone === undefined || isInZone(zone, host.node) ? undefined : `VNet ${name}: zone ${zone.id} is not on ${host.node}`;
 }
 
+/** Applies if the zone is on the target, but doesn't work there. A zone that isn't loaded yet has a row of its own. */
 function brokenZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
   if (zone === undefined || !isInZone(zone, host.node)) return undefined;
   const status = host.zones.get(zone.id) ?? 'unknown';
@@ -87,7 +103,9 @@ function unloadedZone({ name, zone }: Link, { host }: GuestOnTarget): string | u
   return `${host.node} hasn't loaded the latest SDN configuration, so it may lack VNet ${name}`;
 }
 
-/** The link's bridge on the target, unless the link is down and has nothing to lose. */
+/**
+ * Returns the link's bridge on the target. Undefined if the guest's interface is unplugged, because it then has nothing to lose.
+ */
 function bridgeOnTarget({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterface | undefined {
   return bridge !== undefined && isUp ? host.interfaces?.get(bridge) : undefined;
 }
@@ -114,6 +132,7 @@ export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): bo
   return cache.get(vlan) === true;
 }
 
+/** Applies if the guest uses a VLAN that its bridge carries now, and the target's doesn't. `vids` lists a bridge's VLANs. */
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
   const targetBridge = bridgeOnTarget(link, onTarget);
@@ -125,6 +144,7 @@ function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
     : `${link.bridge} on ${onTarget.host.node} doesn't carry VLAN ${shortList(lostVlans)}`;
 }
 
+/** Applies if the bridge has a port on the guest's own node, but none on the target. */
 function missingUplink(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
   const targetBridge = bridgeOnTarget(link, onTarget);

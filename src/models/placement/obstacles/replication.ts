@@ -1,4 +1,17 @@
-/** What a guest's replication jobs mean for its moves. A migration to a job's target first runs that job, even if it is disabled. */
+/**
+ * Decides what a guest's replication jobs mean for moving it to another node, the *target* (`host`). A job keeps a copy of the
+ * guest's ZFS disks, its *replica*, on one other node. A migration to that node first runs the job, even if it is disabled. So if
+ * the job keeps failing, the guest can't migrate there:
+ *
+ *     a migration first runs replication job 502-0, which fails: No common base snapshot
+ *
+ * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
+ * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
+ * has failed) work. A row with three times `yes` only adds a note.
+ *
+ * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since. The
+ * job then runs the other way, so its *first sync* overwrites the newer data on the failed node.
+ */
 
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { shortenError } from '../../../logs/error-line.ts';
@@ -18,13 +31,12 @@ import type { Volume } from './parsed-guest.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable, type ParsedGuest } from './parsed-guest.ts';
 import { hasSnapshots } from './volumes.ts';
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
-// that the row is limited to. See `Rule`. A row whose verdicts are all 'yes' only adds a note.
+/** The row that holds for every target. */
 export const REPLICATION_RUN_RULES: readonly Rule<ParsedGuest>[] = [['replication', 'no', 'no', 'yes', longRun]];
 
 /** The rows that depend on the target node. */
 export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
-  // This row doesn't apply to HA, which forces its migrations.
+  // The list at the end limits this row to moves by hand, because HA forces its migrations.
   ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
   ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
   ['replication', 'no', 'no', 'yes', jobBeingRemoved],
@@ -39,7 +51,7 @@ export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
   ['replica', 'yes', 'yes', 'risky', staleReplica],
 ];
 
-/** A run holds the guest's migration lock, whichever node it copies to. */
+/** Applies while a job has been running for long. It holds the guest's migration lock, whichever node it copies to. */
 function longRun({ replicas, model }: ParsedGuest): string | undefined {
   const now = model.facts.inventory.readAt;
   const running = replicas.find((replica) => isInLongRun(replica, now));
@@ -50,6 +62,7 @@ function longRun({ replicas, model }: ParsedGuest): string | undefined {
 /** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
 const SNAPSHOT_SHARE_OF_DISK = 0.05;
 
+/** Applies if a VM's storage may be too full for the snapshot with which the job begins. */
 function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
   const { parsed } = onTarget;
   const source = replicaOnTarget(onTarget)?.job.source;
@@ -79,14 +92,18 @@ function snapshotsNeedReplica(onTarget: GuestOnTarget): string | undefined {
   return isRefused ? 'its snapshots migrate live only by replication' : undefined;
 }
 
-/** Proxmox VE refuses this only for a VM. */
+/** Applies if the job to the target is being removed. Proxmox VE then refuses to migrate a VM, though not a container. */
 function jobBeingRemoved(onTarget: GuestOnTarget): string | undefined {
   const job = replicaOnTarget(onTarget)?.job;
   const isRefused = job?.isBeingRemoved === true && onTarget.parsed.config.type === 'qemu';
   return isRefused ? `replication job ${job.id} is being removed, which must end first` : undefined;
 }
 
-/** A migration ends if the job fails again. A disabled job isn't retried, so its failure may be long past, and is only a risk. */
+/**
+ * Applies if the last run of the job to the target failed, because a migration ends if it fails again. The failure is `lasting`
+ * once it has happened several times in a row. A disabled job isn't retried, so its failure may be long past, and counts as
+ * `new`.
+ */
 function failingJob(onTarget: GuestOnTarget, wantedFailure: 'lasting' | 'new'): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica?.state === undefined || replica.job.isBeingRemoved) return undefined;
@@ -105,7 +122,10 @@ function newerDataOnTarget(onTarget: GuestOnTarget): string | undefined {
   return `it runs from its replica, and a migration to ${onTarget.host.node} overwrites what it wrote there after the last sync`;
 }
 
-/** Applies to an HA guest's first sync without a known recovery, depending on whether the tasks that show one were read. */
+/**
+ * Applies if an HA guest's job has never synced, and no recovery is known. There may have been one all the same. That is
+ * `unknown` if the tasks that would show it couldn't be read, and otherwise worth a note.
+ */
 function possiblyNewerData(onTarget: GuestOnTarget, wantedCase: 'tasks read' | 'tasks unread'): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || !mayOverwriteNewerData(replica)) return undefined;
@@ -122,6 +142,7 @@ function isInSync(replica: Replica | undefined): boolean {
   return replica?.state?.lastSync !== undefined && (replica.status === 'ok' || replica.status === 'running');
 }
 
+/** Applies if a recovery needs a replica of the guest's local disks, and the target has none. */
 function noReplica(onTarget: GuestOnTarget): string | undefined {
   if (!onTarget.parsed.startsFromReplica) return undefined;
   const { node } = onTarget.host;
@@ -163,6 +184,7 @@ export function replicaUsed(onTarget: GuestOnTarget): (Replica & { readonly age:
   return replica && { ...replica, age: Math.max(0, onTarget.parsed.model.facts.inventory.readAt - replica.asOf) };
 }
 
+/** For example, `its replica on pve2 is 3 d old, and replication is failing`. */
 function staleReplica(onTarget: GuestOnTarget): string | undefined {
   const replica = replicaUsed(onTarget);
   if (replica === undefined || isInSync(replica) || replica.hasJustFailed === true) return undefined;

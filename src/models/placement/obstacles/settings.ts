@@ -1,4 +1,15 @@
-/** What a guest's devices and settings mean for moving it, whatever the target. */
+/**
+ * Decides what a guest's devices and settings mean for moving it to any other node. A VM with a USB device of its node, for
+ * example, can't move in any way: "usb0: passed through without a mapping". A *mapping* gives a device one name in the whole
+ * cluster, and says which device that is on each node.
+ *
+ * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
+ * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
+ * has failed) work. A row with three times `yes` only adds a note.
+ *
+ * `config.values` holds the guest's settings by key, and `config.rawLines` a container's `lxc.*` lines. `describeIfAny` and
+ * `evidencePerItem` word the reason for a list of items, and return undefined if it is empty.
+ */
 
 import { propertiesOf } from '../../../api/lenient.ts';
 import { atLeast, parseRelease } from '../../../api/release.ts';
@@ -19,7 +30,10 @@ const ON_EVERY_NODE =
 /** The ids that every node's /etc/subuid and /etc/subgid give to containers from the start. */
 const DEFAULT_SUBORDINATE_IDS = { first: 100_000, count: 65_536 };
 
-/** Builds a row's test that applies if the guest has a matching key. By default, any value matches. */
+/**
+ * Builds a row's test that applies if a setting matches `key` and `value`. Its reason reads like
+ * `hugepages: the target needs enough free hugepages`. By default, any value matches.
+ */
 function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGuest> {
   return ({ config }) => {
     const keys: string[] = [];
@@ -28,7 +42,7 @@ function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGu
   };
 }
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
+// Topic, live migration, offline migration, recovery, test.
 export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   ['container', 'no', 'yes', 'yes', containerNotLive],
   ['host devices', 'no', 'no', 'no', hostDevices],
@@ -64,6 +78,7 @@ function containerNotLive({ config, guest }: ParsedGuest): string | undefined {
   return isActive(guest) ? 'can only migrate in restart mode' : "containers can't be live-migrated";
 }
 
+/** Finds the devices that a VM takes from its node without a mapping. Memory shared with the node (`ivshmem`) counts as one. */
 function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   if (config.type !== 'qemu') return undefined;
   const unmappedDevices = [
@@ -82,6 +97,7 @@ function containerDevices({ config, devices }: ParsedGuest): Evidence | undefine
   return evidencePerItem(nodeDevices, (items) => `${keysOf(items)}: a device of this node`);
 }
 
+/** Finds the paths that a container mounts with `lxc.mount.entry`, unless every node has them or they lie on a shared storage. */
 function rawMounts({ config, model }: ParsedGuest): string | undefined {
   const sources = config.rawLines
     .filter(({ key, value }) => key === 'lxc.mount.entry' && !ON_EVERY_NODE.test(value))
@@ -108,7 +124,10 @@ export function mappingEntriesOf({ model }: ParsedGuest, device: ClaimedDevice):
   return entriesOfDevice(model.facts.mappings ?? [], device);
 }
 
-/** Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one. */
+/**
+ * Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one, and one that can't be read is let
+ * pass.
+ */
 function offlineOnlyMappedDevices(parsed: ParsedGuest): string | undefined {
   const offlineOnlyDevices = parsed.devices.filter((device) => {
     if (device.mapping === undefined) return false;

@@ -1,4 +1,14 @@
-/** Whether a guest's local volumes can go to another storage, on a node that lacks theirs. */
+/**
+ * Decides whether a guest's local volumes can go to another storage, if the node that it migrates to (`host`) lacks theirs. Take
+ * a VM with scsi0 on the ZFS storage `tank`, and a node pve2 that has only `local-lvm`:
+ *
+ *     migration   verdict   detail
+ *     live        yes       choose a target storage: local-lvm
+ *     offline     no        scsi0 on tank can't be copied from zfspool to lvmthin on pve2; backup and restore works
+ *
+ * Live, QEMU mirrors the disk to any type of storage. Offline, `tank` sends it as a ZFS *stream*, which LVM can't receive.
+ * A storage's `plugin` is its type.
+ */
 
 import { inSentence } from '../../../answer/units.ts';
 import { atLeast } from '../../../api/release.ts';
@@ -94,10 +104,15 @@ function judgeWithoutKnownReceiver(
   return { verdict: 'unknown', detail: `can't tell whether ${volumeNames(volumes)} can be copied ${route}` };
 }
 
+/**
+ * Whether the storage is available, allows this content (such as `images`), and can create volumes, which one of whole LUNs
+ * can't.
+ */
 function canHold({ status, content, plugin }: StorageRow, neededContent: string): boolean {
   return status === 'available' && content.includes(neededContent) && !LUN_PLUGINS.has(plugin);
 }
 
+/** Returns the worst verdict of any volume; `yes` if there is none. */
 function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {
   const verdicts = volumes.map((volume) => receives(row, volume, parsed));
   return verdicts.reduce((worst, verdict) => (MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[worst] ? verdict : worst), 'yes');
