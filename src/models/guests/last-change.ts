@@ -30,7 +30,7 @@ export interface PowerFacts {
  */
 const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
 /** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
-const HANDOVER_SECONDS = 10;
+const STEP_GAP_SECONDS = 10;
 /** How long a guest may go on shutting down after the task gave up waiting. */
 const SLOW_SHUTDOWN_SECONDS = HOUR;
 
@@ -63,21 +63,23 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks, now } = facts;
   if (guest.uptime === undefined || guest.uptime === 0) return undefined;
   const time = now - guest.uptime;
-  const effectiveTasks = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
+  const runningOrSucceeded = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
   // A reset keeps the VM's process, and with it the uptime.
-  const reset = effectiveTasks.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
+  const reset = runningOrSucceeded.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
-  const startTask = effectiveTasks.find((task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS));
+  const startTask = runningOrSucceeded.find(
+    (task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS),
+  );
   // The start may be a step of a larger task. A start task dates it more exactly than the uptime does.
   const spansStart = (task: Task): boolean =>
     startTask === undefined
       ? wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS)
-      : wasRunningAt(task, startTask.start, HANDOVER_SECONDS);
+      : wasRunningAt(task, startTask.start, STEP_GAP_SECONDS);
   for (const [action, event] of RESTARTING_ACTIONS) {
-    const task = effectiveTasks.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
+    const task = runningOrSucceeded.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
-  return startTask === undefined ? startWithoutTask(time, effectiveTasks, facts) : startByTask(time, startTask, facts);
+  return startTask === undefined ? startWithoutTask(time, runningOrSucceeded, facts) : startByTask(time, startTask, facts);
 }
 
 function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChange {
@@ -88,13 +90,13 @@ function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChan
   return { event: 'started', time, by: actor, task: startTask, earlierStart, earlierStop };
 }
 
-/** @param effectiveTasks the guest's tasks that are running or have succeeded */
-function startWithoutTask(time: number, effectiveTasks: readonly Task[], facts: PowerFacts): LastChange | undefined {
+/** Explains a start that has no start task of its own. */
+function startWithoutTask(time: number, runningOrSucceeded: readonly Task[], facts: PowerFacts): LastChange | undefined {
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
     const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && wasRunningAt(backup, task.start);
-    const isBackupOfGuest = isForOneGuest(backup) || effectiveTasks.some(isStopDuringBackup);
+    const isBackupOfGuest = isForOneGuest(backup) || runningOrSucceeded.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
   // Say that no task started it only if such a task would still be listed.
@@ -121,29 +123,38 @@ function isStopByAnother(task: Task | undefined, user: string | undefined): bool
 }
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
-  const { guest, tasks } = facts;
+  const { tasks } = facts;
   // Only a VM's reboot counts as a stop, because a container's reboot starts it again without a task.
   const lastPowerTask = tasks
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
   if (lastPowerTask === undefined) return undefined;
   const laterTasks = tasks.slice(0, tasks.indexOf(lastPowerTask));
-  if (mayHaveRunUnseen(lastPowerTask, laterTasks, facts)) return undefined;
-  // The earlier tasks are those of another guest with this VMID.
+  if (mayHaveRunOnOtherNode(lastPowerTask, laterTasks, facts)) return undefined;
+  // The guest has been created or destroyed since, so the earlier tasks are those of another guest with this VMID.
   if (laterTasks.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
+  // Its last such task started it, and yet it is stopped.
   if (isTaskType(lastPowerTask, 'start')) return stopWithoutTask(lastPowerTask, laterTasks, facts);
-  const stop = { time: lastPowerTask.end ?? lastPowerTask.start, task: lastPowerTask };
-  if (isTaskType(lastPowerTask, 'reboot'))
-    return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts), circumstance: 'reboot' };
-  if (isTaskType(lastPowerTask, 'restore')) return { ...stop, event: 'restored', by: actorOf(lastPowerTask, facts) };
-  if (isTaskType(lastPowerTask, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(lastPowerTask, facts) };
-  if (isTaskType(lastPowerTask, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(lastPowerTask, facts) };
-  const backup = mayBeShutdownByBackup(lastPowerTask) ? backupAt(lastPowerTask.start, facts) : undefined;
-  if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(lastPowerTask, facts) };
-  const isLeftOffByBackup = backup.state === 'running' ? guest.lock === 'backup' : isForOneGuest(backup) && !hasSucceeded(backup);
+  return stopByTask(lastPowerTask, facts);
+}
+
+/** Describes a stopped guest by the last task that took it down. */
+function stopByTask(task: Task, facts: PowerFacts): LastChange {
+  const stop = { time: task.end ?? task.start, task };
+  if (isTaskType(task, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(task, facts), circumstance: 'reboot' };
+  if (isTaskType(task, 'restore')) return { ...stop, event: 'restored', by: actorOf(task, facts) };
+  if (isTaskType(task, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(task, facts) };
+  if (isTaskType(task, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(task, facts) };
+  const backup = mayBeShutdownByBackup(task) ? backupAt(task.start, facts) : undefined;
+  if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(task, facts) };
+
+  // Root shut the VM down during a backup. That explains why it is off if the backup still holds it, or was for it alone and
+  // failed.
+  const isLeftOffByBackup =
+    backup.state === 'running' ? facts.guest.lock === 'backup' : isForOneGuest(backup) && !hasSucceeded(backup);
   if (isLeftOffByBackup) return { ...stop, event: 'stopped', by: { kind: 'backup' } };
   // The backup will have started it again, so it went down later, without a task.
-  return { ...UNEXPLAINED_STOP, task: lastPowerTask, circumstance: 'backup' };
+  return { ...UNEXPLAINED_STOP, task, circumstance: 'backup' };
 }
 
 /** Whether the task looks like the one with which a backup in stop mode shuts a VM down. The start that follows is no task. */
@@ -161,14 +172,15 @@ const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, tas
  * Whether the guest may have been started or stopped on another node since the task `last`. Of the other nodes, only the
  * recent tasks are known, and only if they answered.
  */
-function mayHaveRunUnseen(last: Task, laterTasks: readonly Task[], { guest, now }: PowerFacts): boolean {
+function mayHaveRunOnOtherNode(last: Task, laterTasks: readonly Task[], { guest, now }: PowerFacts): boolean {
   const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
   // A migration is listed on the node that the guest left. If the newest left the node that it is on now, the way back is
   // missing.
   const isReturnUnseen = newest.node === guest.node;
-  return isTaskType(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
+  const hasOldMove = moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
+  return isTaskType(last, 'start') || isReturnUnseen || hasOldMove;
 }
 
 /** Whether a backup in stop mode may have shut the guest down without a task. For a VM, it leaves one. */
@@ -202,8 +214,9 @@ function stopWithoutTask(
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
   if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
-  const outlivedShutdown = change.circumstance === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
-  return outlivedShutdown ? { ...change, time, task: undefined, circumstance: undefined } : { ...change, time };
+  const isLongAfterShutdown =
+    change.circumstance === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
+  return isLongAfterShutdown ? { ...change, time, task: undefined, circumstance: undefined } : { ...change, time };
 }
 
 function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
@@ -216,20 +229,11 @@ export function mayHaveBackedUpAt(task: Task, { vmid }: Guest, time: number | un
 }
 
 /** Works out who was behind a task. The node's boot and shutdown and HA all act as root, so the tasks around it decide. */
-function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts): Actor {
-  const { user, node, start = 0 } = task;
-  const bulkAction = nodeTasks.find(
-    (candidate) =>
-      isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&
-      candidate.user === user &&
-      wasRunningAt(candidate, start),
-  );
-  if (bulkAction !== undefined && user === SYSTEM_USER) {
-    const followsBoot = start >= boot && (bulkAction.start ?? 0) - boot < HOUR;
-    if (isTaskType(bulkAction, 'start-all') && followsBoot) return { kind: 'boot', node };
-    if (isTaskType(bulkAction, 'stop-all') && boot > start) return { kind: 'shutdown', node };
-  }
-  if (bulkAction !== undefined) return { kind: 'bulk action', user };
+function actorOf(task: Task, facts: PowerFacts): Actor {
+  const { guest, tasks } = facts;
+  const { user, start = 0 } = task;
+  const bulkActor = bulkActorOf(task, facts);
+  if (bulkActor !== undefined) return bulkActor;
   if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
   const request = haRequestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
@@ -238,14 +242,32 @@ function actorOf(task: Task, { guest, tasks, nodeTasks, boot = 0 }: PowerFacts):
   return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
 }
 
+/** If the task ran within an action on all of a node's guests, returns who was behind that: its boot, its shutdown or a user. */
+function bulkActorOf({ user, node, start = 0 }: Task, { nodeTasks, boot = 0 }: PowerFacts): Actor | undefined {
+  const bulkAction = nodeTasks.find(
+    (candidate) =>
+      isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&
+      candidate.user === user &&
+      wasRunningAt(candidate, start),
+  );
+  if (bulkAction === undefined) return undefined;
+  if (user === SYSTEM_USER) {
+    const followsBoot = start >= boot && (bulkAction.start ?? 0) - boot < HOUR;
+    const precedesBoot = boot > start;
+    if (isTaskType(bulkAction, 'start-all') && followsBoot) return { kind: 'boot', node };
+    if (isTaskType(bulkAction, 'stop-all') && precedesBoot) return { kind: 'shutdown', node };
+  }
+  return { kind: 'bulk action', user };
+}
+
 /** Whether a task was running at this time, give or take `tolerance` seconds. */
 function wasRunningAt({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
   return start !== undefined && time !== undefined && start - tolerance <= time && time <= end + tolerance;
 }
 
 /**
- * Whether the guest is down without a task that stopped it, or was until HA or a boot brought it back. One that a user has started
- * again was most likely shut down from inside.
+ * Whether the guest is down without a task that stopped it, or was until HA or a boot brought it back. One that a user has
+ * started again was most likely shut down from inside.
  */
 export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
@@ -276,7 +298,7 @@ export function endedUnexpectedly(stop: GuestEnd, facts: PowerFacts, readTo = fa
 function isStopByTask({ time }: GuestEnd, { tasks, nodeTasks }: PowerFacts): boolean {
   const canStopGuest = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !hasSucceeded(task));
   const stoppingTasks = [...tasks.filter(canStopGuest), ...nodeTasks.filter((task) => isTaskType(task, 'stop-all'))];
-  return stoppingTasks.some((task) => wasRunningAt(task, time, HANDOVER_SECONDS));
+  return stoppingTasks.some((task) => wasRunningAt(task, time, STEP_GAP_SECONDS));
 }
 
 function isStopByBackup({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo: number): boolean {
@@ -285,7 +307,7 @@ function isStopByBackup({ time, began, beganAgain }: GuestEnd, facts: PowerFacts
   if (backup === undefined) return false;
   // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
   const wasStartedForBackup = wasRunningAt(backup, began);
-  const wasRestartedByBackup = wasRunningAt(backup, beganAgain, HANDOVER_SECONDS);
+  const wasRestartedByBackup = wasRunningAt(backup, beganAgain, STEP_GAP_SECONDS);
   const isStillInBackup = backup.state === 'running' && guest.lock === 'backup';
   if (wasStartedForBackup || wasRestartedByBackup || isStillInBackup) return true;
   // A backup stops a container without a task, and may have started it again after the last line that was read.
@@ -296,7 +318,7 @@ function isStopByBackup({ time, began, beganAgain }: GuestEnd, facts: PowerFacts
 /** A container that reboots from inside is started again at once, without a task. */
 function isRebootFromInside({ time, beganAgain }: GuestEnd, { tasks }: PowerFacts): boolean {
   const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
-  return isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, HANDOVER_SECONDS));
+  return isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, STEP_GAP_SECONDS));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {

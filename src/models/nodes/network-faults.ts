@@ -84,8 +84,8 @@ export function findAbsentNics(network: NodeNetwork): readonly string[] {
   const newPorts = usedInterfaces.flatMap((iface) =>
     iface.ports.filter((port) => !runningPortsOf(iface, network).includes(port)),
   );
-  const otherDevices = usedInterfaces.flatMap((iface) => iface.vlanDevice ?? (hasAddresses(iface) ? iface.name : []));
-  const newDevices = otherDevices.filter((name) => isNewlyDefined(name, network));
+  const directlyUsedDevices = usedInterfaces.flatMap((iface) => iface.vlanDevice ?? (hasAddresses(iface) ? iface.name : []));
+  const newDevices = directlyUsedDevices.filter((name) => isNewlyDefined(name, network));
   const portsOfHiddenBridges = network.hidesBridges === true ? listAddedPorts(network) : [];
   const newNames = [...newPorts, ...portsOfHiddenBridges, ...newDevices, ...listAddedVlanDevices(network)];
   return unique(newNames.map(withoutVlan)).filter((name) => nicProblem(name, interfaces) === 'missing');
@@ -100,23 +100,31 @@ export function withoutVlan(name: string): string {
 }
 
 function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
-  if (!iface.autostart && !iface.active) return undefined;
+  const isMeantToBeUp = iface.autostart || iface.active;
+  if (!isMeantToBeUp) return undefined;
+  return findLostPorts(iface, network) ?? findOwnFault(iface, network);
+}
+
+/** Finds the NICs that a bridge or bond has lost. */
+function findLostPorts(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   const interfaces = runningInterfaces(network);
   const uplinks = uplinksOf(iface, interfaces);
   const livePorts = iface.active ? network.livePorts?.get(iface.name) : undefined;
   const lost = uplinks.flatMap((name) => judgePort(name, interfaces, livePorts) ?? []);
-  if (lost.length > 0) {
-    const unnamedPorts = listUnnamedPorts(uplinks, livePorts ?? [], interfaces);
-    const isCutOff = lost.length === uplinks.length && unnamedPorts.length === 0;
-    return { iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff, unnamedPorts };
-  }
+  if (lost.length === 0) return undefined;
+  const unnamedPorts = listUnnamedPorts(uplinks, livePorts ?? [], interfaces);
+  const isCutOff = lost.length === uplinks.length && unnamedPorts.length === 0;
+  return { iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff, unnamedPorts };
+}
 
+/** Finds out whether the interface itself is down or missing. */
+function findOwnFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   if (iface.active || awaitsChanges(iface.name, network)) return undefined;
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
   if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
   // Limit: a VLAN interface without an address raises no alarm if it is down while its NIC is up.
   if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
-  const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, interfaces) : 'down';
+  const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, runningInterfaces(network)) : 'down';
   return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };
 }
 
@@ -127,11 +135,11 @@ export function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInt
 
 /** Judges a port by the list and, if they were read, by the kernel's ports. Those show that it exists, but not that it is up. */
 function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts?: readonly string[]): LostNic | undefined {
-  const listedLoss = findLostNic(name, interfaces);
-  if (livePorts === undefined) return listedLoss;
-  const isAttached = livePorts.includes(name) || aliasesOf(name, interfaces).some((alias) => livePorts.includes(alias));
-  if (isAttached) return listedLoss?.problem === 'down' ? listedLoss : undefined;
-  if (listedLoss !== undefined) return { ...listedLoss, isConfirmed: true };
+  const lossInList = findLostNic(name, interfaces);
+  if (livePorts === undefined) return lossInList;
+  const isAttached = livePorts.includes(name) || allNamesOf(name, interfaces).some((alias) => livePorts.includes(alias));
+  if (isAttached) return lossInList?.problem === 'down' ? lossInList : undefined;
+  if (lossInList !== undefined) return { ...lossInList, isConfirmed: true };
   return isUplinkDevice(name, interfaces) ? { name, problem: 'detached', isConfirmed: true } : undefined;
 }
 
@@ -140,12 +148,12 @@ function listUnnamedPorts(
   livePorts: readonly string[],
   interfaces: readonly NodeInterface[],
 ): readonly string[] {
-  const namedPorts = uplinks.flatMap((name) => [name, ...aliasesOf(name, interfaces)]);
+  const namedPorts = uplinks.flatMap((name) => [name, ...allNamesOf(name, interfaces)]);
   return livePorts.filter((port) => !namedPorts.includes(port) && isUplinkDevice(port, interfaces));
 }
 
 /** Returns a port's other names. The kernel uses a NIC's main name, and the file may use an alternative one. */
-function aliasesOf(port: string, interfaces: readonly NodeInterface[]): readonly string[] {
+function allNamesOf(port: string, interfaces: readonly NodeInterface[]): readonly string[] {
   const device = withoutVlan(port);
   const vlanSuffix = port.slice(device.length);
   return derive(interfaces, listNameGroups)
@@ -260,8 +268,9 @@ export function leavesNode(name: string, interfaces: readonly NodeInterface[]): 
 
 /** Returns the interfaces that compete for the default route, if there are several for IPv4 or for IPv6. */
 export function competingGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
+  const hasVrfOrMetric = ({ options }: NodeInterface): boolean => options.some((line) => /^(?:vrf|metric)\b/.test(line));
   const routes = interfaces
-    .filter((entry) => (entry.active || entry.autostart) && !entry.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
+    .filter((entry) => (entry.active || entry.autostart) && !hasVrfOrMetric(entry))
     .flatMap(({ name, gateways, vrf }) => gateways.map((gateway) => ({ name, gateway, vrf, isV6: gateway.includes(':') })));
   return routes.filter(({ name, vrf, isV6 }) =>
     routes.some((other) => other.name !== name && other.vrf === vrf && other.isV6 === isV6),

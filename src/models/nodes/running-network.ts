@@ -14,7 +14,7 @@ interface FileExcerpt {
   /** The interfaces that have an `iface` line. */
   readonly defined: Set<string>;
   /** The interfaces that have an `auto` line. */
-  readonly started: Set<string>;
+  readonly autostarted: Set<string>;
   /** The ports or members of each interface. If a hunk begins below the `iface` line, its header stands in for the name. */
   readonly ports: Map<string, readonly string[]>;
   /** The device below each VLAN interface, with the same keys. */
@@ -29,7 +29,7 @@ interface FileExcerpt {
 }
 
 const HUNK_MARK = '@@';
-const LEASE = 'dhcp';
+const DHCP = 'dhcp';
 const PORTS_KEYWORD = /^(?:bridge[-_]ports|(?:bond[-_])?slaves|ovs_ports|ovs_bonds)$/;
 const VLAN_DEVICE_KEYWORD = /^vlan[-_]raw[-_]device$/;
 const VIDS_KEYWORD = /^bridge[-_]vids$/;
@@ -38,7 +38,7 @@ const VIDS_KEYWORD = /^bridge[-_]vids$/;
 function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
   const excerpt: FileExcerpt = {
     defined: new Set(),
-    started: new Set(),
+    autostarted: new Set(),
     ports: new Map(),
     vlanDevices: new Map(),
     vids: new Map(),
@@ -59,10 +59,10 @@ function parseExcerpt(diff: string, sign: '-' | '+'): FileExcerpt {
       stanza = values[0] ?? '';
       excerpt.defined.add(stanza);
     }
-    if (keyword === 'iface' && values.includes(LEASE)) excerpt.addresses.push({ stanza, cidr: LEASE });
+    if (keyword === 'iface' && values.includes(DHCP)) excerpt.addresses.push({ stanza, cidr: DHCP });
     if (keyword === 'address') excerpt.addresses.push({ stanza, cidr: values.join('') });
     if (keyword === 'gateway') excerpt.gateways.push(...values);
-    if (keyword === 'auto') for (const name of values) excerpt.started.add(name);
+    if (keyword === 'auto') for (const name of values) excerpt.autostarted.add(name);
     if (PORTS_KEYWORD.test(keyword)) excerpt.ports.set(stanza, values.filter(isPortName));
     if (VLAN_DEVICE_KEYWORD.test(keyword)) excerpt.vlanDevices.set(stanza, values.join(' '));
     if (VIDS_KEYWORD.test(keyword)) excerpt.vids.set(stanza, values.join(' '));
@@ -101,7 +101,7 @@ export function isUnapplied({ name, active }: NodeInterface, network: NodeNetwor
 /** Whether only the pending changes define this interface or switch it on, so that it needn't be active yet. */
 export function awaitsChanges(name: string, network: NodeNetwork): boolean {
   const { running, edited } = derive(network, parseDiff);
-  const isNewlyStarted = edited.started.has(name) && !running.started.has(name);
+  const isNewlyStarted = edited.autostarted.has(name) && !running.autostarted.has(name);
   return isNewlyStarted || isNewlyDefined(name, network);
 }
 
@@ -126,24 +126,44 @@ export function findRemovedSettings(network: NodeNetwork): RemovedSettings {
 
 function compareExcerpts(network: NodeNetwork): RemovedSettings {
   const { running, edited } = derive(network, parseDiff);
-  const nameOf = (stanza: string): string | undefined => (stanza.startsWith(HUNK_MARK) ? undefined : stanza);
-  const holders = groupBy(edited.addresses, ({ cidr }) => withoutPrefixLength(cidr));
-  const holdersOf = (cidr: string): readonly string[] =>
-    holders.get(withoutPrefixLength(cidr))?.map(({ stanza }) => stanza) ?? [];
-  const takenAway = running.addresses.filter(({ stanza, cidr }) => !holdersOf(cidr).includes(stanza));
-  const isReplaced = (stanza: string, cidr: string): boolean =>
-    cidr === LEASE ? edited.addresses.length > 0 : holdersOf(LEASE).includes(stanza);
-  const removed = takenAway.filter(({ stanza, cidr }) => holdersOf(cidr).length === 0 && !isReplaced(stanza, cidr));
-  const stays = (stanza: string): boolean => nameOf(stanza) === undefined || edited.defined.has(stanza);
-  const isEmptied = (stanza: string): boolean => stays(stanza) && (edited.ports.get(stanza) ?? []).length === 0;
   return {
-    addresses: removed.map(({ stanza, cidr }) => ({ iface: nameOf(stanza), address: withoutPrefixLength(cidr) })),
-    movesAddress: takenAway.some(({ cidr }) => holdersOf(cidr).length > 0),
+    ...compareAddresses(running, edited),
     editedAddresses: edited.addresses.map(({ cidr }) => cidr),
     gateways: edited.gateways.length === 0 ? running.gateways : [],
-    autostarts: [...running.started].filter((name) => !edited.started.has(name)),
-    emptied: [...running.ports].flatMap(([stanza, ports]) => (ports.length > 0 && isEmptied(stanza) ? [nameOf(stanza)] : [])),
+    autostarts: [...running.autostarted].filter((name) => !edited.autostarted.has(name)),
+    emptied: findEmptiedInterfaces(running, edited),
   };
+}
+
+function compareAddresses(running: FileExcerpt, edited: FileExcerpt): Pick<RemovedSettings, 'addresses' | 'movesAddress'> {
+  const editedByAddress = groupBy(edited.addresses, ({ cidr }) => withoutPrefixLength(cidr));
+  const editedStanzasWith = (cidr: string): readonly string[] =>
+    editedByAddress.get(withoutPrefixLength(cidr))?.map(({ stanza }) => stanza) ?? [];
+  // Each of these leaves its interface. It may move to another, be replaced, or be removed.
+  const leaving = running.addresses.filter(({ stanza, cidr }) => !editedStanzasWith(cidr).includes(stanza));
+  const isMoved = (cidr: string): boolean => editedStanzasWith(cidr).length > 0;
+  // DHCP gives way to a static address, or a static address to DHCP on the same interface.
+  const isReplaced = (stanza: string, cidr: string): boolean =>
+    cidr === DHCP ? edited.addresses.length > 0 : editedStanzasWith(DHCP).includes(stanza);
+  const removed = leaving.filter(({ stanza, cidr }) => !isMoved(cidr) && !isReplaced(stanza, cidr));
+  return {
+    addresses: removed.map(({ stanza, cidr }) => ({ iface: nameOf(stanza), address: withoutPrefixLength(cidr) })),
+    movesAddress: leaving.some(({ cidr }) => isMoved(cidr)),
+  };
+}
+
+function findEmptiedInterfaces(running: FileExcerpt, edited: FileExcerpt): RemovedSettings['emptied'] {
+  return [...running.ports].flatMap(([stanza, ports]) => {
+    // An unnamed stanza stays, because the diff would show its `iface` line if that were removed.
+    const stays = nameOf(stanza) === undefined || edited.defined.has(stanza);
+    const losesAllPorts = ports.length > 0 && (edited.ports.get(stanza) ?? []).length === 0;
+    return stays && losesAllPorts ? [nameOf(stanza)] : [];
+  });
+}
+
+/** Returns the name of a stanza's interface, or undefined for an unnamed stanza. */
+function nameOf(stanza: string): string | undefined {
+  return stanza.startsWith(HUNK_MARK) ? undefined : stanza;
 }
 
 /** Returns the ports or members that a listed interface has now. */
@@ -234,7 +254,7 @@ function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[
     iface: name,
     type: running.types.get(name),
     // Whether a VLAN interface is up depends on its NIC, which is judged in its place.
-    active: running.started.has(name) && !running.vlanDevices.has(name),
+    active: running.autostarted.has(name) && !running.vlanDevices.has(name),
     bridge_ports: running.ports.get(name),
     'vlan-raw-device': running.vlanDevices.get(name),
   }));

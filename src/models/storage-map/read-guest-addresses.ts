@@ -21,7 +21,10 @@ export const MAX_ASKED_GUESTS = 20;
 const MAX_FAILURES = 2;
 
 interface AddressSearch extends Reading<GuestAddresses> {
-  /** If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. A VM in which no agent runs doesn't count, as it will never answer. */
+  /**
+   * If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. A VM in
+   * which no agent runs doesn't count, as it will never answer.
+   */
   readonly unanswered?: readonly number[];
 }
 
@@ -47,8 +50,9 @@ export async function readGuestAddresses(
   agentStateOf?: (guest: Guest) => Promise<AgentState>,
 ): Promise<AddressSearch> {
   const guestAddresses = new Map<number, readonly string[]>();
-  const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
-  const areAllServersFound = (): boolean => storagesWithUnknownServer({ ...map, definitions, guestAddresses }).length === 0;
+  const storagesWithServerIp = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
+  const areAllServersFound = (): boolean =>
+    storagesWithUnknownServer({ ...map, definitions: storagesWithServerIp, guestAddresses }).length === 0;
   if (areAllServersFound() || sparesAgents(call)) return withGaps(guestAddresses);
 
   const askable = await listAskableGuests(call, candidates);
@@ -57,9 +61,10 @@ export async function readGuestAddresses(
   const listUnanswered = (guests: StorageMap['configs']) =>
     guests.map(({ guest }) => guest.vmid).filter((vmid) => !guestAddresses.has(vmid) && !withoutAgent.has(vmid));
   for (const [index, { guest, config }] of askable.entries()) {
-    const known = await agentStateOf?.(guest);
-    if (known?.isAgentAbsent) withoutAgent.add(guest.vmid);
-    if (known?.agent === 'silent') continue;
+    const agentState = await agentStateOf?.(guest);
+    if (agentState?.isAgentAbsent) withoutAgent.add(guest.vmid);
+    if (agentState?.agent === 'silent') continue;
+
     const askedCount = guestAddresses.size + failures.length;
     const hasGivenUp = failures.length === MAX_FAILURES;
     if (askedCount === MAX_ASKED_GUESTS || hasGivenUp) {
@@ -67,16 +72,29 @@ export async function readGuestAddresses(
       const unanswered = listUnanswered(hasGivenUp ? askable : askable.slice(0, index));
       return { ...withGaps(guestAddresses, ...failures, capGaps(true, 'the other guests', why)), unanswered };
     }
-    const reading = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
-    const ips = reading.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
-    const isAgentAbsent = reading.problems.some(({ reason }) => saysAgentIsNotRunning(reason));
+
+    const { ips, isAgentAbsent, gaps } = await askGuest(call, guest, config);
     if (isAgentAbsent) withoutAgent.add(guest.vmid);
-    // Asking cost as much time as any other failure, but leaves no gap.
-    if (ips === undefined) failures.push(isAgentAbsent ? NO_GAPS : reading);
+    if (ips === undefined) failures.push(gaps);
     else guestAddresses.set(guest.vmid, ips);
     if (areAllServersFound()) return withGaps(guestAddresses, ...failures);
   }
   return { ...withGaps(guestAddresses, ...failures), unanswered: listUnanswered(askable) };
+}
+
+interface GuestAnswer {
+  /** Undefined if the guest didn't answer. */
+  readonly ips: readonly string[] | undefined;
+  readonly isAgentAbsent: boolean;
+  readonly gaps: Gaps;
+}
+
+async function askGuest(call: Call, guest: Guest, config: GuestConfig): Promise<GuestAnswer> {
+  const reading = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
+  const ips = reading.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+  const isAgentAbsent = reading.problems.some(({ reason }) => saysAgentIsNotRunning(reason));
+  // A VM in which no agent runs leaves no gap. It still counts as a failure, because asking it cost as much time.
+  return { ips, isAgentAbsent, gaps: isAgentAbsent ? NO_GAPS : reading };
 }
 
 async function listAskableGuests(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {

@@ -40,21 +40,28 @@ export function freeSpaceInPool(
   // An erasure-coded piece is 1/k of the object. The API doesn't show k, but it is at least 2, and min_size is k or k + 1.
   const pieceSize = pool.type === 'erasure' ? 1 / Math.max(2, minSize - 1) : 1;
   const domains = byDomain(map, pool, osds);
-  const maxPiecesPerDomain = Math.ceil(pieces / domains.length);
-  const rooms = domains.flatMap((domain) => {
-    // How many of an object's pieces this domain gets, on average. With no domain to spare, its size doesn't matter.
-    // Otherwise it gets them by its weight, but never more than one.
-    const piecesInDomain =
-      domains.length <= pieces ? maxPiecesPerDomain : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
-    return domain.flatMap((osd) => {
+  const rooms: Room[] = [];
+  for (const domain of domains) {
+    const piecesInDomain = averagePiecesIn(domain, osds, domains.length, pieces);
+    for (const osd of domain) {
+      if (osd.size === undefined || osd.used === undefined) continue;
+      // The share of the pool's objects that have a piece on this OSD.
       const evenShare = (piecesInDomain * weightOf([osd])) / weightOf(domain);
-      // What one byte of guest data adds to this OSD.
-      const osdBytesPerByte = pieceSize * (spread === 'even' ? evenShare : worstLikelyShare(evenShare, pool));
-      if (osd.size === undefined || osd.used === undefined) return [];
-      return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / osdBytesPerByte) }];
-    });
-  });
+      const share = spread === 'even' ? evenShare : worstLikelyShare(evenShare, pool);
+      const osdBytesPerGuestByte = pieceSize * share;
+      const freeOnOsd = Math.max(0, limit * osd.size - osd.used);
+      rooms.push({ osd: osd.id, bytes: Math.floor(freeOnOsd / osdBytesPerGuestByte) });
+    }
+  }
   return rooms.sort((a, b) => a.bytes - b.bytes)[0];
+}
+
+/** Returns how many of an object's pieces one failure domain gets, on average. */
+function averagePiecesIn(domain: readonly CephOsd[], allOsds: readonly CephOsd[], domainCount: number, pieces: number): number {
+  // There is no domain to spare, as with 3 copies on 3 hosts, so a domain's size doesn't matter.
+  if (domainCount <= pieces) return Math.ceil(pieces / domainCount);
+  // Otherwise it gets pieces by its weight, but never more than one of an object.
+  return Math.min(1, (pieces * weightOf(domain)) / weightOf(allOsds));
 }
 
 /**
@@ -86,12 +93,15 @@ export function tightestTakeover(map: CephMap): Takeover | undefined {
     const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];
     const hosts = byDomain(map, pool, osds);
     if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
-    return hosts.flatMap((hostOsds) => {
-      const sumOf = (key: 'size' | 'used'): number => hostOsds.reduce((sum, osd) => sum + (osd[key] ?? 0), 0);
-      return hostOsds.length < 2
-        ? []
-        : hostOsds.map((osd) => ({ osd, share: sumOf('used') / (sumOf('size') - (osd.size ?? 0)) }));
-    });
+    return hosts.flatMap(takeoversOnHost);
   });
   return takeovers.sort((a, b) => b.share - a.share)[0];
+}
+
+/** For each OSD of one host, returns how full the others would be if they had to hold its data too. */
+function takeoversOnHost(osds: readonly CephOsd[]): readonly Takeover[] {
+  if (osds.length < 2) return [];
+  const used = osds.reduce((sum, osd) => sum + (osd.used ?? 0), 0);
+  const size = osds.reduce((sum, osd) => sum + (osd.size ?? 0), 0);
+  return osds.map((osd) => ({ osd, share: used / (size - (osd.size ?? 0)) }));
 }
