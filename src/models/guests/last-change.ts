@@ -1,6 +1,18 @@
 /**
- * Who or what last started or stopped a guest, as far as its uptime and the tasks show it. A crash, or a shutdown from
- * inside, leaves no task. Nor do some of the stops and starts by a backup in stop mode.
+ * Works out who or what last started or stopped a guest, from its uptime and the tasks. For VM 100:
+ *
+ *     its state     its tasks, newest first           last change
+ *     up for 1 h    qmstart by ann, 1 h ago           started, by ann
+ *     up for 1 h    qmstart within ann's qmigrate     migrated, by ann
+ *     stopped       qmstop by ann                     stopped, by ann
+ *     stopped       qmstart                           stopped, by nobody known: it went down without a task
+ *
+ * A crash, or a shutdown from inside, leaves no task. Nor do some of the stops and starts by a backup in *stop mode*, which shuts
+ * a guest down and starts it again.
+ *
+ * A `LastChange` has the `event`, its `time`, who was behind it (`by`) and the `task`. If no task explains it, `circumstance`
+ * says what may. `earlierStart` is set if the guest went down without a task, and is its last start before that. `isTaskType`
+ * tests a task's action for VMs and containers alike, and `SYSTEM_USER` is root@pam. Times are in seconds since the epoch.
  */
 
 import type { GuestEnd } from '../../logs/digest.ts';
@@ -35,8 +47,7 @@ const STEP_GAP_SECONDS = 10;
 const SLOW_SHUTDOWN_SECONDS = HOUR;
 
 /**
- * The actions that start a guest as one of their steps, each with its event. That start can be a task of its own within
- * them.
+ * The actions that start a guest as one of their steps, each with the event to report. That step can be a start task of its own.
  */
 const RESTARTING_ACTIONS: readonly (readonly [Action, LastChange['event']])[] = [
   ['migrate', 'migrated'],
@@ -52,6 +63,7 @@ export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
   return lastPause(facts) ?? lastStart(facts);
 }
 
+/** Returns the pause, if the guest is paused or otherwise halted, and a task did that. */
 function lastPause(facts: PowerFacts): LastChange | undefined {
   if (!HALTED.has(facts.guest.status)) return undefined;
   const lastTask = facts.tasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
@@ -64,13 +76,13 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   if (guest.uptime === undefined || guest.uptime === 0) return undefined;
   const time = now - guest.uptime;
   const runningOrSucceeded = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
-  // A reset keeps the VM's process, and with it the uptime.
+  // The VM was reset after its start. A reset keeps the VM's process, and with it the uptime.
   const reset = runningOrSucceeded.find(({ type, start = 0 }) => isTaskType({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
   const startTask = runningOrSucceeded.find(
     (task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS),
   );
-  // The start may be a step of a larger task. A start task dates it more exactly than the uptime does.
+  // The start may be a step of a migration, a reboot or a rollback. A start task dates it more exactly than the uptime does.
   const spansStart = (task: Task): boolean =>
     startTask === undefined
       ? wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS)
@@ -85,6 +97,7 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
 function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChange {
   const actor = actorOf(startTask, facts);
   const previous = facts.now - time < RECENT_TASK_S ? changeBeforeStart(startTask, facts.tasks) : undefined;
+  // Two starts without a stop between them mean that the guest went down without a task.
   const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
   const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
   return { event: 'started', time, by: actor, task: startTask, earlierStart, earlierStop };
@@ -95,6 +108,7 @@ function startWithoutTask(time: number, runningOrSucceeded: readonly Task[], fac
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
+    // A backup of several guests may not include this one. It is taken to, if the guest was shut down while it ran.
     const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && wasRunningAt(backup, task.start);
     const isBackupOfGuest = isForOneGuest(backup) || runningOrSucceeded.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
@@ -169,8 +183,8 @@ function isForOneGuest({ id }: Task): boolean {
 const UNEXPLAINED_STOP = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
 
 /**
- * Whether the guest may have been started or stopped on another node since the task `last`. Of the other nodes, only the
- * recent tasks are known, and only if they answered.
+ * Whether the guest has migrated since the task `last`, and may have been started or stopped on another node without a trace. Of
+ * the other nodes, only the recent tasks are known, and only if they answered.
  */
 function mayHaveRunOnOtherNode(last: Task, laterTasks: readonly Task[], { guest, now }: PowerFacts): boolean {
   const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
@@ -195,6 +209,7 @@ function stopWithoutTask(
   { guest, boot = 0 }: PowerFacts,
 ): LastChange {
   const change = { ...UNEXPLAINED_STOP, earlierStart };
+  // A task tried to stop the guest and failed, but the guest may have gone down after it gave up.
   const beginsWithShutdown = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
   const stopAttempt = laterTasks.find(
     (task) => isTaskType(task, 'stop', 'shutdown') || (beginsWithShutdown(task) && !hasSucceeded(task)),
@@ -203,13 +218,14 @@ function stopWithoutTask(
   const isInBackup =
     mayBeStoppedByBackup(guest) && laterTasks.some((task) => isTaskType(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, circumstance: 'running backup' };
+  // Its node has booted since the guest's start, so it may have gone down with the node.
   const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + CLOCK_TOLERANCE_SECONDS;
   return { ...change, circumstance: hasBooted ? 'boot' : undefined };
 }
 
 /**
- * Adds the journal's time to a stop that no task dates. A failed shutdown long before that time no longer counts as its
- * cause.
+ * Dates a stop that has no time, with the one that the node's journal shows. A failed shutdown long before that time no longer
+ * counts as its cause.
  */
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
@@ -235,9 +251,11 @@ function actorOf(task: Task, facts: PowerFacts): Actor {
   const bulkActor = bulkActorOf(task, facts);
   if (bulkActor !== undefined) return bulkActor;
   if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
+  // The task ran as root, as HA's do. If a request to HA led to it, that names the user.
   const request = haRequestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };
+  // HA manages the guest now. Only an earlier request to HA shows that it did then.
   const wasManaged = tasks.some((candidate) => isHaRequest(candidate) && (candidate.start ?? 0) <= start);
   return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
 }
@@ -273,6 +291,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
   const { event, by, earlierStart, circumstance } = change;
   if (event === 'stopped') return by === undefined && circumstance !== 'failed shutdown' && circumstance !== 'running backup';
+  // The guest runs again, and no user asked for that.
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
 }

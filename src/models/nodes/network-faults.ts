@@ -1,4 +1,16 @@
-/** What is wrong with one node's network. The API shows no carrier, so a pulled cable or a dead switch port can't be seen. */
+/**
+ * Finds what is wrong with one node's network. If bond0 is made of nic0 and nic1, and the node has no nic0, then bond0 has a
+ * fault of the kind `members`: "member nic0 doesn't exist; left: nic1". The API doesn't show whether a NIC has a link, so a
+ * pulled cable or a dead switch port can't be seen.
+ *
+ * There are three sources:
+ * - The *list* is the API's list of interfaces. It follows the *file*, /etc/network/interfaces, and adds whether each interface
+ * is
+ *   switched on (`active`) and whether a NIC `exists`. `autostart` means that it should come up at boot.
+ * - *Pending changes* are edits to that file that haven't been applied. The list already shows them, and `runningInterfaces`
+ *   undoes them.
+ * - The *live ports* are those that the kernel has in each bridge. They aren't always read.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
@@ -84,8 +96,10 @@ export function findAbsentNics(network: NodeNetwork): readonly string[] {
   const newPorts = usedInterfaces.flatMap((iface) =>
     iface.ports.filter((port) => !runningPortsOf(iface, network).includes(port)),
   );
+  // These are used without being a port: the device below a VLAN interface, or an interface with an address of its own.
   const directlyUsedDevices = usedInterfaces.flatMap((iface) => iface.vlanDevice ?? (hasAddresses(iface) ? iface.name : []));
   const newDevices = directlyUsedDevices.filter((name) => isNewlyDefined(name, network));
+  // The token can't see every bridge, so take their new ports from the pending changes themselves.
   const portsOfHiddenBridges = network.hidesBridges === true ? listAddedPorts(network) : [];
   const newNames = [...newPorts, ...portsOfHiddenBridges, ...newDevices, ...listAddedVlanDevices(network)];
   return unique(newNames.map(withoutVlan)).filter((name) => nicProblem(name, interfaces) === 'missing');
@@ -95,6 +109,7 @@ export function absentNicsText(names: readonly string[]): string {
   return `${shortList(names)}, which ${names.length === 1 ? "doesn't" : "don't"} exist now`;
 }
 
+/** Turns `eno1.50` into `eno1`. */
 export function withoutVlan(name: string): string {
   return name.replace(/\.\d+$/, '');
 }
@@ -119,6 +134,7 @@ function findLostPorts(iface: NodeInterface, network: NodeNetwork): NetworkFault
 
 /** Finds out whether the interface itself is down or missing. */
 function findOwnFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
+  // It is up, or needn't be until the pending changes are applied.
   if (iface.active || awaitsChanges(iface.name, network)) return undefined;
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
   if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
@@ -133,16 +149,19 @@ export function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInt
   return ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
 }
 
-/** Judges a port by the list and, if they were read, by the kernel's ports. Those show that it exists, but not that it is up. */
+/** Returns a port's loss, if it is lost, going by the list and by the live ports, if they were read. */
 function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts?: readonly string[]): LostNic | undefined {
   const lossInList = findLostNic(name, interfaces);
   if (livePorts === undefined) return lossInList;
   const isAttached = livePorts.includes(name) || allNamesOf(name, interfaces).some((alias) => livePorts.includes(alias));
+  // The kernel has the port in the bridge. So it exists, whatever the list says, but it can still be down.
   if (isAttached) return lossInList?.problem === 'down' ? lossInList : undefined;
+  // The kernel doesn't have it. That confirms the list, or shows a loss that the list doesn't.
   if (lossInList !== undefined) return { ...lossInList, isConfirmed: true };
   return isUplinkDevice(name, interfaces) ? { name, problem: 'detached', isConfirmed: true } : undefined;
 }
 
+/** Returns the NICs and bonds that the kernel has in a bridge, although the file doesn't name them. */
 function listUnnamedPorts(
   uplinks: readonly string[],
   livePorts: readonly string[],
@@ -152,7 +171,7 @@ function listUnnamedPorts(
   return livePorts.filter((port) => !namedPorts.includes(port) && isUplinkDevice(port, interfaces));
 }
 
-/** Returns a port's other names. The kernel uses a NIC's main name, and the file may use an alternative one. */
+/** Returns all names of a port whose NIC has alternative ones. The kernel uses the main name, and the file may use another. */
 function allNamesOf(port: string, interfaces: readonly NodeInterface[]): readonly string[] {
   const device = withoutVlan(port);
   const vlanSuffix = port.slice(device.length);
@@ -186,7 +205,10 @@ function findLostNic(name: string, interfaces: readonly NodeInterface[]): LostNi
   return problem && { name, problem, device: port.vlanDevice };
 }
 
-/** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */
+/**
+ * Whether an interface is Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. It is
+ * then no fault that it is down. A NIC that is missing, as after a rename, doesn't count.
+ */
 function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces, hidesBridges }: NodeNetwork): boolean {
   // Where the API doesn't recognise Wi-Fi as a NIC, it doesn't say whether it exists.
   const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
@@ -200,7 +222,7 @@ export function findInterface(name: string, interfaces: readonly NodeInterface[]
   return derive(interfaces, indexByName).get(name);
 }
 
-/** A hoster's node has thousands of interfaces, and each is looked up several times. */
+/** Indexes the interfaces by all their names. A hosting provider's node has thousands, and each is looked up several times. */
 function indexByName(interfaces: readonly NodeInterface[]): ReadonlyMap<string, NodeInterface> {
   const byName = interfaces.map((iface) => [iface.name, iface] as const);
   const byAltName = interfaces.flatMap((iface) => iface.altNames.map((name) => [name, iface] as const));

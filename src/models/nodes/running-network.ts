@@ -1,6 +1,18 @@
 /**
- * Tells a node's running network from the one that is only written down. While changes are pending, the API lists the edited
- * file, and only its diff shows what runs.
+ * Works out which network a node really runs while changes to it are pending. The API then lists the interfaces of the *edited*
+ * file, and only its diff against the *running* file shows what is in force:
+ *
+ *      iface vmbr0 inet manual
+ *     -    bridge-ports eno1
+ *     +    bridge-ports nic0
+ *
+ * The API lists vmbr0 with the port nic0, but `runningInterfaces` returns it with eno1.
+ *
+ * A *stanza* is an `iface` line with the settings below it. A hunk of the diff can begin below that line, and so not show whose
+ * settings it changes. Such a stanza is *unnamed*: the hunk's header, such as `@@ -30,7 +30,7 @@`, stands in for its name, and
+ * its interface has to be found by its values.
+ *
+ * `derive(network, parseDiff)` is `parseDiff(network)`, computed once for each network.
  */
 
 import { withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
@@ -15,15 +27,15 @@ interface FileExcerpt {
   readonly defined: Set<string>;
   /** The interfaces that have an `auto` line. */
   readonly autostarted: Set<string>;
-  /** The ports or members of each interface. If a hunk begins below the `iface` line, its header stands in for the name. */
+  /** The ports or members in each stanza. */
   readonly ports: Map<string, readonly string[]>;
-  /** The device below each VLAN interface, with the same keys. */
+  /** The device below each VLAN interface, by stanza. */
   readonly vlanDevices: Map<string, string>;
-  /** The VLANs that each bridge allows, with the same keys. */
+  /** The VLANs that each bridge allows, by stanza. */
   readonly vids: Map<string, string>;
-  /** The type of each bridge, bond, VLAN interface and part of Open vSwitch, with the same keys. */
+  /** The type of each bridge, bond, VLAN interface and part of Open vSwitch, by stanza. */
   readonly types: Map<string, string>;
-  /** The addresses as they are written, each with the key of its interface. `dhcp` stands for a lease. */
+  /** The addresses as they are written. For an interface that uses DHCP, `cidr` is `dhcp`. */
   readonly addresses: { readonly stanza: string; readonly cidr: string }[];
   readonly gateways: string[];
 }
@@ -105,9 +117,11 @@ export function awaitsChanges(name: string, network: NodeNetwork): boolean {
   return isNewlyStarted || isNewlyDefined(name, network);
 }
 
-/** What the diff takes out of the file. An interface's name is undefined if its stanza begins above the hunk. */
+/** What the diff takes out of the file. An interface's name is undefined if its stanza is unnamed. */
 interface RemovedSettings {
-  /** The addresses that no interface keeps, without their prefix lengths. One that gives way to a lease may stay the same. */
+  /**
+   * The addresses that no interface keeps, without their prefix lengths. One that gives way to DHCP isn't listed, as it may stay.
+   */
   readonly addresses: readonly { readonly iface: string | undefined; readonly address: string }[];
   /** Whether an address goes to another interface. */
   readonly movesAddress: boolean;
@@ -170,7 +184,8 @@ function nameOf(stanza: string): string | undefined {
 export function runningPortsOf({ name, ports }: NodeInterface, network: NodeNetwork): readonly string[] {
   const { running, edited } = derive(network, parseDiff);
   if (running.ports.has(name) || edited.ports.has(name)) return running.ports.get(name) ?? [];
-  // A port belongs to one interface, so it identifies a stanza whose name the diff doesn't show.
+  // The diff doesn't show this interface's ports under its name. An unnamed stanza with one of its ports must be its own,
+  // because a port belongs to one interface.
   const [stanza] = findUnnamedStanzas(edited.ports, (names) => names.some((port) => ports.includes(port)));
   return stanza === undefined ? ports : (running.ports.get(stanza) ?? []);
 }
@@ -201,6 +216,8 @@ function runningVidsOf({ name, vids }: NodeInterface, network: NodeNetwork): str
   if (edited.vids.has(name)) return running.vids.get(name);
   const editedStanzas = findUnnamedStanzas(edited.vids, (value) => value === vids);
   if (editedStanzas.length === 0) return vids;
+  // An unnamed stanza got these VLANs, but several bridges can have the same. This one's earlier VLANs are known only if there
+  // are as many such stanzas as such bridges, and all had the same before.
   const candidates = network.interfaces.filter((other) => other.vids === vids && !edited.vids.has(other.name));
   const runningVids = unique(editedStanzas.map((stanza) => running.vids.get(stanza)));
   const wereAllEditedAlike = editedStanzas.length === candidates.length && runningVids.length === 1;

@@ -1,4 +1,11 @@
-/** Asks guests for the addresses that their configurations don't show, to find those that serve a storage. */
+/**
+ * Finds the guests that serve a storage, by asking them for their addresses. Say the storage `nas` is on the server 10.0.0.20,
+ * and no node or guest is configured with that address. The running guests are then asked one by one, a VM through its guest
+ * agent, until one reports 10.0.0.20. The result holds the addresses of all that answered, by vmid.
+ *
+ * A `StorageMap` holds what is known of the cluster's storages (`definitions`), nodes and guests (`configs`). A `Reading` is data
+ * with its *gaps*, which say what couldn't be read.
+ */
 
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
@@ -22,8 +29,8 @@ const MAX_FAILURES = 2;
 
 interface AddressSearch extends Reading<GuestAddresses> {
   /**
-   * If a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. A VM in
-   * which no agent runs doesn't count, as it will never answer.
+   * Only set if a server is still unknown: the guests that didn't answer, and those that weren't asked because others didn't. A
+   * VM in which no agent runs doesn't count, as it will never answer.
    */
   readonly unanswered?: readonly number[];
 }
@@ -37,7 +44,7 @@ export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
 
 /**
  * Asks one guest after the other, those with the most disk space first, until the server of every storage in the map is known.
- * Sends no request if it is known already, or if the settings spare guests.
+ * Sends no request if they are all known already, or if the settings forbid querying other guests' agents.
  *
  * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
  *
@@ -67,6 +74,7 @@ export async function readGuestAddresses(
 
     const askedCount = guestAddresses.size + failures.length;
     const hasGivenUp = failures.length === MAX_FAILURES;
+    // The search ends early. After failures, the guests that are left count as unanswered. At the limit, they don't.
     if (askedCount === MAX_ASKED_GUESTS || hasGivenUp) {
       const why = `${askedCount} of ${askable.length} guests were asked for their addresses`;
       const unanswered = listUnanswered(hasGivenUp ? askable : askable.slice(0, index));
@@ -97,6 +105,9 @@ async function askGuest(call: Call, guest: Guest, config: GuestConfig): Promise<
   return { ips, isAgentAbsent, gaps: isAgentAbsent ? NO_GAPS : reading };
 }
 
+/**
+ * Returns the containers, and the VMs with an agent that can be queried, that may have further addresses. The largest come first.
+ */
 async function listAskableGuests(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {
   const { held: hasAgentPrivilege } = await agentPrivilege(call);
   const hasAgent = (guest: Guest, { values }: GuestConfig): boolean =>

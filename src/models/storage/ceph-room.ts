@@ -1,8 +1,12 @@
 /**
- * How much a Ceph pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too high.
+ * Works out how much a Ceph pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too
+ * high. An *OSD* is one of Ceph's disks. It gets data by its *weight*, unless it is *out*.
  *
- * A pool stores each object as several pieces (copies, or erasure-coded chunks), and spreads them over failure domains, such
- * as hosts. Objects are placed in batches, called placement groups (PGs).
+ * Take a pool with 3 copies on 3 hosts, each with one OSD of 1000 GiB. They hold 400, 400 and 550 GiB, and may fill to 85%. Each
+ * byte goes to all three, so the pool takes 300 GiB more, and then the third OSD is at the limit.
+ *
+ * A pool stores each object as several *pieces* (copies, or erasure-coded chunks). Its *rule* spreads them over *failure
+ * domains*, such as hosts. Objects are placed in batches, called placement groups (PGs).
  */
 
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
@@ -65,8 +69,9 @@ function averagePiecesIn(domain: readonly CephOsd[], allOsds: readonly CephOsd[]
 }
 
 /**
- * The share of a pool's PGs that chance can give an OSD: two standard deviations above its even share. The API doesn't show
- * where the PGs are, and with few of them, an OSD can get half as many again.
+ * Returns the largest share of a pool's PGs that chance is likely to give an OSD: two standard deviations above its even share,
+ * but at most `MAX_EXTRA_PGS` more. The API doesn't show where the PGs are, and with few of them, an OSD can get half as many
+ * again.
  */
 function worstLikelyShare(evenShare: number, { groups: pgCount }: CephPool): number {
   if (!pgCount || evenShare >= 1) return evenShare;
@@ -85,13 +90,14 @@ export interface Takeover {
 }
 
 /**
- * Finds the OSD whose failure would fill its node's other OSDs most. With as many copies as nodes, Ceph restores a lost copy
- * on the node that lost it.
+ * Finds the OSD whose failure would fill its node's other OSDs most. With as many copies as nodes, Ceph restores a lost copy on
+ * the node that lost it. If that node has two equal OSDs that are 40% full, the one that is left ends up at 80%.
  */
 export function tightestTakeover(map: CephMap): Takeover | undefined {
   const takeovers = (map.pools ?? []).flatMap((pool) => {
     const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];
     const hosts = byDomain(map, pool, osds);
+    // The pool doesn't spread by host, or has a host to spare, so the data needn't stay on its node.
     if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
     return hosts.flatMap(takeoversOnHost);
   });
