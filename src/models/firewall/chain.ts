@@ -90,8 +90,8 @@ interface Evaluation {
 }
 
 /**
- * The first matching rule wins; if none matches, the default policy applies. Rules that can't be evaluated are ignored unless they
- * could change the result.
+ * The first matching rule wins; if none matches, the default policy applies. Rules that can't be evaluated are ignored unless
+ * they could change the result.
  */
 export function walkChain(chain: Chain, traffic: Traffic): LevelResult {
   const earlier: Evaluation[] = [];

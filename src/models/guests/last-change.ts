@@ -291,7 +291,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
   const { event, by, earlierStart, circumstance } = change;
   if (event === 'stopped') return by === undefined && circumstance !== 'failed shutdown' && circumstance !== 'running backup';
-  // The guest runs again, and no user asked for that.
+  // The guest has been started again. That counts only if a boot did it, or HA did or may have, without a user's request.
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
 }
