@@ -33,11 +33,11 @@ function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>
 /** Returns the facts that cost requests on each node, but that no critical check needs. */
 function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
   // A node's status also shows whether its figures in the inventory are current.
-  const vital = new Set([
+  const alwaysRead = new Set([
     factDefinitionOf('nodeStatus'),
     ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical')),
   ]);
-  return factsUsedBy(healthChecks).filter((fact) => fact.requestsPerNode !== undefined && !vital.has(fact));
+  return factsUsedBy(healthChecks).filter((fact) => fact.requestsPerNode !== undefined && !alwaysRead.has(fact));
 }
 
 /** Returns how many requests these facts take for one guest. */
@@ -56,7 +56,7 @@ type Bundle = readonly FactDefinition<unknown>[];
 /** Decides for how many guests each fact is read, starting with the facts that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
   const bundles = bundleFacts(guestFactsOf([...checks].sort(bySeverity)));
-  const limits = fundBundles(bundles, guests.length);
+  const limits = shareOutRequests(bundles, guests.length);
   const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
   // A caller who selects certain checks gets the node facts for them, however large the cluster is.
   const hasSelectedChecks = checks.length !== healthChecks.length;
@@ -78,7 +78,7 @@ function bundleFacts(facts: readonly FactDefinition<unknown>[]): readonly Bundle
 }
 
 /** Shares the requests out among the bundles, in order. Returns for how many guests each fact is read. */
-function fundBundles(bundles: readonly Bundle[], guestCount: number): Budget['limits'] {
+function shareOutRequests(bundles: readonly Bundle[], guestCount: number): Budget['limits'] {
   const limits = new Map<FactDefinition<unknown>, number>();
   let requestsLeft = FULLY_CHECKED * requestsPerGuest(healthChecks);
   for (const [index, bundle] of bundles.entries()) {

@@ -12,7 +12,7 @@ import { isTaskType } from '../../pve/tasks/task-types.ts';
 import { factDefinitionOf, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { FactDefinition } from '../engine/define-fact.ts';
-import { entersGuests } from '../engine/read-guests.ts';
+import { queriesAgent } from '../engine/read-guests.ts';
 import { backupDependencies } from '../subject/backup-dependencies.ts';
 import { isAbout } from '../subject/subject.ts';
 
@@ -122,7 +122,7 @@ export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: T
  */
 export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []): Check {
   const sparesDisks = !areas.includes('storage');
-  const disturbs = (fact: FactDefinition<unknown>): boolean => entersGuests(fact) || (sparesDisks && fact.disturbs === 'disks');
+  const disturbs = (fact: FactDefinition<unknown>): boolean => queriesAgent(fact) || (sparesDisks && fact.disturbs === 'disks');
   const uses = check.uses.filter((name) => !disturbs(factDefinitionOf(name)));
   return uses.length === check.uses.length ? check : { ...check, uses };
 }

@@ -24,7 +24,8 @@ export async function judgeTargets(
     const matching = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
     if (isReplication) return matching.filter(({ plugin }) => plugin === 'zfspool');
     // If the node lacks one of them, any other could become the target storage.
-    return matching.length < usedNames.length ? nodeStorages : matching;
+    const lacksOne = matching.length < usedNames.length;
+    return lacksOne ? nodeStorages : matching;
   });
   const stops = await readWriteStops(call, inventory, { storages });
   return withGaps(buildPlacementModel({ ...model.facts, writeStops: stops.data }), stops);
