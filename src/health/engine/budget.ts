@@ -1,6 +1,20 @@
 /**
- * Limits the requests of an ordinary (not deep) health check. Up to `FULLY_CHECKED` guests, it reads everything. In a larger
- * cluster, it reads the facts that the most severe checks need, for the guests with the most to lose.
+ * Decides for how many guests an ordinary (not deep) health check reads each kind of data, so that it doesn't flood a large
+ * cluster with requests.
+ *
+ * The *budget* is the number of requests that all checks would take for 100 guests (`FULLY_CHECKED`). In a larger cluster, the
+ * data that the most severe checks need is served first. With 500 guests and all checks, 700 requests go to:
+ *
+ *     guest configurations            466 guests
+ *     guest agents and file systems    78 guests, at 2 requests each
+ *     live states                      52 guests
+ *     snapshots                        17 guests
+ *     guest firewalls                   4 guests, at 2 requests each
+ *
+ * Each kind is read for the guests with the most to lose: see `byRisk`.
+ *
+ * A *fact* is one such kind of data. A check lists its facts in `needs`, `also` and `uses`. A fact's *sources* are the facts
+ * that it depends on, and `withSources` returns those and the fact itself.
  */
 
 import { bySeverity } from '../../findings/priority.ts';
@@ -17,6 +31,7 @@ const MAX_FULLY_CHECKED_NODES = 16;
 const MAX_SHARE_PER_BUNDLE = 2 / 3;
 
 export { FULLY_CHECKED };
+/** A budget that allows no guest to be read. */
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
 
 /** Returns those of the checks' facts that cost requests for each guest. */
@@ -24,7 +39,7 @@ function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown
   return factsUsedBy(checks).filter((fact) => (fact.requestsPerGuest ?? 0) > 0);
 }
 
-/** Returns the definitions of all facts that these checks use, and of their sources: the facts that they depend on. */
+/** Returns the definitions of all facts that these checks use, and of their sources. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(factDefinitionOf);
   return [...new Set(facts.flatMap(withSources))];
@@ -32,7 +47,7 @@ function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>
 
 /** Returns the facts that cost requests on each node, but that no critical check needs. */
 function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
-  // A node's status also shows whether its figures in the inventory are current.
+  // A node's status is kept too, because it shows whether the node's figures in the inventory are current.
   const alwaysRead = new Set([
     factDefinitionOf('nodeStatus'),
     ...factsUsedBy(healthChecks.filter(({ severity }) => severity === 'critical')),
@@ -65,8 +80,9 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
 }
 
 /**
- * Puts each fact in a bundle, keeping their order. Most are alone in theirs. But it isn't worth disturbing a guest only to learn
- * that its agent answers, so such a fact is bundled with those that depend on it, such as the guest's file systems.
+ * Puts each fact in a bundle, keeping their order. Most are alone in theirs. The exception is a fact that disturbs the guest:
+ * it isn't worth asking an agent only to learn that it answers, so "guest agents" is bundled with "file systems of running
+ * VMs", which depends on it.
  */
 function bundleFacts(facts: readonly FactDefinition<unknown>[]): readonly Bundle[] {
   const [first, ...others] = facts;
@@ -84,6 +100,7 @@ function shareOutRequests(bundles: readonly Bundle[], guestCount: number): Budge
   for (const [index, bundle] of bundles.entries()) {
     const isLast = index === bundles.length - 1;
     const requestsStillWanted = costOf(bundles.slice(index).flat()) * guestCount;
+    // The requests don't suffice for this bundle and the later ones, so this one must leave some to those.
     const mustLeaveSome = !isLast && requestsStillWanted > requestsLeft;
     const allowance = mustLeaveSome ? requestsLeft * MAX_SHARE_PER_BUNDLE : requestsLeft;
     const affordableGuests = Math.floor(allowance / costOf(bundle));

@@ -1,4 +1,12 @@
-/** Names the data that a health check had to do without, and where it is missing. */
+/**
+ * Names the data that a health check had to do without, for lines such as `Not checked: ...`.
+ *
+ * A *gap* is one piece of missing data, and `gap.what` names its kind. The wording depends on how much of that kind is missing:
+ *
+ *     certificates                none were read (`isUnread`)
+ *     certificates (pve2, pve3)   those of these nodes are missing
+ *     some certificates           a part is missing, but the gaps don't say where
+ */
 
 import { counted, shortList } from '../../answer/units.ts';
 import type { Where } from '../../api/reading.ts';
@@ -10,14 +18,14 @@ const MAX_NAMED = 3;
 /** The name for a gap without a `what`. Only the inventory has no name of its own. */
 export const INVENTORY = 'nodes, guests or storages';
 
-/** Lists the kinds of data for a `Hidden:` line, which continues with the privilege and its paths. */
+/** Lists the kinds of data for a `Hidden:` line, such as `disks, updates`. The line continues with the missing privilege. */
 export function hiddenDataText(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
 export function missingDataNames(checkGaps: readonly CheckGap[]): readonly string[] {
-  // A datastore that can't be read lacks every kind of data, so the datastore is named instead.
+  // A backup server's datastore that can't be read lacks every kind of data, so the datastore is named instead.
   const kinds = groupBy(checkGaps, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
   return [...kinds].flatMap(([what, gaps]) => {
     if (what === undefined) return [];
@@ -32,6 +40,7 @@ function isInDatastores({ places }: CheckGap): boolean {
   return places?.every(({ datastore }) => datastore !== undefined) === true;
 }
 
+/** For example `datastore cold`, `2 datastores (cold, usb)` or, on two servers, `2 datastores (main on a, main on b)`. */
 function datastoresText(gaps: readonly CheckGap[]): string {
   const places = gaps.flatMap(({ places = [] }) => places);
   const isOneServer = unique(places.map(({ server }) => server)).length === 1;
@@ -63,7 +72,10 @@ function placeNamesOf(gap: CheckGap): readonly string[] {
   return deniedPlaces.length > 0 ? deniedPlaces : nodes;
 }
 
-/** Lists the paths on which a gap's privilege is missing. A gap of several guests has the path of the first only. */
+/**
+ * Lists the paths on which a gap's privilege is missing. A gap of guests 100 and 101 holds only `/vms/100`, so this adds
+ * `/vms/101`.
+ */
 export function listDeniedPaths({ missingPrivilege, vmids }: FactGap): readonly string[] {
   if (missingPrivilege === undefined) return [];
   const { path } = missingPrivilege;
@@ -76,10 +88,13 @@ function placeName({ vmid, storage, server, node }: Where): readonly string[] {
   return name === undefined ? [] : [name];
 }
 
-/** A fact's full name, which has to stay because saved reports hold it. */
+/** The `what` of the backups. Some messages shorten it, but it can't be changed, because saved reports hold it. */
 const BACKUPS = 'backups on storages';
 
-/** Names the data of a failed read: that of its request, unless that went to a storage, which holds many kinds. */
+/**
+ * Names the data of a failed read by what its request asked for (`about`). A request to a storage is named by the gap's own
+ * `what` instead, because a storage holds many kinds of data.
+ */
 export function nameFailedRead({ about: [requested] = [], what = INVENTORY, storageProblem }: FactGap): string {
   const name = storageProblem === undefined ? (requested ?? what) : what;
   return name === BACKUPS ? 'backups' : name;

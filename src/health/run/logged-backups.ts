@@ -1,6 +1,15 @@
 /**
- * If a storage's backups can't be listed, the logs of backup tasks stand in for the list. This file tells the report which
- * storages, checks and guests that concerns. `LoggedBackups` describes the fields.
+ * Tells the scheduled report where backups are known only from the logs of backup tasks, because their storage can't be listed.
+ * Logs show that a backup was made, but not that it still exists.
+ *
+ * If the token can list `local` but not `nas`, and a job saves guest 110 to `nas`, the result includes:
+ *
+ *     places   [{ storage: 'nas', isInUse: true }]
+ *     listed   ['local']
+ *     guests   [{ vmid: 110, isByLogs: true, hasVerdict: true, newest: [{ storage: 'nas', time }] }]
+ *
+ * It also says which checks this affects. A check can't run without the *facts* (kinds of data) in its `needs`, and only
+ * describes or grades its findings with those in `uses`. A guest's *coverage* is the verdict on its backups.
  */
 
 import type { CheckContext } from '../../findings/check.ts';
@@ -22,6 +31,7 @@ import type { Check } from '../engine/define-check.ts';
  */
 type Places = ClusterBackups['places'];
 
+/** Returns undefined if the backups weren't read at all. `guests` is empty unless logs stand in for some list. */
 export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, context: CheckContext): LoggedBackups | undefined {
   const { data: backups } = facts.backups;
   if (backups === undefined) return undefined;
@@ -30,6 +40,7 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, co
   const reliesOnLogs = unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
   const coverage = reliesOnLogs ? listCoverage(facts, context) : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
+  // A storage is in use if it holds backups, or is meant to get some (`targets`).
   const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   return {
     places: unlistedPlaces.map(({ storage }) => ({ storage, isInUse: storagesInUse.has(storage) })),
@@ -54,11 +65,16 @@ function fullyListedStorages(places: Places, unlistedPlaces: Places): readonly s
     .map(([storage]) => storage);
 }
 
-/** Returns the ids of the checks that use the logs to find faults, that use them only to grade, and that need real lists. */
+/**
+ * Returns the ids of three kinds of check:
+ * - `checksOfBackups` find faults in backups, such as one that is too old, and can go by logs
+ * - `checksGradedByBackups` find other faults, which are worse if the guest has no backup
+ * - `needLists` judge sizes or verification, which logs don't show
+ */
 function classifyChecks(
   checks: readonly Check[],
 ): Pick<LoggedBackups, 'checksOfBackups' | 'checksGradedByBackups' | 'needLists'> {
-  // Sizes, verification and a backup server's copies never come from logs.
+  // Sizes and verification (`backupDetails`) and a backup server's copies (`serverBackups`) never come from logs.
   const checksUsingLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
   return {
     checksOfBackups: checksUsingLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),

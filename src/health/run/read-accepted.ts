@@ -1,6 +1,17 @@
 /**
- * An entry (`Acceptance`) accepts findings, so that they raise no alarm. Several clusters can share the entries, so this
- * file selects those of the call's cluster, and hides those that the caller isn't allowed to see.
+ * Selects the accepted findings that apply to this cluster, and hides those that the caller isn't allowed to see.
+ *
+ * The owner *accepts* a finding, so that it raises no alarm, with an *entry* (`Acceptance`) such as `{ id: 'PVE-G03', on:
+ * '203', cluster: 'demo', reason: '...' }`. Several clusters can share one file of entries. For the cluster configured as
+ * `demo`, beside one called `production`:
+ *
+ *     entry.cluster   match    meaning
+ *     (none)          own      it applies to every cluster
+ *     demo            own      it applies
+ *     production      other    it is ignored
+ *     old.example     unsure   no configured cluster has this address, and nothing shows which one had it
+ *
+ * The last entry would be `own` if it had recorded this cluster's *identity*: its own name and its certificate authority.
  */
 
 import type { Acceptance, AcceptedEntries } from '../../config/settings.ts';
@@ -34,13 +45,14 @@ export async function readClusterMatch(
   entries: readonly Acceptance[],
 ): Promise<(entry: Acceptance) => ClusterMatch> {
   const thisCluster = configuredAs(call);
-  // A cluster's marks identify it whatever its address: its own name, its certificate authority and its guests.
+  // The settings decide about every entry, so nothing has to be read from the cluster.
   if (!entries.some((entry) => needsClusterFeatures(entry, thisCluster)))
     return createClusterMatcher(entries, thisCluster, NO_CLUSTER_FEATURES);
   // If an entry names an unknown cluster and records no identity for it, the guests that it names help to recognise it.
   const withoutIdentity = entries.filter(
     (entry) => namesUnknownCluster(entry, thisCluster) && entry.clusterIdentity === undefined,
   );
+  // The *marks* identify a cluster whatever its address: its identity, its nodes' addresses and those guests.
   const marks = await readClusterMarks(call, inventory, guestsNamedIn(withoutIdentity));
   return createClusterMatcher(entries, thisCluster, marks);
 }
@@ -52,6 +64,7 @@ export async function readAcceptedEntries(call: Call, inventory: Inventory): Pro
   return {
     acceptances: acceptances.filter((entry) => matchCluster(entry) === 'own'),
     unsure: acceptances.filter((entry) => matchCluster(entry) === 'unsure'),
+    // Invalid entries are passed on for a warning, unless they name another of the configured clusters.
     skipped: unusableEntries.filter(
       (entry) => entry.cluster === undefined || entry.cluster === thisCluster.name || namesUnknownCluster(entry, thisCluster),
     ),
@@ -73,19 +86,19 @@ const HIDDEN_REASON = 'hidden, because the entry may also concern another cluste
 const HIDDEN_FILE_ERROR = "the server's log says why";
 
 /**
- * Leaves out what isn't the caller's to see. That concerns callers who bring their own token, or who can't query every
- * configured cluster (`lacksClusters`).
+ * Removes the entries that the caller isn't allowed to see, because they can name guests and give reasons. That concerns
+ * callers who bring their own token, or who can't query every configured cluster (`lacksClusters`).
  */
 export function hideForeignEntries({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
   const { isSupplied: isCallersToken, name, health } = session;
   if (!isCallersToken && !lacksClusters) return outcome;
 
-  // First rule: an accepted finding shows its entry only if that can't concern another cluster.
+  // An accepted finding stays in the answer, but shows its entry only if that can't concern another cluster.
   const isOnlyCluster = !lacksClusters && (health.hosts?.size ?? 1) === 1;
   const isOnlyForThisCluster: EntryTest = ({ cluster }) => isOnlyCluster || cluster === name;
   const verdict = hideReasons(outcome.verdict, isOnlyForThisCluster);
 
-  // Second rule: the same goes for the lists of entries, but a caller's own token gets none, as they can name what it can't see.
+  // The same goes for the lists of entries. A caller with their own token gets none, as entries can name what it can't see.
   const canBeListed: EntryTest = (entry) => !isCallersToken && isOnlyForThisCluster(entry);
   return { verdict: filterEntryLists(verdict, canBeListed), acceptedFileError: outcome.acceptedFileError && HIDDEN_FILE_ERROR };
 }

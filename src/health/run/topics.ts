@@ -1,6 +1,12 @@
 /**
- * `area=` asks about a topic. Each check is filed under one area, but its alarms can belong to other topics too. Those topics
- * *borrow* the check.
+ * Decides which checks and findings belong in an answer to `area=`.
+ *
+ * Each check is filed under one area, but a user who names an area means a *topic*, which is wider. "Service failed" is filed
+ * under `nodes`, but if that service is postfix, mail isn't sent. So the topic `notifications` *borrows* the check:
+ * `area=notifications` runs it, shows its finding about postfix, and drops the one about corosync.
+ *
+ * `BORROWED` lists these *loans* for each topic. As a rule, they cover only *alarms*: warnings and critical findings. A
+ * finding's `on` is its object, and its `fault` is the part at fault, such as `postfix`.
  */
 
 import type { Area, CheckFinding, CheckInfo } from '../../findings/check.ts';
@@ -25,7 +31,7 @@ interface TopicScope {
 type Filter = (result: CheckFinding, scope: TopicScope) => boolean;
 
 interface Loan {
-  /** Single checks, or whole areas. */
+  /** What is borrowed: single checks, or all checks of an area. */
   readonly from: readonly (CheckId | Area)[];
   /** Picks the alarms that belong to the topic, if not all do. */
   readonly only?: Filter;
@@ -117,8 +123,8 @@ export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: T
 }
 
 /**
- * Takes the optional data that asks guest agents or wakes disks out of a borrowed check, because it isn't worth that. The
- * topic of storage reads SMART anyway.
+ * Returns a borrowed check without the optional data (`uses`) that would query guest agents or wake disks, because it isn't
+ * worth that. With `area=storage`, the disks' data stays, as that topic reads SMART anyway.
  */
 export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []): Check {
   const sparesDisks = !areas.includes('storage');
@@ -127,6 +133,7 @@ export function withoutDisturbingReads(check: Check, areas: readonly Area[] = []
   return uses.length === check.uses.length ? check : { ...check, uses };
 }
 
+/** Returns the loans by which these topics borrow a check's findings of this severity. */
 function loansOf({ id, area }: CheckInfo, severity: Severity, topics: readonly Area[]): readonly Loan[] {
   const loans = topics
     .flatMap((topic) => BORROWED[topic] ?? [])
@@ -151,7 +158,7 @@ function isBackupTask({ finding }: CheckFinding): boolean {
   return isTaskType(finding.task, 'backup');
 }
 
-/** A guest's backups are a topic of their own. */
+/** Whether the task concerns a guest. Backups don't count, because they are a topic of their own. */
 function isGuestTask(result: CheckFinding): boolean {
   const { vmids = [] } = result.finding.task ?? {};
   return vmids.length > 0 && !isBackupTask(result);
@@ -179,6 +186,7 @@ function isOnBackupStorage({ finding: { on } }: CheckFinding, { inventory }: Top
   return inventory.storages.some(({ storage, content }) => storage === on.storage && content.includes('backup'));
 }
 
+/** Whether the finding is about a storage that its node's guests are backed up to, or about a pool under one. */
 function isUnderBackupTarget(result: CheckFinding, { facts, inventory }: TopicScope): boolean {
   const { node = '' } = result.finding.on;
   const guests = inventory.guests.filter((guest) => guest.node === node);

@@ -1,4 +1,10 @@
-/** Tells the placement model, which decides where a guest can run, which storages on the target nodes take no writes. */
+/**
+ * Finds out whether the storages that a guest would need on another node still take writes.
+ *
+ * VM 100 has its disk on `local-zfs`, and could migrate to pve2. But if the pool under `local-zfs` on pve2 is suspended, the
+ * storage can still be listed as available. This file has the health checks examine it, and adds the resulting *write stop* to
+ * the placement `Model`, which decides where guests can run.
+ */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { buildPlacementModel, configuredGuests, type Model } from '../../models/placement/model.ts';
@@ -22,8 +28,9 @@ export async function judgeTargets(
   const storages = nodes.flatMap((node) => {
     const nodeStorages = storagesOf(node, localStorages);
     const matching = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
+    // Replication copies only the volumes on ZFS.
     if (isReplication) return matching.filter(({ plugin }) => plugin === 'zfspool');
-    // If the node lacks one of them, any other could become the target storage.
+    // If the node lacks one of the guests' storages, their disks could go to any other, so check them all.
     const lacksOne = matching.length < usedNames.length;
     return lacksOne ? nodeStorages : matching;
   });
@@ -43,6 +50,7 @@ export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]
   return judgeTargets(call, model, replicated, targetNodes, isReplication);
 }
 
+/** Returns the storages that hold these guests' volumes, except for those in CD drives. */
 export function storagesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {
   const disks = configuredGuests(model, guests).flatMap(({ config }) => config.disks);
   const written = disks.filter(({ kind }) => kind !== 'cdrom');
