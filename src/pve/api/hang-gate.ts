@@ -32,7 +32,7 @@ import {
   readStorageDefinition,
   whyCephBlocks,
 } from './node-signs.ts';
-import { fellSilentWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
+import { type Evidence, fellSilentWith, isPbsListing, removeEnded, reviewLost } from './review-lost.ts';
 
 /** The resources that pvestatd polls in each round. If it is stuck, any of them can be the cause. */
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
@@ -56,30 +56,31 @@ export class WouldHang extends ApiError {
 export function createHangGate({ ledger, now, readInBackground }: GateContext): Gate['check'] {
   /** When this token last retried a lost request. The response may have proved nothing, such as a refusal. */
   const retriedAt = new Map<string, number>();
-  /** The latest run of `noteWhatHangs` for each node. Requests that can hang for ever wait until it has ended. */
-  const lossReviews = new Map<string, Promise<unknown>>();
+  /** The latest run of `recordOutageOfLoss` for each node. Requests that can hang for ever wait until it has ended. */
+  const outageRecordings = new Map<string, Promise<unknown>>();
   /** When a large listing last got each node's second slot. */
-  const listedAt = new Map<string, number>();
+  const largeListingAt = new Map<string, number>();
 
   /** Reads the node's warning signs, records its boot time, and returns all that the decisions need. */
-  async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
+  async function readEvidence(read: GateReader, node: string, maxAgeMs: number): Promise<Evidence> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
     if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
     return { ledger, read: withCephFallback(node, read), node, signs, now: now() };
   }
 
   /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
-  async function noteWhatHangs(node: string): Promise<void> {
-    await reviewLost(await startReview(readInBackground, node, UNCACHED));
+  async function recordOutageOfLoss(node: string): Promise<void> {
+    await reviewLost(await readEvidence(readInBackground, node, UNCACHED));
     const [firstLost, secondLost] = lostRequestsOn(ledger, node);
-    if (firstLost?.status !== 'too slow' || secondLost !== undefined) return;
+    const isOnlySlowListing = firstLost?.status === 'too slow' && secondLost === undefined;
+    if (!isOnlySlowListing) return;
     // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
     // one. Recording that as an outage allows a retry, though never with the last worker.
     if ((await pingDaemon(readInBackground, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
   /** Builds the permission to send the request, with the node's present state to compare with if the request is lost. */
-  function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly UnboundedRequest[]): Clearance {
+  function clearanceFor(request: GateRequest, { node, signs }: Evidence, lost: readonly UnboundedRequest[]): Clearance {
     const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
     const earlierAttempt = lost.find((recorded) => isSameRequest(recorded, request));
     // An outage that is over, or that came before the request, can't explain its loss.
@@ -95,59 +96,61 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
         [HAD_OUTAGE]: isOutageRuledOut ? false : undefined,
       },
       afterLoss() {
-        const noted = Promise.allSettled([noteWhatHangs(node)]);
-        lossReviews.set(node, noted);
+        const noted = Promise.allSettled([recordOutageOfLoss(node)]);
+        outageRecordings.set(node, noted);
         return noted;
       },
     };
   }
 
   /** Returns the lost request that must be retried before this one can be judged, if any. */
-  async function findDueRetry(request: GateRequest, review: Review): Promise<UnboundedRequest | undefined> {
+  async function findDueRetry(request: GateRequest, evidence: Evidence): Promise<UnboundedRequest | undefined> {
     // A full review asks Ceph itself, so a request to Ceph can't wait for one.
-    if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
-    const dueRetry = await reviewLost(await excusingStoppedStatd(request, review));
-    if (dueRetry === undefined || now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS) return undefined;
+    if (resourcesOf(request).includes('ceph')) return removeEnded(evidence).then(() => undefined);
+    const dueRetry = await reviewLost(await ignoreSilenceIfStopped(request, evidence));
+    if (dueRetry === undefined) return undefined;
+    const wasJustRetried = now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS;
+    if (wasJustRetried) return undefined;
     // The retry of a timed-out request is put off until it matters: when a request with the same cause comes, or a large
     // listing. A listing that times out every day would otherwise always take the slot that the retry needs.
-    if (dueRetry.status !== 'timed out' || isLargeListing(request, review)) return dueRetry;
-    return (await hasSameCause(request, review, dueRetry)) ? dueRetry : undefined;
+    if (dueRetry.status !== 'timed out' || isLargeListing(request, evidence)) return dueRetry;
+    return (await hasSameCause(request, evidence, dueRetry)) ? dueRetry : undefined;
   }
 
   /**
    * Throws if the request must not be sent, and otherwise returns its clearance. A request that can't block needs none.
    *
-   * @param afterOthers waits for the session's other reads; undefined once the request has done so
+   * @param waitForOtherReads waits for the session's other reads; undefined once the request has done so
    */
   async function check(
     request: GateRequest,
     read: GateReader,
-    afterOthers?: () => Promise<unknown>,
+    waitForOtherReads?: () => Promise<unknown>,
   ): Promise<Clearance | undefined> {
     const blocking = blockingOf(request);
     if (blocking === undefined) return undefined;
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
-    // Requests that went through another URL are recognised by the node's boot time, which `startReview` records in the
+    // Requests that went through another URL are recognised by the node's boot time, which `readEvidence` records in the
     // ledger.
-    if (ledger.needsBoot(node)) await startReview(read, node, MAX_SIGN_AGE_MS);
-    if (!blocking.isBounded) await lossReviews.get(node);
+    if (ledger.needsBoot(node)) await readEvidence(read, node, MAX_SIGN_AGE_MS);
+    if (!blocking.isBounded) await outageRecordings.get(node);
     const lostBefore = lostRequestsOn(ledger, node);
     if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
-    const review = await startReview(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
-    const dueRetry = await findDueRetry(request, review);
-    const postpone = afterOthers && (() => afterOthers().then(() => check(request, read)));
+    const evidence = await readEvidence(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
+    const dueRetry = await findDueRetry(request, evidence);
+    const postpone = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
     // If the retry fails, nothing more can be read, so the other reads go first.
     if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
     if (dueRetry?.request !== undefined) {
-      await throwIfDaemonSilent(review, UNCACHED);
-      const clearance = clearanceFor(dueRetry.request, review, [dueRetry]);
+      await throwIfDaemonSilent(evidence, UNCACHED);
+      const clearance = clearanceFor(dueRetry.request, evidence, [dueRetry]);
       // A request that repeats the lost one serves as its retry. Otherwise the gate sends the retry, only to free the slot.
       if (isSameRequest(dueRetry, request)) return clearance;
       await ifReadable(read(dueRetry.request, UNCACHED, clearance));
       retriedAt.set(dueRetry.name, now());
     }
-    return checkAfterRetry(request, blocking, review, postpone);
+    return checkAfterRetry(request, blocking, evidence, postpone);
   }
 
   /**
@@ -158,23 +161,24 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
   async function checkAfterRetry(
     request: GateRequest,
     blocking: Blocking,
-    review: Review,
+    evidence: Evidence,
     postpone: (() => Promise<Clearance | undefined>) | undefined,
   ): Promise<Clearance | undefined> {
-    const { node } = review;
+    const { node } = evidence;
     const lost = lostRequestsOn(ledger, node);
     if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
-    await throwIfHeldBack(request, review, lost);
-    await throwIfSignOfHang(request, review, lost);
-    if (lost[0]?.status === 'too slow' && isLargeListing(request, review)) {
+    await throwIfLostRequestsForbid(request, evidence, lost);
+    await throwIfSignOfHang(request, evidence, lost);
+    const hasLostSlowListing = lost[0]?.status === 'too slow';
+    if (hasLostSlowListing && isLargeListing(request, evidence)) {
       // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
       // pause.
-      const isFirst = now() - (listedAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
-      if (isFirst && postpone !== undefined) return postpone();
-      listedAt.set(node, now());
+      const isFirstListing = now() - (largeListingAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
+      if (isFirstListing && postpone !== undefined) return postpone();
+      largeListingAt.set(node, now());
     }
-    if (lost.length > 0) await throwIfDaemonSilent(review, FRESH_SIGN_MS);
-    return clearanceFor(request, review, lost);
+    if (lost.length > 0) await throwIfDaemonSilent(evidence, FRESH_SIGN_MS);
+    return clearanceFor(request, evidence, lost);
   }
 
   return check;
@@ -184,7 +188,7 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
  * Throws if the node's API daemon doesn't answer a ping. While the network or pvedaemon is down, a request would be lost
  * too, and the node's last slot with it.
  */
-async function throwIfDaemonSilent({ read, node }: Review, maxAgeMs: number): Promise<void> {
+async function throwIfDaemonSilent({ read, node }: Evidence, maxAgeMs: number): Promise<void> {
   const silence = await pingDaemon(read, node, maxAgeMs);
   if (silence !== undefined) throw silence;
 }
@@ -195,14 +199,14 @@ function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clea
 }
 
 /**
- * Returns the review without pvestatd's silence if the daemon is merely stopped, which mustn't prevent a retry. Finding that
+ * Returns the evidence without pvestatd's silence if the daemon is merely stopped, which mustn't prevent a retry. Finding that
  * out takes a request for the node's services, and so a free slot.
  */
-async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {
-  const { ledger, read, node, signs } = review;
-  if (signs.isStatdSilent !== true || resourcesOf(request).includes('service')) return review;
-  if (lostRequestsOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return review;
-  return { ...review, signs: { ...signs, isStatdSilent: false, reportedAt: undefined } };
+async function ignoreSilenceIfStopped(request: GateRequest, evidence: Evidence): Promise<Evidence> {
+  const { ledger, read, node, signs } = evidence;
+  if (signs.isStatdSilent !== true || resourcesOf(request).includes('service')) return evidence;
+  if (lostRequestsOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return evidence;
+  return { ...evidence, signs: { ...signs, isStatdSilent: false, reportedAt: undefined } };
 }
 
 /** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
@@ -215,35 +219,39 @@ function withCephFallback(node: string, read: GateReader): GateReader {
 }
 
 /** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */
-async function throwIfHeldBack(request: GateRequest, review: Review, lost: readonly UnboundedRequest[]): Promise<void> {
+async function throwIfLostRequestsForbid(
+  request: GateRequest,
+  evidence: Evidence,
+  lost: readonly UnboundedRequest[],
+): Promise<void> {
   const [first] = lost;
   if (first === undefined) return;
-  if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
-  if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
+  if (lost.length >= SLOTS || (await hasSameCause(request, evidence, first))) throw lostError(evidence, lost);
+  if (first.status !== 'too slow' || !isLargeListing(request, evidence)) return;
   // One slow listing is lost already, and this one may follow. Risk that only if either lists a backup server, whose slot
   // expires by itself. Otherwise both slots would be gone, and the node's disks would stay unread for good.
-  const expires = await Promise.all([first.request, request].map((listing) => isPbsListing(review.read, listing)));
-  if (!expires.includes(true)) throw lostError(review, lost, 'last slot');
+  const areOnBackupServer = await Promise.all([first.request, request].map((listing) => isPbsListing(evidence.read, listing)));
+  if (!areOnBackupServer.includes(true)) throw lostError(evidence, lost, 'last slot');
 }
 
 /** Whether the request lists backups or a shared storage, which can time out although the storage is healthy. */
-function isLargeListing({ path, params, query }: GateRequest, { signs }: Review): boolean {
+function isLargeListing({ path, params, query }: GateRequest, { signs }: Evidence): boolean {
   if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
   return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
 }
 
 /** Whether the request needs something that the lost request may be hanging on. */
-async function hasSameCause(request: GateRequest, review: Review, lost: UnboundedRequest): Promise<boolean> {
+async function hasSameCause(request: GateRequest, evidence: Evidence, lost: UnboundedRequest): Promise<boolean> {
   if (lost.request === undefined) return true;
-  const [suspects, needed] = await Promise.all([suspectedParts(lost.request, review), partsNeededBy(request, review)]);
-  return needed.some((part) => suspects.includes(part));
+  const [mayHang, needed] = await Promise.all([partsThatMayHang(lost.request, evidence), partsNeededBy(request, evidence)]);
+  return needed.some((part) => mayHang.includes(part));
 }
 
 /**
  * Returns the parts that must respond for the request, such as `lvm`, `storage nas` or `server 10.0.0.5`. For the state of
  * all storages, mounts are left out, because pvestatd's reports show that they work.
  */
-async function partsNeededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
+async function partsNeededBy(request: GateRequest, { read, signs }: Evidence): Promise<readonly string[]> {
   const resources = resourcesOf(request);
   if (resources.includes('storages')) return [...resources, ...signs.storages.map(storageBackendOf).filter(isLvmOrZfs)];
   const storage = textOf(request.params?.['storage']);
@@ -264,17 +272,17 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
  * Returns the parts that a lost request may be hanging on. For the state of all storages, LVM is ruled out, because pvestatd
  * would be stuck too. ZFS isn't: pvestatd kills its programs after a timeout, and goes on reporting.
  */
-async function suspectedParts(request: GateRequest, review: Review): Promise<readonly string[]> {
-  const needed = await partsNeededBy(request, review);
+async function partsThatMayHang(request: GateRequest, evidence: Evidence): Promise<readonly string[]> {
+  const needed = await partsNeededBy(request, evidence);
   if (!needed.includes('storages')) return needed;
-  const mounts = review.signs.storages.filter((storage) => !isLvmOrZfs(storageBackendOf(storage)));
+  const mounts = evidence.signs.storages.filter((storage) => !isLvmOrZfs(storageBackendOf(storage)));
   return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 
 /** Throws if pvestatd is stuck, or if the request lists a storage that is inactive or waits for Ceph. */
 async function throwIfSignOfHang(
   request: GateRequest,
-  { read, node, signs }: Review,
+  { read, node, signs }: Evidence,
   lost: readonly UnboundedRequest[],
 ): Promise<void> {
   const resources = resourcesOf(request);
@@ -299,7 +307,7 @@ async function throwIfSignOfHang(
  * them.
  */
 export function lostError(
-  { ledger, node }: Pick<Review, 'ledger' | 'node'>,
+  { ledger, node }: Pick<Evidence, 'ledger' | 'node'>,
   lost: readonly UnboundedRequest[],
   sign: WouldHang['sign'] = 'lost request',
 ): WouldHang {

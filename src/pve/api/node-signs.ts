@@ -53,7 +53,8 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
   const nodeRow = rows.find(({ type }) => type === 'node') ?? {};
   const isOnline = nodeRow['status'] === 'online';
   const storages = rows.flatMap((row) => parseListedStorage(row, isOnline) ?? []);
-  const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(nodeRow['uptime'])];
+  const uptime = numberOf(rawOf(status?.data)['uptime']);
+  const listedUptime = numberOf(nodeRow['uptime']);
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
   // A node is `unknown` after five minutes without a report.
   if (!isOnline) return { ...signs, isStatdSilent: nodeRow['status'] === 'unknown' ? true : undefined };
@@ -95,7 +96,8 @@ export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): 
   const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }, maxAgeMs).catch((thrown: unknown) =>
     toApiError(thrown),
   );
-  return outcome instanceof Error && (lacksResponse(outcome) || outcome.outage !== undefined) ? outcome : undefined;
+  const isSilent = outcome instanceof Error && (lacksResponse(outcome) || outcome.outage !== undefined);
+  return isSilent ? outcome : undefined;
 }
 
 /** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */
@@ -106,7 +108,8 @@ export async function readDaemonRestart(read: GateReader, node: string): Promise
     (task) => task['node'] === node && task['id'] === 'pvedaemon' && task['status'] === 'OK',
   );
   const restarts = daemonTasks.filter(({ type }) => type === 'srvrestart' || type === 'srvreload');
-  return Math.max(0, ...restarts.map(({ starttime }) => 1000 * (numberOf(starttime) ?? 0) - (tasks?.clockOffset ?? 0)));
+  const timesByOurClock = restarts.map(({ starttime }) => 1000 * (numberOf(starttime) ?? 0) - (tasks?.clockOffset ?? 0));
+  return Math.max(0, ...timesByOurClock);
 }
 
 /** The name of the node that runs the requests without one in their path; empty if the token can't see it. */
@@ -156,8 +159,9 @@ export async function readFiguresSince(
   const history = await ifReadable(read({ path, params, query: { timeframe } }, MAX_SIGN_AGE_MS));
   const steps = rowsOf(history?.data);
   if (steps.length === 0) return undefined;
-  const since = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));
-  return since.map(({ total }) => numberOf(total) !== undefined);
+  const startByNodeClock = at + (history?.clockOffset ?? 0);
+  const laterSteps = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= startByNodeClock);
+  return laterSteps.map(({ total }) => numberOf(total) !== undefined);
 }
 
 function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {

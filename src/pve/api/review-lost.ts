@@ -35,7 +35,7 @@ const RETRY_AFTER_MS = 10 * 60_000;
 const PBS_LISTING_MS = 10 * 60_000;
 
 /** What the decisions about one node's lost requests are based on. */
-export interface Review {
+export interface Evidence {
   /** The record of the pending and lost requests. Removing one frees its slot. */
   readonly ledger: NodeLedger;
   readonly read: GateReader;
@@ -46,7 +46,7 @@ export interface Review {
 }
 
 /** Frees the slots of the requests that can't be running any more. */
-export async function removeEnded({ ledger, read, node, signs, now }: Review): Promise<void> {
+export async function removeEnded({ ledger, read, node, signs, now }: Evidence): Promise<void> {
   for (const lost of lostRequestsOn(ledger, node)) {
     const hasExpired = now - lost.sentAt >= PBS_LISTING_MS && (await isPbsListing(read, lost.request));
     if (hasExpired || hasRebooted(lost, signs) || (await readDaemonRestart(read, node)) > lost.sentAt) ledger.remove(lost);
@@ -66,31 +66,31 @@ function hasRebooted({ sentAt, detail }: UnboundedRequest, { uptime, at = 0 }: N
 }
 
 /** Applies the evidence to a node's lost requests, and returns the one that is due for its retry, if any. */
-export async function reviewLost(review: Review): Promise<UnboundedRequest | undefined> {
-  const { ledger, node } = review;
-  await removeEnded(review);
-  for (const lost of lostRequestsOn(ledger, node)) await noteOutage(review, lost);
+export async function reviewLost(evidence: Evidence): Promise<UnboundedRequest | undefined> {
+  const { ledger, node } = evidence;
+  await removeEnded(evidence);
+  for (const lost of lostRequestsOn(ledger, node)) await noteOutage(evidence, lost);
   for (const lost of lostRequestsOn(ledger, node)) {
-    if (!isRetryDue(review, lost) || !canSeeSigns(review, lost) || (await showsOutage(review, lost))) continue;
+    if (!isRetryDue(evidence, lost) || !canSeeSigns(evidence, lost) || (await showsOutage(evidence, lost))) continue;
     if (lostRequestsOn(ledger, node).length < SLOTS) return lost;
     // No slot is free for a retry. If pvestatd shows that the outage is over, free this one, and review the other request.
     if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
       ledger.remove(lost);
-      return reviewLost(review);
+      return reviewLost(evidence);
     }
   }
   return undefined;
 }
 
-function isRetryDue(review: Review, lost: UnboundedRequest): boolean {
-  const hasWaited = review.now - lost.sentAt >= RETRY_AFTER_MS;
-  if (lost.status === 'timed out') return hasWaited;
+function isRetryDue(evidence: Evidence, lost: UnboundedRequest): boolean {
+  const isOldEnoughToRetry = evidence.now - lost.sentAt >= RETRY_AFTER_MS;
+  if (lost.status === 'timed out') return isOldEnoughToRetry;
   if (lost.status === 'interrupted') return true;
   if (lost.status !== 'hangs') return false;
   // pvestatd gives up on ZFS and goes on reporting, which looks like a recovery until the pool is listed as inactive.
   const waitsForZfs =
-    !lost.resources.includes('storages') && storagesOf(review, lost).some((storage) => storageBackendOf(storage) === 'zfs');
-  return hasWaited || !waitsForZfs;
+    !lost.resources.includes('storages') && storagesOf(evidence, lost).some((storage) => storageBackendOf(storage) === 'zfs');
+  return isOldEnoughToRetry || !waitsForZfs;
 }
 
 /** Whether pvestatd needs what the request waits for. Only then is a recovery good enough to give a slot back without an answer. */
@@ -100,24 +100,24 @@ function isWatchedByStatd({ resources, detail }: UnboundedRequest): boolean {
 }
 
 /** Records whether an outage accompanied the lost request, unless that is already recorded. */
-async function noteOutage(review: Review, lost: UnboundedRequest): Promise<void> {
-  const { ledger, read, node, now } = review;
+async function noteOutage(evidence: Evidence, lost: UnboundedRequest): Promise<void> {
+  const { ledger, read, node, now } = evidence;
   if (lost.detail[HAD_OUTAGE] !== undefined) return;
-  const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
-  if (await showsOutage(review, lost)) {
+  const hasHadTimeToShow = now - lost.sentAt > SIGNS_APPEAR_MS;
+  if (await showsOutage(evidence, lost)) {
     // An outage that shows much later may be unrelated. Count it only while a slot is free, so that the last worker is never
     // risked.
-    if (!isOld || lostRequestsOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
+    if (!hasHadTimeToShow || lostRequestsOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
-  if (lost.state === 'left' || !canSeeSigns(review, lost)) return;
+  if (lost.state === 'left' || !canSeeSigns(evidence, lost)) return;
   // Nothing is down now, so look for a past outage in the storages' usage histories. Finding none is final only once the
   // request is old.
   const histories = await Promise.all(
-    storagesOf(review, lost).map(({ storage }) => readFiguresSince(read, { node, storage }, lost.sentAt, now)),
+    storagesOf(evidence, lost).map(({ storage }) => readFiguresSince(read, { node, storage }, lost.sentAt, now)),
   );
   const hadOutage = histories.some(showsPastOutage);
-  if (hadOutage || isOld) ledger.amend(lost, { [HAD_OUTAGE]: hadOutage });
+  if (hadOutage || hasHadTimeToShow) ledger.amend(lost, { [HAD_OUTAGE]: hadOutage });
 }
 
 /** Whether pvestatd got no figures from a storage at first, and has got some since. */
@@ -128,18 +128,18 @@ function showsPastOutage(hasFigures: readonly boolean[] = []): boolean {
 }
 
 /** Whether this token can see the signs that the request's sender saw. If not, it can't tell that all is well. */
-function canSeeSigns(review: Review, lost: UnboundedRequest): boolean {
-  const { isStatdSilent, uptime } = review.signs;
-  if (isListing(lost) && storagesOf(review, lost).length === 0) return false;
+function canSeeSigns(evidence: Evidence, lost: UnboundedRequest): boolean {
+  const { isStatdSilent, uptime } = evidence.signs;
+  if (isListing(lost) && storagesOf(evidence, lost).length === 0) return false;
   return isStatdSilent !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);
 }
 
 /** Whether something that the lost request needs is down right now. */
-async function showsOutage(review: Review, lost: UnboundedRequest): Promise<boolean> {
-  const { read, node, signs } = review;
+async function showsOutage(evidence: Evidence, lost: UnboundedRequest): Promise<boolean> {
+  const { read, node, signs } = evidence;
   // pvestatd doesn't wait for a service.
   if (lost.resources.includes('service')) return false;
-  const storages = storagesOf(review, lost);
+  const storages = storagesOf(evidence, lost);
   if (signs.isStatdSilent === true || storages.some(({ isInactive }) => isInactive)) return true;
   if (!isListing(lost)) return fellSilentWith(lost, signs);
   const reasons = await Promise.all(storages.map((storage) => whyCephBlocks(read, node, storage)));
@@ -154,6 +154,6 @@ export function fellSilentWith({ state, sentAt }: UnboundedRequest, { reportedAt
 }
 
 /** The storages that would hang with the request, and were active when it was sent. */
-function storagesOf({ signs }: Review, { detail }: UnboundedRequest): readonly ListedStorage[] {
+function storagesOf({ signs }: Evidence, { detail }: UnboundedRequest): readonly ListedStorage[] {
   return signs.storages.filter(({ storage }) => commaList(detail['storages']).includes(storage));
 }
