@@ -1,4 +1,12 @@
-/** Turns the error of a failed read into a gap, so that the call can go on, and back into an error if it can't. */
+/**
+ * Lets a tool call go on when one of its reads fails. `attempt` catches the error and returns it as a *gap*, a record of missing
+ * data. If the read in `attempt({ node: 'pve2' }, read)` times out, the result is:
+ *
+ *     { data: undefined, coverage: 'partial', hidden: [], problems: [{ where: { node: 'pve2' }, kind: 'timeout', ... }] }
+ *
+ * Such a value, data together with its gaps, is a `Reading`. `problems` lists the failed reads, and `hidden` the data for which
+ * the token lacks a privilege. `errorOf` turns a problem back into an error, for a call that can't do without the data.
+ */
 
 import { capitalise } from '../util/words/capitalise.ts';
 import { phrase } from '../util/words/phrase.ts';
@@ -7,10 +15,12 @@ import { ApiError, endsCall, lateError, toApiError } from './errors.ts';
 import { complete, type Gaps, NO_GAPS, type Reading, type ReadProblem, type Where, withGaps } from './reading.ts';
 import { TransportError } from './transport-error.ts';
 
+/** Describes an error as an entry of `problems`. */
 export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
   const { kind, words, reason, needs, hides, outage, about } = error;
-  // A timeout of one request doesn't show that its node is unreachable, since the cluster has answered others.
+  // A request to one node timed out. Report a timeout, whatever the error's kind: the cluster has answered other requests, so
+  // this doesn't show that the node is unreachable.
   const isRequestTimeout = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
     where,
@@ -25,6 +35,7 @@ export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   };
 }
 
+/** For example, `storage nas, node pve1`. Undefined if no place is given. */
 function placeText({ cluster, node, storage, vmid }: Where): string | undefined {
   const parts = [
     ...(vmid === undefined ? [] : [`guest ${vmid}`]),
@@ -62,7 +73,10 @@ export async function attemptReading<T>(read: () => Promise<Reading<T>>, where: 
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
 }
 
-/** Like {@link attemptReading}, but stops waiting at the call's deadline, and then reports that `what` was not read in time. */
+/**
+ * Like {@link attemptReading}, but stops waiting at the call's deadline. With `the HA status` as `what`, the gap then says
+ * "The HA status was not read in time."
+ */
 export async function attemptPart<T>(
   call: CallContext,
   what: string,
@@ -85,7 +99,7 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
 }
 
 /**
- * Turns a problem into an error, for when there is no data to return.
+ * Turns a problem into an error, such as "HA status can't be read with this token."
  *
  * @param what the data that could not be read, such as `HA status`
  */

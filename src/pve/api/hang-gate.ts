@@ -1,15 +1,23 @@
 /**
- * Holds back the requests that would probably hang, so that one cause blocks at most one of a node's API workers.
+ * Holds back the requests that would probably hang, so that one cause blocks at most one of a node's three API workers.
  *
- * A node has two slots for requests that can block. A request that is never answered is lost, and keeps its slot (see
- * src/api/workers/limiter.ts). The gate decides from the node's lost requests, whose statuses lost-requests.ts explains, and
- * from warning signs, such as that pvestatd, the node's status daemon, has stopped reporting. Its steps are:
+ * A node has two *slots* for requests that can block. A request that is never answered is *lost*, and keeps its slot. Take the
+ * NFS share nas-backup, whose server dies:
  *
- * 1. A bounded request, which the node itself times out, passes unless timed-out requests fill both slots (`isShutOut`).
- * 2. If a lost request is due for a retry, that goes first, because its answer would free the slot.
- * 3. The request is refused if the remaining lost requests or the warning signs speak against it.
+ * 1. A listing of nas-backup on pve1 gets no answer, and is lost. The `ledger` records it with the status `too slow`, because a
+ *    large, healthy storage can time out too.
+ * 2. A second listing would hang on the same thing, so the gate throws `WouldHang`. A request for pve1's LVM is still sent,
+ *    unless pvestatd, the daemon that polls the node's storages, has stopped reporting too.
+ * 3. The cluster lists nas-backup as inactive. That outage explains the loss, so the status becomes `hangs`.
+ * 4. nas-backup is active again, so a *retry* is due. The gate repeats the lost listing, and its answer frees the slot.
  *
- * The `ledger` records the pending and lost requests.
+ * Two more statuses occur here. `timed out` is for an unexplained loss of anything but a listing, and is retried after ten
+ * minutes. `interrupted` means that we stopped listening.
+ *
+ * A *bounded* request is one that the node itself times out, so it can't be lost. A *clearance* is the gate's permission to send
+ * a request. `Evidence` holds what the gate decides from: the ledger, and the node's warning `signs`.
+ *
+ * The gate itself is `check`, inside `createHangGate`.
  */
 
 import { isoTime } from '../../answer/units.ts';
@@ -54,7 +62,9 @@ export class WouldHang extends ApiError {
 }
 
 export function createHangGate({ ledger, now, readInBackground }: GateContext): Gate['check'] {
-  /** When this token last retried a lost request. The response may have proved nothing, such as a refusal. */
+  /**
+   * When this token last retried each lost request. A retry can prove nothing, as when it is denied, and isn't repeated at once.
+   */
   const retriedAt = new Map<string, number>();
   /** The latest run of `recordOutageOfLoss` for each node. Requests that can hang for ever wait until it has ended. */
   const outageRecordings = new Map<string, Promise<unknown>>();
@@ -68,22 +78,24 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     return { ledger, read: withCephFallback(node, read), node, signs, now: now() };
   }
 
-  /** Records whether an outage accompanies a request that has just been lost. The next call may come after the recovery. */
+  /** Right after a request is lost, records whether there is an outage. By the next call, the outage may be over. */
   async function recordOutageOfLoss(node: string): Promise<void> {
     await reviewLost(await readEvidence(readInBackground, node, UNCACHED));
     const [firstLost, secondLost] = lostRequestsOn(ledger, node);
     const isOnlySlowListing = firstLost?.status === 'too slow' && secondLost === undefined;
     if (!isOnlySlowListing) return;
-    // If pvedaemon doesn't answer a ping either, other clients may hold all workers, so that the listing only waited for
-    // one. Recording that as an outage allows a retry, though never with the last worker.
+    // If pvedaemon, the API's daemon, doesn't answer a ping either, other clients may hold all its workers, and the listing may
+    // only have waited for one. Record that as an outage, which allows a retry, though never with the last worker.
     if ((await pingDaemon(readInBackground, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
-  /** Builds the permission to send the request, with the node's present state to compare with if the request is lost. */
+  /**
+   * Builds the permission to send the request. `detail` saves the node's present state, to compare with if the request is lost.
+   */
   function clearanceFor(request: GateRequest, { node, signs }: Evidence, lost: readonly UnboundedRequest[]): Clearance {
     const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
     const earlierAttempt = lost.find((recorded) => isSameRequest(recorded, request));
-    // An outage that is over, or that came before the request, can't explain its loss.
+    // No outage could explain a loss of this request: it is the retry after one has ended, or pvestatd was silent beforehand.
     const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStatdSilent === true;
     return {
       node,
@@ -105,14 +117,14 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
 
   /** Returns the lost request that must be retried before this one can be judged, if any. */
   async function findDueRetry(request: GateRequest, evidence: Evidence): Promise<UnboundedRequest | undefined> {
-    // A full review asks Ceph itself, so a request to Ceph can't wait for one.
+    // Looking for a due retry can itself ask Ceph. So for a request to Ceph, only free the slots of the requests that have ended.
     if (resourcesOf(request).includes('ceph')) return removeEnded(evidence).then(() => undefined);
     const dueRetry = await reviewLost(await ignoreSilenceIfStopped(request, evidence));
     if (dueRetry === undefined) return undefined;
     const wasJustRetried = now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS;
     if (wasJustRetried) return undefined;
-    // The retry of a timed-out request is put off until it matters: when a request with the same cause comes, or a large
-    // listing. A listing that times out every day would otherwise always take the slot that the retry needs.
+    // A timed-out request is retried only once that matters: before a request with the same cause, or before a large listing. A
+    // listing that times out every day would otherwise always take the slot that the retry needs.
     if (dueRetry.status !== 'timed out' || isLargeListing(request, evidence)) return dueRetry;
     return (await hasSameCause(request, evidence, dueRetry)) ? dueRetry : undefined;
   }
@@ -130,17 +142,18 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     const blocking = blockingOf(request);
     if (blocking === undefined) return undefined;
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
-    // Requests that went through another URL are recognised by the node's boot time, which `readEvidence` records in the
-    // ledger.
+    // A request was recorded through another URL, so it may be for this node or for a namesake in another cluster. The boot
+    // time tells which, and `readEvidence` records it in the ledger.
     if (ledger.needsBoot(node)) await readEvidence(read, node, MAX_SIGN_AGE_MS);
     if (!blocking.isBounded) await outageRecordings.get(node);
     const lostBefore = lostRequestsOn(ledger, node);
+    // A bounded request passes, unless both slots are held by lost requests that weren't merely interrupted (`isShutOut`).
     if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
     const evidence = await readEvidence(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
     const dueRetry = await findDueRetry(request, evidence);
     const postpone = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
-    // If the retry fails, nothing more can be read, so the other reads go first.
+    // A retry is due, and if it is lost too, the node has no slot left. So the session's other reads go first.
     if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
     if (dueRetry?.request !== undefined) {
       await throwIfDaemonSilent(evidence, UNCACHED);
@@ -166,6 +179,7 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
   ): Promise<Clearance | undefined> {
     const { node } = evidence;
     const lost = lostRequestsOn(ledger, node);
+    // A slot may have been freed meanwhile.
     if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
     await throwIfLostRequestsForbid(request, evidence, lost);
     await throwIfSignOfHang(request, evidence, lost);
@@ -199,8 +213,8 @@ function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clea
 }
 
 /**
- * Returns the evidence without pvestatd's silence if the daemon is merely stopped, which mustn't prevent a retry. Finding that
- * out takes a request for the node's services, and so a free slot.
+ * If pvestatd is silent only because the service is stopped, returns the evidence without that sign, which would prevent a retry.
+ * Finding that out takes a request for the node's services, and so a free slot.
  */
 async function ignoreSilenceIfStopped(request: GateRequest, evidence: Evidence): Promise<Evidence> {
   const { ledger, read, node, signs } = evidence;
@@ -248,8 +262,10 @@ async function hasSameCause(request: GateRequest, evidence: Evidence, lost: Unbo
 }
 
 /**
- * Returns the parts that must respond for the request, such as `lvm`, `storage nas` or `server 10.0.0.5`. For the state of
- * all storages, mounts are left out, because pvestatd's reports show that they work.
+ * Returns the parts that must respond for the request, such as `lvm`, `storage nas` or `server 10.0.0.5`.
+ *
+ * The resource `storages` stands for the state of all storages. Such a request needs LVM and ZFS, if the node has storages on
+ * them. Its mounts are left out, because pvestatd's reports show that they work.
  */
 async function partsNeededBy(request: GateRequest, { read, signs }: Evidence): Promise<readonly string[]> {
   const resources = resourcesOf(request);
@@ -269,8 +285,9 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
 }
 
 /**
- * Returns the parts that a lost request may be hanging on. For the state of all storages, LVM is ruled out, because pvestatd
- * would be stuck too. ZFS isn't: pvestatd kills its programs after a timeout, and goes on reporting.
+ * Returns the parts that a lost request may be hanging on. If it asked for the state of all storages, those are ZFS and each
+ * storage that is on neither LVM nor ZFS. LVM is ruled out, because pvestatd would be stuck on it too. ZFS isn't: pvestatd kills
+ * its ZFS programs after a timeout, and goes on reporting.
  */
 async function partsThatMayHang(request: GateRequest, evidence: Evidence): Promise<readonly string[]> {
   const needed = await partsNeededBy(request, evidence);
@@ -290,6 +307,7 @@ async function throwIfSignOfHang(
   if (resources.includes('service')) return;
   const name = variable('node', node);
   const isStatdSilent = signs.isStatdSilent === true || lost.some((recorded) => fellSilentWith(recorded, signs));
+  // pvestatd may be stuck on what this request needs, or the request would risk the node's last slot.
   const isAtRisk = lost.length > 0 || resources.some((resource) => POLLED_BY_STATD.includes(resource));
   if (isStatdSilent && isAtRisk && !(await isStatdStopped(read, node)))
     throw new WouldHang(
@@ -303,8 +321,8 @@ async function throwIfSignOfHang(
 }
 
 /**
- * Builds the error for a request held back by lost ones. It names no storage or guest, because another token may have sent
- * them.
+ * Builds the error for a request that is held back by lost ones: "Not read: pve1 hasn't answered a request for LVM since ..., and
+ * more could block logins." It names no storage or guest, because another token may have sent the lost requests.
  */
 export function lostError(
   { ledger, node }: Pick<Evidence, 'ledger' | 'node'>,

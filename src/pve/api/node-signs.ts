@@ -1,7 +1,14 @@
 /**
- * Reads the warning signs that something hangs on a node, as far as that is safe for its API workers. The main sign is that
- * pvestatd, the daemon that polls the node's storages and guests, has stopped reporting to the cluster.
+ * Reads the warning signs that something hangs on a node, so that a request which would hang too can be held back.
+ *
+ * The main sign is that pvestatd, the daemon that polls the node's storages and guests, has stopped reporting to the cluster. Say
+ * that pve1 gives its uptime as 1,000 s, and the cluster lists it with 910 s. pvestatd's last report is then 90 s old. Anything
+ * over 30 s is overdue, so `isStatdSilent` is true.
+ *
+ * `read(request, maxAgeMs)` sends a request, or reuses a response up to that age. pvedaemon is the node's API daemon, whose
+ * workers a hanging request blocks. `derive` only caches a computation.
  */
+
 import { type ApiError, lacksResponse, toApiError } from '../../api/errors.ts';
 import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { GateReader } from '../../api/product.ts';
@@ -22,6 +29,7 @@ export interface ListedStorage {
   readonly storage: string;
   readonly type: string | undefined;
   readonly isShared: boolean;
+  /** True if the node is online, but the cluster doesn't list the storage as available there. */
   readonly isInactive: boolean;
 }
 
@@ -56,12 +64,14 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
   const uptime = numberOf(rawOf(status?.data)['uptime']);
   const listedUptime = numberOf(nodeRow['uptime']);
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
-  // A node is `unknown` after five minutes without a report.
+  // A node that is `unknown` hasn't reported for five minutes. For one that is offline or not listed, there is no telling.
   if (!isOnline) return { ...signs, isStatdSilent: nodeRow['status'] === 'unknown' ? true : undefined };
+  // There aren't two uptimes to compare, but the node is online, so assume that pvestatd reports.
   if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
     return { ...signs, isStatdSilent: false };
   // The cluster lists the uptime of pvestatd's last report, so its difference from the live uptime is that report's age.
   const reportedAt = status.at - 1000 * (uptime - listedUptime);
+  // Each unreachable shared storage slows pvestatd down without stopping it, so allow for that delay.
   const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
   const expectedDelayS = UNREACHABLE_S * unreachableShares.length;
   const reportAgeS = (resources.at - reportedAt) / 1000;
@@ -75,6 +85,7 @@ function parseListedStorage(row: Raw, isNodeOnline: boolean): ListedStorage | un
   return { storage, type: textOf(row['plugintype']), isShared, isInactive: isNodeOnline && row['status'] !== 'available' };
 }
 
+/** Rethrows the error if the whole node or cluster doesn't respond. Any other, such as a missing privilege, is ignored. */
 function throwIfNodeSilent(thrown: unknown): undefined {
   const { kind, outage } = toApiError(thrown);
   if (kind === 'unreachable' || outage !== undefined) throw thrown;
@@ -112,7 +123,9 @@ export async function readDaemonRestart(read: GateReader, node: string): Promise
   return Math.max(0, ...timesByOurClock);
 }
 
-/** The name of the node that runs the requests without one in their path; empty if the token can't see it. */
+/**
+ * Returns the name of the node that we are connected to, which runs the requests that name no node. Empty if it can't be read.
+ */
 export async function readEntryNode(read: GateReader): Promise<string> {
   const status = await ifReadable(read({ path: '/cluster/status' }, MAX_SIGN_AGE_MS));
   return textOf(rowsOf(status?.data).find(({ local }) => boolOf(local) === true)?.['name']) ?? '';
@@ -123,7 +136,10 @@ export async function readStorageDefinition(read: GateReader, storage: string): 
   return rowsOf(definitions?.data).find((row) => row['storage'] === storage);
 }
 
-/** Says why listing a storage would wait for Ceph, if it would. pvestatd asks only the monitors, and calls such a storage active. */
+/**
+ * Says why listing a Ceph storage would hang, or returns undefined if nothing points to that. The storage's own state doesn't
+ * show it, because pvestatd asks only Ceph's monitors, and goes on calling the storage active.
+ */
 export async function whyCephBlocks(
   read: GateReader,
   node: string,
@@ -131,11 +147,13 @@ export async function whyCephBlocks(
 ): Promise<string | undefined> {
   if (type !== 'rbd' && type !== 'cephfs') return undefined;
   const place = cephPlaceOf({ type, ...(await readStorageDefinition(read, storage)) });
+  // The storage isn't on this cluster's own Ceph, so that Ceph's status says nothing about it.
   if (place === undefined) return undefined;
   const response = await read({ path: '/cluster/ceph/status' }, MAX_SIGN_AGE_MS).catch((thrown: unknown) => toApiError(thrown));
   if (response instanceof Error)
     return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
   const status = parseCephStatus(response.data);
+  // A stoppage is a fault that stops reads or writes, such as inactive placement groups in the storage's pool.
   const whyReadsStop = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
   // Read the pools only if the status points to a stoppage, because they can only rule one out.
   if (whyReadsStop({ status }) === undefined) return undefined;
@@ -144,8 +162,10 @@ export async function whyCephBlocks(
 }
 
 /**
- * Returns, for each step of a storage's usage history since `at`, whether pvestatd got figures from the storage. Undefined
- * if there is no history. The request doesn't touch the storage. Times are in epoch milliseconds.
+ * Returns, for each step of a storage's usage history since `at`, whether pvestatd got figures from the storage. `[false, true]`
+ * means that the storage was away, and came back. Undefined if there is no history.
+ *
+ * The request doesn't touch the storage. Times are in epoch milliseconds.
  */
 export async function readFiguresSince(
   read: GateReader,
@@ -169,7 +189,7 @@ function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {
   return hours < 24 ? 'day' : 'week';
 }
 
-/** Returns undefined if the read fails. The limiter still protects the node, and the readers of that data report the failure. */
+/** Returns undefined if the read fails. That is safe, because a node's slots are limited with or without the warning signs. */
 export function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((thrown: unknown) => {
     if (toApiError(thrown).kind === 'cancelled') throw thrown;
