@@ -38,26 +38,32 @@ export function predictCephStall(
     ceph === undefined ? definitions : definitions.map((definition) => withOwnMonitors(definition, ceph.status)),
   );
   if (cephStorages.length === 0) return undefined;
-  const stall = (isCertain: boolean, why: string, affected = cephStorages): CephStall => ({
-    isCertain,
-    why,
-    storages: affected.map((entry) => entry.storage),
-  });
-  if (ceph === undefined) return stall(false, [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read");
-  const { status, pools } = ceph;
+  const storages = namesOf(cephStorages);
+  if (ceph === undefined)
+    return { isCertain: false, why: [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read", storages };
   const monitorLoss = whyMonitorsLoseQuorum(ceph, node);
-  if (monitorLoss !== undefined) return stall(true, monitorLoss);
-  const poolsAtRisk = mayServeData(ceph, node) ? pools : [];
-  if (poolsAtRisk === undefined) return stall(false, "Ceph's pools weren't read");
+  if (monitorLoss !== undefined) return { isCertain: true, why: monitorLoss, storages };
+
+  const poolsAtRisk = mayServeData(ceph, node) ? ceph.pools : [];
+  if (poolsAtRisk === undefined) return { isCertain: false, why: "Ceph's pools weren't read", storages };
   const stalls = poolsAtRisk.flatMap((pool) => {
-    const storages = storagesOnPools(cephStorages, [pool]);
-    const poolStall = storages.length === 0 ? undefined : predictPoolStall(ceph, pool, node);
-    return poolStall === undefined ? [] : [{ ...poolStall, storages }];
+    const poolStorages = storagesOnPools(cephStorages, [pool]);
+    const poolStall = poolStorages.length === 0 ? undefined : predictPoolStall(ceph, pool, node);
+    return poolStall === undefined ? [] : [{ ...poolStall, storages: poolStorages }];
   });
   const onCephfs = cephStorages.filter(({ ceph: { kind } }) => kind === 'cephfs');
-  if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
-    stalls.push(stall(true, 'CephFS has no standby metadata server', onCephfs));
+  if (onCephfs.length > 0 && losesMetadataServer(ceph, node))
+    stalls.push({ isCertain: true, why: 'CephFS has no standby metadata server', storages: namesOf(onCephfs) });
   return mergeStalls(stalls);
+}
+
+function namesOf(storages: readonly CephStorage[]): readonly string[] {
+  return storages.map(({ storage }) => storage);
+}
+
+/** Whether the node runs an active metadata server of CephFS, and no standby could take over. */
+function losesMetadataServer({ status }: CephMap, node: string): boolean {
+  return status.mdsStandby === 0 && status.mdsActive?.includes(node) === true;
 }
 
 /** Merges the certain stalls or, if there are none, the possible ones. The first gives the reason. */
@@ -99,7 +105,8 @@ function withAssumedPool(storage: CephStorage): CephStorage {
 
 function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
   const osds = osdsUnder(ceph, pool);
-  if (osds !== undefined && !osds.some((osd) => osd.host === node && holdsData(osd))) return undefined;
+  const mayHoldPoolData = osds === undefined || osds.some((osd) => osd.host === node && holdsData(osd));
+  if (!mayHoldPoolData) return undefined;
   const { name, minSize = 1 } = pool;
   const copies = copiesLeft(ceph, pool, node);
   if (copies === undefined) return { isCertain: false, why: `the copies of Ceph pool ${name} can't be counted` };
@@ -111,7 +118,7 @@ function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<Cep
   // With no copy to spare, a degraded pool is at risk. The exception is an OSD that is down in this node's own failure
   // domain: the missing copy is then the one that would be lost anyway.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
-  const areOwnOsdsUp = !nodeDomains.flat().some(isDown);
+  const areOwnOsdsUp = !nodeDomains.flat().some(isDownButIn);
   const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');
   return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
 }
@@ -123,9 +130,9 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   const isUndersized = mayHaveState(ceph, pool, 'undersized');
   if (size === undefined) return undefined;
   if (osds === undefined) return isUndersized ? undefined : size - 1;
-  const members = osds.filter((osd) => osd.in !== false || holdsData(osd));
-  const lostOsds = members.filter((osd) => osd.host === node || isDown(osd));
-  const domainCount = byDomain(ceph, pool, members).length;
+  const osdsInUse = osds.filter((osd) => osd.in !== false || holdsData(osd));
+  const lostOsds = osdsInUse.filter((osd) => osd.host === node || isDownButIn(osd));
+  const domainCount = byDomain(ceph, pool, osdsInUse).length;
   // If there are more copies than domains and none is missing, a custom rule puts several in each.
   const perDomain = isUndersized ? 1 : Math.ceil(size / domainCount);
   const placedCopies = Math.min(size, domainCount * perDomain);
@@ -154,7 +161,7 @@ function degradedParts({ status, pools }: CephMap) {
 }
 
 /** An OSD that is down, and whose data Ceph hasn't begun to copy elsewhere. */
-function isDown(osd: CephOsd): boolean {
+function isDownButIn(osd: CephOsd): boolean {
   return osd.in !== false && osd.up === false;
 }
 

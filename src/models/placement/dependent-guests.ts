@@ -74,15 +74,8 @@ function effectWithoutStorage(
   disks: readonly GuestDisk[],
   snippets: readonly string[],
 ): string {
-  const needed = disks.filter(isEssentialDiskOrBindMount);
-  const boot = bootDisk(config);
-  if (guest.template && needed.length > 0) return 'the template and its linked clones would be lost';
-  if (needed.length > 0 && isActive(guest)) {
-    if (needed.some((disk) => disk.key === boot))
-      return config.type === 'lxc' ? 'would stop working: no root file system' : 'would stop working: no boot disk';
-    return `would get I/O errors on ${needed.map((disk) => disk.key).join(', ')}`;
-  }
-  if (needed.length > 0) return 'would fail to start';
+  const essentialDisks = disks.filter(isEssentialDiskOrBindMount);
+  if (essentialDisks.length > 0) return effectWithoutDisks(guest, config, essentialDisks);
   if (disks.some((disk) => disk.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
   const drive = disks.find((disk) => disk.kind === 'cdrom' || disk.kind === 'cloud-init');
   if (drive === undefined && snippets.length === 0) return 'would only lose an unused volume';
@@ -91,6 +84,15 @@ function effectWithoutStorage(
   return isActive(guest)
     ? `would keep running, but would fail to restart without ${lostItem}`
     : `would fail to start without ${lostItem}`;
+}
+
+function effectWithoutDisks(guest: Guest, config: GuestConfig, essentialDisks: readonly GuestDisk[]): string {
+  if (guest.template) return 'the template and its linked clones would be lost';
+  if (!isActive(guest)) return 'would fail to start';
+  const keys = essentialDisks.map(({ key }) => key);
+  const boot = bootDisk(config);
+  if (boot === undefined || !keys.includes(boot)) return `would get I/O errors on ${keys.join(', ')}`;
+  return config.type === 'lxc' ? 'would stop working: no root file system' : 'would stop working: no boot disk';
 }
 
 /** Finds a guest's boot disk from its boot order, falling back to the first disk. */
@@ -132,12 +134,12 @@ function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): st
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
     if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `via VNet ${vnet.id}`;
-    return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `(trunk) on ${nic.bridge ?? 'no bridge'}` : undefined;
+    const isInTrunk = nic.trunks !== undefined && holdsVlan(nic.trunks, vlan);
+    return isInTrunk ? `(trunk) on ${nic.bridge ?? 'no bridge'}` : undefined;
   }
   if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
-  return target.kind === 'bridge' && vnet !== undefined && zone?.settings.get('bridge') === target.id
-    ? `via VNet ${vnet.id}`
-    : undefined;
+  const isZoneOnBridge = target.kind === 'bridge' && zone?.settings.get('bridge') === target.id;
+  return vnet !== undefined && isZoneOnBridge ? `via VNet ${vnet.id}` : undefined;
 }
 
 function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {

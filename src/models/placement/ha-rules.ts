@@ -68,29 +68,34 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   const silentManagers = status.managers.filter(
     (manager) => silentFor(manager, status, (readAt - clockAhead) * 1000) !== undefined,
   );
-  const nodesInMaintenance = new Set([
-    ...inMaintenance(nodes),
-    ...status.managers.flatMap(({ role, node, status: text }) =>
-      role === 'lrm' && text.startsWith('maintenance') ? [node] : [],
-    ),
-  ]);
+  const nodesInMaintenance = findNodesInMaintenance(status, nodes);
+  const usableNodes = nodes.filter(
+    ({ node, status: nodeStatus, haState }) => nodeStatus === 'online' && haState !== 'fence' && !nodesInMaintenance.has(node),
+  );
   const areRulesKnown = ha.placement !== 'unknown' && (ha.placement === 'groups' || ha.rules !== undefined);
   return {
     status,
     resources: new Map(managed.flatMap((resource) => (resource.vmid === undefined ? [] : [[resource.vmid, resource]]))),
     constraints: areRulesKnown ? compileConstraints(ha, managed, nodes) : undefined,
-    active: new Map(
-      managed.flatMap(({ sid, node, state, managerState = state }) =>
-        node === undefined || INACTIVE_STATES.has(managerState) ? [] : [[sid, node]],
-      ),
-    ),
-    usable: nodes.flatMap((entry) =>
-      entry.status === 'online' && entry.haState !== 'fence' && !nodesInMaintenance.has(entry.node) ? [entry.node] : [],
-    ),
+    active: activeNodesBySid(managed),
+    usable: usableNodes.map(({ node }) => node),
     inMaintenance: nodesInMaintenance,
     deadManagers: new Set(silentManagers.flatMap(({ role, node }) => (role === 'lrm' ? [node] : []))),
     hasMaster: status.managers.some((manager) => manager.role === 'master' && !silentManagers.includes(manager)),
   };
+}
+
+/** A node is in maintenance if either the inventory or its LRM says so. */
+function findNodesInMaintenance({ managers }: HaStatus, nodes: readonly Node[]): ReadonlySet<string> {
+  const lrmsInMaintenance = managers.filter(({ role, status }) => role === 'lrm' && status.startsWith('maintenance'));
+  return new Set([...inMaintenance(nodes), ...lrmsInMaintenance.map(({ node }) => node)]);
+}
+
+function activeNodesBySid(resources: readonly HaResource[]): ReadonlyMap<string, string> {
+  const activeNodes = new Map<string, string>();
+  for (const { sid, node, state, managerState = state } of resources)
+    if (node !== undefined && !INACTIVE_STATES.has(managerState)) activeNodes.set(sid, node);
+  return activeNodes;
 }
 
 function compileConstraints(
@@ -240,7 +245,9 @@ export function narrowToBundleNode(
 /** The basic scheduler counts a node's active HA guests and, in the releases that can be disarmed, its other running guests. */
 export function countsAsLoad({ resources, active, status }: HaModel, guest: Guest): boolean {
   const resource = resources.get(guest.vmid);
-  return resource === undefined ? status.armed !== undefined && isActive(guest) : active.has(resource.sid);
+  if (resource !== undefined) return active.has(resource.sid);
+  const canBeDisarmed = status.armed !== undefined;
+  return canBeDisarmed && isActive(guest);
 }
 
 /** Whether HA is asked to keep the resource running. */
@@ -258,7 +265,6 @@ export function betterNodes({ constraints, usable, active }: HaModel, { sid, nod
   const resourceConstraints = constraints?.get(sid);
   if (resourceConstraints?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];
   if (resourceConstraints.unknownRule !== undefined) return [];
-  return preferredNodes(resourceConstraints.nodeRule, usable).includes(node)
-    ? []
-    : allowedNodes(resourceConstraints, usable, (other) => active.get(other));
+  const isOnPreferredNode = preferredNodes(resourceConstraints.nodeRule, usable).includes(node);
+  return isOnPreferredNode ? [] : allowedNodes(resourceConstraints, usable, (other) => active.get(other));
 }

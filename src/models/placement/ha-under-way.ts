@@ -37,15 +37,18 @@ export function findDueRecoveries({ model }: HaReview, nowMs: number): readonly 
   const { ha } = model;
   if (ha === undefined) return [];
   const lostHosts = [...model.hosts.values()].filter(({ node, status }) => status === 'offline' && wasJustLost(ha, node, nowMs));
-  return lostHosts.flatMap(({ node }) => {
-    const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
-    const recoverable = listRecoverableGuests(wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model, node);
-    const guests = recoverable.filter((guest) => mayHaveDisksElsewhere(model, guest));
-    const stranded = recoverable.filter((guest) => !guests.includes(guest) && sharedStoragesFor(model, guest).length > 0);
-    if (guests.length === 0 && stranded.length === 0) return [];
-    const downStorages = unique(stranded.flatMap((guest) => sharedStoragesFor(model, guest)));
-    return [{ node, guests, stranded, downStorages, wasMaster }];
-  });
+  return lostHosts.flatMap(({ node }) => findDueRecovery(model, ha, node) ?? []);
+}
+
+function findDueRecovery(model: Model, ha: HaModel, node: string): DueRecovery | undefined {
+  const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
+  const modelAfterTakeover = wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model;
+  const recoverable = listRecoverableGuests(modelAfterTakeover, node);
+  const guests = recoverable.filter((guest) => mayHaveDisksElsewhere(model, guest));
+  const stranded = recoverable.filter((guest) => !guests.includes(guest) && sharedStoragesFor(model, guest).length > 0);
+  if (guests.length === 0 && stranded.length === 0) return undefined;
+  const downStorages = unique(stranded.flatMap((guest) => sharedStoragesFor(model, guest)));
+  return { node, guests, stranded, downStorages, wasMaster };
 }
 
 function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean {

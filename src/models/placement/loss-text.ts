@@ -19,10 +19,11 @@ function goesDown({ guest, options: nodesThatHaMayChoose }: Recovery): boolean {
 }
 
 /** For example `would be down; HA can start it on pve2 from its replica, which is 4 min old`. */
-export function describeRecovery(withQuorumLoss: Recovery): string {
+export function describeRecovery(prediction: Recovery): string {
   // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
-  const recovery = ignoringObstacles(withQuorumLoss, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
-  const quorumClause = recovery.obstacles.length < withQuorumLoss.obstacles.length ? 'once quorum is restored, ' : '';
+  const recovery = ignoringObstacles(prediction, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
+  const losesQuorum = recovery.obstacles.length < prediction.obstacles.length;
+  const quorumClause = losesQuorum ? 'once quorum is restored, ' : '';
   const { guest, isHa, replica } = recovery;
   const stopClause = describeStop(recovery);
   const decisiveObstacles = decisiveObstaclesFor(recovery.obstacles, 'recovery');
@@ -56,13 +57,14 @@ function describeRestart({ isHa, options, replica, obstacles }: Recovery): strin
   if (replica === undefined) return start;
   const age = formatDuration(replica.age);
   const risks = new Set(obstacles.map(({ what }) => what));
-  if (!risks.has('replica')) return `${start} from its replica, which is ${age} old`;
+  const isReplicaStale = risks.has('replica');
+  if (!isReplicaStale) return `${start} from its replica, which is ${age} old`;
   const otherRisks = [...risks].filter((what) => what !== 'replica');
   const riskClause = otherRisks.length === 0 ? '' : `; also at risk: ${otherRisks.join(', ')}`;
   return `${start} from its replica, LOSING ${age} of changes (replication is ${replica.status})${riskClause}`;
 }
 
-const HA_PHRASES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Recovery[]) => string])[] = [
+const HA_CLAUSES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Recovery[]) => string])[] = [
   ['restarts', (recoveries) => `HA would restart ${counted(recoveries.length, 'guest')}`],
   ['stale replica', (recoveries) => `${listVmids(recoveries)} would restart from a stale replica`],
   ['no memory', (recoveries) => `no memory for ${counted(recoveries.length, 'HA guest')}`],
@@ -109,7 +111,7 @@ function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
   const haltedCount = notRecovered.length - runningCount;
   const noun = recoveredByHa.length === 0 ? 'guest' : 'other';
   return [
-    ...HA_PHRASES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
+    ...HA_CLAUSES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
     ...(runningCount === 0 ? [] : [`${counted(runningCount, noun)} would stop`]),
     ...(haltedCount === 0 ? [] : [`${counted(haltedCount, 'paused or waiting guest')} would be down`]),
   ];

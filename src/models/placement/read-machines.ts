@@ -3,6 +3,7 @@
 import { readByNode } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { parseMachineVersion, readMachineVersions } from '../../pve/hardware/machine-versions.ts';
 import { readEachGuest } from '../../pve/inventory/guest-by-guest.ts';
@@ -25,30 +26,43 @@ export async function readMachines(
   guests: readonly Guest[],
   moving: readonly Guest[],
 ): Promise<Reading<MachineFacts>> {
-  const online = onlineNodes(facts.inventory);
-  const releaseOf = (node: string) => facts.releases?.get(node);
-  const nodesBehind = (node: string) =>
-    online.filter((other) => other !== node && mayLagBehind(releaseOf(other), releaseOf(node)));
-  const pins = listPins(facts, guests);
-  const running = listUnpinnedRunning(facts, moving);
-  const sourcesAhead = unique(running.map(({ node }) => node)).filter((node) => nodesBehind(node).length > 0);
-  const nodesToAsk = unique([
-    ...online.filter((node) => pins.some((pin) => mayBeDropped(pin, releaseOf(node) ?? facts.release))),
-    ...unique(online.flatMap(nodesBehind)).filter((node) => pins.some((pin) => mayBeTooNew(pin, releaseOf(node)))),
-    ...sourcesAhead.flatMap(nodesBehind),
-  ]);
-  // A source's own list only saves requests for its VMs, so it is no gap if that can't be read.
+  const olderNodes = (node: string): readonly string[] => listOlderNodes(facts, node);
+  const unpinnedVms = listUnpinnedRunning(facts, moving);
+  const newerSources = unique(unpinnedVms.map(({ node }) => node)).filter((node) => olderNodes(node).length > 0);
+  const targetsToAsk = unique([...listNodesThatMayLack(facts, listPins(facts, guests)), ...newerSources.flatMap(olderNodes)]);
   const [targets, sources] = await Promise.all([
-    readByNode(call, nodesToAsk, readMachineVersions),
-    readByNode(call, sourcesAhead, readMachineVersions),
+    readByNode(call, targetsToAsk, readMachineVersions),
+    readByNode(call, newerSources, readMachineVersions),
   ]);
   const offered = new Map([...targets.data, ...sources.data]);
-  const newerSources = sourcesAhead.filter((node) => nodesBehind(node).some((target) => mayOfferMore(offered, node, target)));
-  const toAsk = running.filter(({ node }) => newerSources.includes(node));
-  const statuses = await readEachGuest(call, toAsk, (guest) => readGuestStatus(call, guest));
+
+  const sourcesWithMore = newerSources.filter((node) => olderNodes(node).some((target) => mayOfferMore(offered, node, target)));
+  const vmsToAsk = unpinnedVms.filter(({ node }) => sourcesWithMore.includes(node));
+  const running = await readRunningVersions(call, vmsToAsk);
+  // A source's own list only saves requests for its VMs, so it is no gap if that can't be read.
+  return withGaps({ offered, running: running.data }, targets, running);
+}
+
+/** Returns the other online nodes that may have an older QEMU than this one: their release is older, or either is unknown. */
+function listOlderNodes({ inventory, releases }: PlacementFacts, node: string): readonly string[] {
+  return onlineNodes(inventory).filter((other) => other !== node && mayLagBehind(releases?.get(other), releases?.get(node)));
+}
+
+/** Returns the nodes that may lack a pinned version: their release may have dropped it, or they lag behind and may not have it yet. */
+function listNodesThatMayLack(facts: PlacementFacts, pins: readonly MachinePin[]): readonly string[] {
+  const online = onlineNodes(facts.inventory);
+  const lagging = unique(online.flatMap((node) => listOlderNodes(facts, node)));
+  return [
+    ...online.filter((node) => pins.some((pin) => mayBeDropped(pin, facts.releases?.get(node) ?? facts.release))),
+    ...lagging.filter((node) => pins.some((pin) => mayBeTooNew(pin, facts.releases?.get(node)))),
+  ];
+}
+
+/** Asks each VM which version it runs with. */
+async function readRunningVersions(call: Call, vms: readonly Guest[]): Promise<Reading<MachineFacts['running']>> {
+  const statuses = await readEachGuest(call, vms, (guest) => readGuestStatus(call, guest));
   const machineByVmid = new Map(statuses.results.map(({ guest, data }) => [guest.vmid, data.machine]));
-  const runningVersions = new Map(toAsk.map(({ vmid }) => [vmid, parseMachineVersion(machineByVmid.get(vmid))]));
-  return withGaps({ offered, running: runningVersions }, targets, statuses.gaps);
+  return withGaps(new Map(vms.map(({ vmid }) => [vmid, parseMachineVersion(machineByVmid.get(vmid))])), statuses.gaps);
 }
 
 /** The versions that the guests start with, now or with their pending changes. */
@@ -59,7 +73,8 @@ function listPins(facts: PlacementFacts, guests: readonly Guest[]): readonly Mac
 
 /** The running VMs whose configuration doesn't name the version that they run with. */
 function listUnpinnedRunning(facts: PlacementFacts, moving: readonly Guest[]): readonly Guest[] {
+  const namesVersion = (config: GuestConfig): boolean => machinePinOf(config)?.isImplicit === false;
   return configuredGuests({ facts }, moving)
-    .filter(({ guest, config }) => guest.type === 'qemu' && isActive(guest) && machinePinOf(config)?.isImplicit !== false)
+    .filter(({ guest, config }) => guest.type === 'qemu' && isActive(guest) && !namesVersion(config))
     .map(({ guest }) => guest);
 }
