@@ -1,6 +1,12 @@
 /**
- * Whether Ceph goes on serving without a node. A pool keeps `size` copies of each placement group (PG) on OSDs (disks) in
- * different failure domains, and stalls below `minSize`. Where a pool's rule wasn't read, its domains are taken to be hosts.
+ * Predicts whether Ceph goes on serving without a node, or *stalls*, so that the guests on its storages hang. It stalls if:
+ * - no majority of the monitors is left: `1 of 3 Ceph monitors would be left, with mon.hv2 down`
+ * - a pool has too few copies left: `Ceph pool vmpool would have 1 copy left, with min_size 2`
+ * - CephFS loses its metadata server: `CephFS has no standby metadata server`
+ *
+ * A pool's data is divided into placement groups (PGs). It keeps `size` copies of each on OSDs (disks) in different *failure
+ * domains*, and stalls below `minSize`. Where a pool's rule wasn't read, its domains are taken to be hosts. An OSD is `up` while
+ * it runs, and `in` while Ceph assigns data to it.
  */
 
 import { counted } from '../../answer/units.ts';
@@ -23,8 +29,8 @@ export interface CephStall {
 /**
  * Returns what would stall if the node were lost; undefined if Ceph isn't used, or keeps working.
  *
- * @param ceph undefined if it couldn't be read
- * @param stoppages why storages have stopped already, which can explain that
+ * @param ceph `absent` if the cluster doesn't use Ceph, and undefined if it couldn't be read
+ * @param stoppages why storages have stopped already. If Ceph couldn't be read, the first is given as the reason
  */
 export function predictCephStall(
   ceph: CephMap | 'absent' | undefined,
@@ -34,6 +40,7 @@ export function predictCephStall(
 ): CephStall | undefined {
   if (ceph === 'absent') return undefined;
   const definitions = allStorages.map(withAssumedPool);
+  // Storages on an external Ceph are left out. One that names this cluster's monitors only seems external, and is kept.
   const cephStorages = storagesOnOwnCeph(
     ceph === undefined ? definitions : definitions.map((definition) => withOwnMonitors(definition, ceph.status)),
   );
@@ -90,7 +97,10 @@ export function mayServeData({ osds }: CephMap, node: string): boolean {
 /** The codes of Ceph's own health checks that report damaged data. */
 const DAMAGE_CODES = ['PG_DAMAGED', 'OBJECT_UNFOUND', 'OSD_SCRUB_ERRORS'];
 
-/** What Ceph says of copies that are bad or can't be found, even if muted. It doesn't say which OSDs have the good ones. */
+/**
+ * Returns Ceph's report of copies that are bad or can't be found, even if it is muted: `1 PG active+clean+inconsistent`. Ceph
+ * doesn't say which OSDs have the good copies.
+ */
 export function findCephDamage({ status }: CephMap): string | undefined {
   const group = status.groupStates.find(({ state }) => /inconsistent|unfound|incomplete|down|stale|unknown/.test(state));
   if (group !== undefined) return `${counted(group.count, 'PG')} ${group.state}`;
@@ -115,20 +125,24 @@ function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): Omit<Cep
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  // With no copy to spare, a degraded pool is at risk. The exception is an OSD that is down in this node's own failure
-  // domain: the missing copy is then the one that would be lost anyway.
+  // Enough copies are left, but there may be none to spare. The pool is then at risk while Ceph restores missing copies, unless
+  // an OSD is down in this node's own failure domain: the missing copy is then the one that would be lost anyway.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
   const areOwnOsdsUp = !nodeDomains.flat().some(isDownButIn);
   const isRestoring = copies === minSize && areOwnOsdsUp && mayHaveState(ceph, pool, 'degraded');
   return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
 }
 
-/** The copies that the worst placement group would have left once Ceph has restored all that it can; undefined if unknown. */
+/**
+ * Counts the copies that the worst PG would have left without the node, once Ceph has restored all that it can. With `size` 3 on
+ * three hosts that is 2, or 1 if an OSD of another host is down but still in. Returns undefined if it can't be told.
+ */
 function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undefined {
   const { size } = pool;
   const osds = osdsUnder(ceph, pool);
   const isUndersized = mayHaveState(ceph, pool, 'undersized');
   if (size === undefined) return undefined;
+  // The OSDs weren't read. If no PG is short of copies (*undersized*), the node is taken to hold one of each.
   if (osds === undefined) return isUndersized ? undefined : size - 1;
   const osdsInUse = osds.filter((osd) => osd.in !== false || holdsData(osd));
   const lostOsds = osdsInUse.filter((osd) => osd.host === node || isDownButIn(osd));
@@ -165,7 +179,10 @@ function isDownButIn(osd: CephOsd): boolean {
   return osd.in !== false && osd.up === false;
 }
 
-/** Whether some PG is in this state, and Ceph's details don't rule out that it is this pool's. */
+/**
+ * Whether some PG is in this state, and may belong to this pool. It can't if Ceph names all degraded pools, and this one isn't
+ * among them.
+ */
 function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
   if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
   const { parts: degradedPools, isCut: isListIncomplete } = degradedParts(ceph) ?? { parts: [], isCut: true };

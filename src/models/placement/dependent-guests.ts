@@ -1,6 +1,15 @@
 /**
- * Works out how a guest depends on a target (a node, storage, network or device mapping), and what losing that would do to
- * it.
+ * Works out how a guest depends on a *target* (a node, storage, bridge, VNet, VLAN or device mapping), and what losing that would
+ * do to it. For a running VM with one network card, the result can be:
+ *
+ *     target         why                 effect
+ *     storage:nas    scsi0 (8 GiB)       would stop working: no boot disk
+ *     bridge:vmbr0   net0 VLAN 20        would lose network access
+ *     mapping:gpu    hostpci0            would lose hostpci0 and fail to restart
+ *     node:pve1      runs on this node   would be down; you can start it on another node
+ *
+ * `facts.loss` is set only if the target is a node. It predicts that node's failure: how each of its guests can be recovered, and
+ * which storages go down with it.
  */
 
 import { formatBytes, inSentence } from '../../answer/units.ts';
@@ -27,6 +36,7 @@ export function dependentGuest(facts: ImpactFacts, guest: Guest, config: GuestCo
   if (guest.node === loss?.node) return dependenceOnNode(facts, guest);
   if (config === undefined) return undefined;
   if (loss !== undefined) {
+    // The guest is on another node, but may use a storage that the lost node serves.
     const lostStorages = loss.lostStorages.map(({ storage }) => storage);
     return dependenceOnStorages(facts, lostStorages, guest, config);
   }
@@ -68,6 +78,7 @@ function describeDisk(disk: GuestDisk): string {
   return `${disk.key}${size}`;
 }
 
+/** Describes the worst consequence of losing these disks and *snippets*: files on a storage, such as a hook script. */
 function effectWithoutStorage(
   guest: Guest,
   config: GuestConfig,
@@ -77,6 +88,7 @@ function effectWithoutStorage(
   const essentialDisks = disks.filter(isEssentialDiskOrBindMount);
   if (essentialDisks.length > 0) return effectWithoutDisks(guest, config, essentialDisks);
   if (disks.some((disk) => disk.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
+  // A CD-ROM image, a cloud-init drive or a snippet doesn't stop a running guest, but its next start needs it.
   const drive = disks.find((disk) => disk.kind === 'cdrom' || disk.kind === 'cloud-init');
   if (drive === undefined && snippets.length === 0) return 'would only lose an unused volume';
   const fileWord = snippets.length === 1 ? 'file' : 'files';
@@ -95,7 +107,10 @@ function effectWithoutDisks(guest: Guest, config: GuestConfig, essentialDisks: r
   return config.type === 'lxc' ? 'would stop working: no root file system' : 'would stop working: no boot disk';
 }
 
-/** Finds a guest's boot disk from its boot order, falling back to the first disk. */
+/**
+ * Returns the key of a guest's boot disk: `scsi0` for `boot: order=ide2;scsi0;net0`, if ide2 is a CD-ROM drive. Falls back to
+ * `bootdisk`, and then to the first disk.
+ */
 function bootDisk(config: GuestConfig): string | undefined {
   const disks = config.disks.filter((disk) => disk.kind === 'disk' || disk.kind === 'root').map((disk) => disk.key);
   const order = /(?:^|,)order=([^,]+)/.exec(config.values.get('boot') ?? '')?.[1]?.split(';') ?? [];
@@ -130,6 +145,7 @@ function dependenceOnNetwork(facts: ImpactFacts, guest: Guest, config: GuestConf
 function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
   const vnet = vnets?.find((entry) => entry.id === nic.bridge);
   const zone = vnet === undefined ? undefined : zones?.find((entry) => entry.id === vnet.settings.get('zone'));
+  // A card can be on a VLAN in three ways: by its own tag, through a VNet with that tag, or as a trunk that includes it.
   if (target.kind === 'vlan') {
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
@@ -137,6 +153,7 @@ function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): st
     const isInTrunk = nic.trunks !== undefined && holdsVlan(nic.trunks, vlan);
     return isInTrunk ? `(trunk) on ${nic.bridge ?? 'no bridge'}` : undefined;
   }
+  // The target is a bridge or VNet. A card is attached to it directly, or to a VNet whose zone runs over that bridge.
   if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
   const isZoneOnBridge = target.kind === 'bridge' && zone?.settings.get('bridge') === target.id;
   return vnet !== undefined && isZoneOnBridge ? `via VNet ${vnet.id}` : undefined;

@@ -1,8 +1,17 @@
 /**
- * How HA's manager chooses nodes. Groups (before 9.0) and node affinity rules mean the same, so both become a `NodeRule`.
+ * Works out which nodes HA may choose for a guest. Suppose that a rule gives VM 100 the nodes `pve1:2,pve2:1`, each with its
+ * priority:
  *
- * A resource is a guest under HA, and its `sid` is an id such as `vm:100`. A bundle is a set of resources that are kept
- * together.
+ *     nodes that are usable   HA chooses from
+ *     pve1, pve2, pve3        pve1
+ *     pve2, pve3              pve2
+ *     pve3                    pve3, or none if the rule is strict
+ *
+ * Groups (before 9.0) and such node affinity rules mean the same, so both become a `NodeRule`. Resource affinity rules keep
+ * guests together or apart, and narrow the choice further.
+ *
+ * A *resource* is a guest under HA, and its `sid` is an id such as `vm:100`. A *bundle* is a set of resources that are kept
+ * together. HA's *managers* are the master, which decides, and each node's LRM, which starts and stops the guests there.
  */
 
 import { byText } from '../../api/lenient.ts';
@@ -22,9 +31,12 @@ import { isUnknownRule, ruleStatus } from './rule-status.ts';
 export interface NodeRule {
   /** `rule web` or `group prod`. */
   readonly name: string;
+  /** True if the resource may run only on the listed nodes. */
   readonly strict: boolean;
   readonly priorities: ReadonlyMap<string, number>;
-  /** A group's setting. With rules, each resource has its own. */
+  /**
+   * Whether HA moves a resource back to a preferred node. Only a group sets it: with rules, each resource has its own setting.
+   */
   readonly failback?: boolean;
 }
 
@@ -35,7 +47,7 @@ export interface HaConstraints {
   readonly together: readonly string[];
   /** The resources to keep away from, each with the rule that says so. */
   readonly apart: ReadonlyMap<string, string>;
-  /** A further rule that binds it, and that can't be evaluated. */
+  /** A further rule that may bind it, but has a setting that we can't evaluate. */
   readonly unknownRule: HaRule | undefined;
 }
 
@@ -45,7 +57,7 @@ export interface HaModel {
   readonly resources: ReadonlyMap<number, HaResource>;
   /** By `sid`; undefined if the rules or groups weren't read. */
   readonly constraints: ReadonlyMap<string, HaConstraints> | undefined;
-  /** The node of each resource that HA counts as active. */
+  /** By `sid`, the node of each resource that HA counts as active. A stopped one, for example, isn't. */
   readonly active: ReadonlyMap<string, string>;
   /** The nodes that HA sends guests to: online, and not in maintenance. */
   readonly usable: readonly string[];
@@ -61,6 +73,7 @@ const INACTIVE_STATES: ReadonlySet<string> = new Set(['stopped', 'disabled', 're
 /** The priority of the nodes that a rule doesn't list, unless it is strict. Listed nodes have 0 or more. */
 const UNLISTED_PRIORITY = -1;
 
+/** Indexes HA's status and rules. Returns undefined if the status wasn't read. */
 export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhead }: Inventory): HaModel | undefined {
   const status = ha?.status;
   if (ha === undefined || status === undefined) return undefined;
@@ -72,6 +85,7 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   const usableNodes = nodes.filter(
     ({ node, status: nodeStatus, haState }) => nodeStatus === 'online' && haState !== 'fence' && !nodesInMaintenance.has(node),
   );
+  // `placement` says whether the cluster uses groups or rules.
   const areRulesKnown = ha.placement !== 'unknown' && (ha.placement === 'groups' || ha.rules !== undefined);
   return {
     status,
@@ -147,7 +161,10 @@ function nodeRulesBySid(
   return nodeRules;
 }
 
-/** Returns, for each resource, those that it must keep away from. Keeping two resources apart keeps their whole bundles apart. */
+/**
+ * Returns, for each resource, those that it must keep away from. Keeping two resources apart keeps their whole bundles apart: if
+ * `vm:100` goes with `vm:101` and must avoid `vm:200`, then `vm:101` must avoid it too.
+ */
 function separationsBySid(
   rules: readonly HaRule[],
   bundleOf: (sid: string) => readonly string[],
@@ -166,7 +183,10 @@ function separationsBySid(
   return separations;
 }
 
-/** The nodes on which a rule wants its resources, with priority where given. */
+/**
+ * Returns the nodes on which a rule wants its resources, such as `pve1:2` and `pve2`. A negative rule lists the nodes to avoid,
+ * so it wants all the others.
+ */
 export function hostsOf({ nodes, isNegative }: NodeAffinityRule, allNodes: readonly Node[]): readonly string[] {
   if (!isNegative) return nodes;
   const avoided = nodes.map(withoutPriority);
@@ -242,7 +262,10 @@ export function narrowToBundleNode(
   return fullest === undefined ? nodes : [fullest];
 }
 
-/** The basic scheduler counts a node's active HA guests and, in the releases that can be disarmed, its other running guests. */
+/**
+ * Whether HA's basic scheduler counts this guest when it looks for the node with the fewest. It counts active HA guests and, in
+ * the releases in which HA can be disarmed (9.2 and later), the other running guests too.
+ */
 export function countsAsLoad({ resources, active, status }: HaModel, guest: Guest): boolean {
   const resource = resources.get(guest.vmid);
   if (resource !== undefined) return active.has(resource.sid);
@@ -260,7 +283,10 @@ export function failsBack(rule: NodeRule, resource: HaResource): boolean {
   return rule.failback ?? resource.failback ?? true;
 }
 
-/** The nodes that HA prefers for a resource and could use now, unless it runs on one of them. */
+/**
+ * Returns the nodes that HA prefers for a resource and could use now. Empty if it is on a preferred node already, if its own node
+ * isn't usable, or if its rules can't be evaluated.
+ */
 export function betterNodes({ constraints, usable, active }: HaModel, { sid, node }: HaResource): readonly string[] {
   const resourceConstraints = constraints?.get(sid);
   if (resourceConstraints?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];

@@ -1,4 +1,13 @@
-/** What HA is doing now: the guests that it is about to recover from a lost node, and those that it tries to move. */
+/**
+ * Finds what HA is doing right now, or is about to do:
+ * - a `DueRecovery`: pve3 went offline a minute ago, and HA should soon restart its VM 100 on another node
+ * - a `Departure`: pve1 is in maintenance mode, and HA tries to migrate VM 101 away. If that VM has a USB device passed through,
+ *   every attempt fails: `usb0: passed through without a mapping`
+ *
+ * Both start from an `HaReview`, which holds the `model` of the cluster and the predicted recoveries of each online node's HA
+ * guests. An *obstacle* is a reason why a guest can't, or may not, run on another node. The LRM is HA's service on each node, and
+ * the *master* is the node whose manager decides.
+ */
 
 import { findLrm, heartbeatAge } from '../../pve/ha/read-ha.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
@@ -42,6 +51,7 @@ export function findDueRecoveries({ model }: HaReview, nowMs: number): readonly 
 
 function findDueRecovery(model: Model, ha: HaModel, node: string): DueRecovery | undefined {
   const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
+  // If the master was lost, another node will take its place, so the missing master mustn't count as an obstacle.
   const modelAfterTakeover = wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model;
   const recoverable = listRecoverableGuests(modelAfterTakeover, node);
   const guests = recoverable.filter((guest) => mayHaveDisksElsewhere(model, guest));
@@ -51,13 +61,17 @@ function findDueRecovery(model: Model, ha: HaModel, node: string): DueRecovery |
   return { node, guests, stranded, downStorages, wasMaster };
 }
 
+/** Goes by the last heartbeat of the node's LRM. */
 function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean {
   const lrm = findLrm(status.managers, node);
   const age = lrm && heartbeatAge(lrm, status, nowMs);
   return age !== undefined && age < MAX_RECOVERY_DELAY_S;
 }
 
-/** Goes by quorum, HA's state and its rules. A guest's configuration can't be read while its node is offline. */
+/**
+ * Returns the node's guests that HA would try to restart, going by quorum, HA's state and its rules. A guest's configuration
+ * can't be read while its node is offline, so that obstacle is ignored.
+ */
 function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
   const cluster = clusterWithout(model, node);
   const haGuests = [...cluster.moves.values()].filter(isHaMove).map(({ guest }) => guest);
@@ -69,7 +83,7 @@ function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
 }
 
 /**
- * Another node can have a guest's disks only as a replica, or through a shared storage that still works.
+ * Whether another node may have the guest's disks: as a replica, or on a shared storage that still works.
  *
  * Limit: the guest's own disks can't be read while its node is offline. So a guest with local disks passes if any such storage
  * exists, although HA can't restart it.
@@ -112,9 +126,11 @@ export function findDepartures({ model, losses, recoveries }: HaReview): readonl
     // HA sets a guest back to "started" between two attempts.
     const mustLeave = resource.state === 'started' && model.ha?.inMaintenance.has(guest.node) === true;
     if (!isMoving(resource) && !mustLeave) return [];
+    // A VM migrates live, unless it is being relocated. A container never does.
     const way = guest.type === 'qemu' && resource.state !== 'relocate' ? 'live' : 'offline';
-    // A running migration holds a lock of its own.
+    // A running migration locks the guest itself, and that lock is no obstacle.
     const unlocked = guest.lock === 'migrate' ? { ...guest, lock: undefined } : guest;
+    // `general` has the obstacles that hold for every target node.
     const blockers = moveOptions(cluster, unlocked, 'migration').general.filter((obstacle) => obstacle[way] === 'no');
     return [{ guest, obstacles: detailsOf(blockers) || undefined }];
   });

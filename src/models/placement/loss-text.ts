@@ -1,4 +1,12 @@
-/** Puts the loss of a node into words. */
+/**
+ * Puts the predicted failure of a node into words:
+ * - for one guest (`describeRecovery`): `would be down; HA can start it on pve2 from its replica, which is 4 min old`
+ * - for the whole node (`describeLoss`): `HA can't recover 100, 103, 108; 3 others would stop`
+ *
+ * A `Recovery` is the prediction for one guest. Its `obstacles` are the reasons why the guest can't, or may not, start on another
+ * node, and the *decisive* ones are the worst of them. Its `options` are the nodes that HA may choose. A node that is *fenced*
+ * resets itself.
+ */
 
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -18,7 +26,7 @@ function goesDown({ guest, options: nodesThatHaMayChoose }: Recovery): boolean {
   return isActive(guest) || nodesThatHaMayChoose.length > 0;
 }
 
-/** For example `would be down; HA can start it on pve2 from its replica, which is 4 min old`. */
+/** Says first that the guest stops, and then whether and how it can start elsewhere. */
 export function describeRecovery(prediction: Recovery): string {
   // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
   const recovery = ignoringObstacles(prediction, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
@@ -28,10 +36,12 @@ export function describeRecovery(prediction: Recovery): string {
   const stopClause = describeStop(recovery);
   const decisiveObstacles = decisiveObstaclesFor(recovery.obstacles, 'recovery');
   const why = `(${detailsOf(decisiveObstacles)})`;
+  // The only risk is that the other node hasn't loaded the SDN configuration, which is often harmless.
   if (isSlightRisk(recovery.obstacles, 'recovery') && !guest.template)
     return `${stopClause}; ${quorumClause}${describeRestart(recovery)}, but ${detailsOf(decisiveObstacles)}`;
   switch (outcomeOf(recovery)) {
     case 'stays down':
+      // The guest could start, but the other node's bridge doesn't carry its VLAN.
       if (decisiveObstacles.every(({ what }) => what === 'VLAN'))
         return `${stopClause}; elsewhere it would have no network ${why}`;
       return isHa ? `${stopClause}; HA can't start it elsewhere ${why}` : `${stopClause} until the node is back ${why}`;
@@ -52,6 +62,7 @@ function describeStop(recovery: Recovery): string {
   return recovery.guest.template ? 'would be unavailable for cloning' : 'would be unavailable';
 }
 
+/** For example, `you can start it on another node`. If the guest would start from a replica, it adds that replica's age. */
 function describeRestart({ isHa, options, replica, obstacles }: Recovery): string {
   const start = `${isHa ? 'HA' : 'you'} can start it on ${options.length === 1 ? options[0] : 'another node'}`;
   if (replica === undefined) return start;
@@ -64,6 +75,7 @@ function describeRestart({ isHa, options, replica, obstacles }: Recovery): strin
   return `${start} from its replica, LOSING ${age} of changes (replication is ${replica.status})${riskClause}`;
 }
 
+/** The clause for the HA guests with each outcome, in the order in which to say them. */
 const HA_CLAUSES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Recovery[]) => string])[] = [
   ['restarts', (recoveries) => `HA would restart ${counted(recoveries.length, 'guest')}`],
   ['stale replica', (recoveries) => `${listVmids(recoveries)} would restart from a stale replica`],
@@ -103,12 +115,14 @@ export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): str
 
 function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
   const goingDown = recoveries.filter(goesDown);
+  // HA restarts nothing without quorum. `not needed` means that there is no other node.
   const canHaAct = quorum !== 'lost' && quorum !== 'not needed';
   const recoveredByHa = goingDown.filter(({ isHa }) => canHaAct && isHa);
   const byOutcome = groupBy(recoveredByHa, outcomeOf);
   const notRecovered = goingDown.filter(({ isHa }) => !(canHaAct && isHa));
   const runningCount = notRecovered.filter(({ guest }) => guest.status === 'running').length;
   const haltedCount = notRecovered.length - runningCount;
+  // After a clause about HA's guests, the rest are "3 others".
   const noun = recoveredByHa.length === 0 ? 'guest' : 'other';
   return [
     ...HA_CLAUSES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),

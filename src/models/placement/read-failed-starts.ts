@@ -1,4 +1,9 @@
-/** Finds the starts that really failed, since the configuration doesn't show every reason, such as a missing device file. */
+/**
+ * Finds the starts of guests that really failed, because a configuration doesn't show every reason, such as a missing device
+ * file. Two cases count:
+ * - container 202 is stopped, and its last start failed
+ * - VM 100 failed to start when its node last booted, and someone has started it since. The next boot may fail in the same way
+ */
 
 import { attemptReading } from '../../api/attempt.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -16,7 +21,7 @@ import { HOUR } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import type { FailedStart } from './start-obstacles.ts';
 
-/** Further failures are quoted by their status alone. */
+/** How many task logs are read for the cause. Further failures are quoted by their status alone. */
 const MAX_LOGS = 5;
 
 /**
@@ -25,6 +30,7 @@ const MAX_LOGS = 5;
  * @param tasks the guest's tasks, newest first
  */
 export function findFailedLastStart(guest: Guest, tasks: readonly Task[]): Task | undefined {
+  // HA refuses to start a guest in its error state. Those failed requests are skipped, because they don't show the cause.
   const lastStart = withoutRefusedRequests(guest, tasks).find((task) => isTaskType(task, 'start', 'resume', 'ha-start'));
   return lastStart?.state === 'failed' ? lastStart : undefined;
 }
@@ -69,14 +75,19 @@ function findBootPeriod({ nodes, readAt }: Inventory, node: string, tasks: reado
   const uptime = nodes.find((entry) => entry.node === node)?.uptime;
   if (uptime === undefined) return undefined;
   const from = readAt - uptime;
-  // A later `startall` is an administrator's bulk start.
+  // The boot starts the guests in a `startall` task. That is the first one within an hour; a later one is an administrator's.
   const startAll = tasks.findLast(
     ({ type, start = 0 }) => isTaskType({ type }, 'start-all') && start >= from && start < from + HOUR,
   );
+  // With or without that task, the period lasts at least five minutes (`SAME_BOOT`).
   return { from, to: Math.max(from + SAME_BOOT, startAll?.end ?? 0) };
 }
 
-/** @param tasks one guest's tasks, newest first */
+/**
+ * Returns a guest's first start since the boot, if it began during the boot and failed.
+ *
+ * @param tasks one guest's tasks, newest first
+ */
 function findFailedStartAtBoot(tasks: readonly Task[], boot: Period | undefined): Task | undefined {
   if (boot === undefined) return undefined;
   const firstStart = tasks.findLast(({ type, start = 0 }) => isTaskType({ type }, 'start') && start >= boot.from);

@@ -1,4 +1,13 @@
-/** Reads what `obstacles/machines.ts` needs. A cluster of one release takes no request, unless a VM's machine version is old. */
+/**
+ * Reads the QEMU machine versions, such as 9.2 in `pc-q35-9.2`, that decide whether a VM can run on another node. A VM is
+ * *pinned* if it starts with the same version on every node, usually because its configuration names one.
+ *
+ * Suppose that pve1 has been updated, and that pve2 hasn't. An unpinned VM that was started on pve1 may run with a version that
+ * pve2 lacks. So if it is to migrate, both nodes are asked which versions they offer. If pve1, the *source*, offers a newer one,
+ * the VM is asked which it runs with.
+ *
+ * A cluster whose nodes have the same release needs no request, unless a VM is pinned to an old version.
+ */
 
 import { readByNode } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -20,6 +29,10 @@ export function machinesNeedReleases(facts: PlacementFacts, guests: readonly Gue
   return listPins(facts, guests).length > 0 || listUnpinnedRunning(facts, moving).length > 0;
 }
 
+/**
+ * @param guests the guests to judge
+ * @param moving those of them that are to be migrated
+ */
 export async function readMachines(
   call: Call,
   facts: PlacementFacts,

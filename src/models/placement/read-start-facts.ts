@@ -1,3 +1,15 @@
+/**
+ * Reads what could explain why a stopped guest can't start. `start-obstacles.ts` puts it into words:
+ *
+ *     fact      what is read                             the reason that it can give
+ *     lost      the storages' lists of disks and ISOs    ide2 local:iso/gone.iso does not exist
+ *     taken     the running VMs' PCI devices             hostpci0 (01:00) is in use by 101
+ *     failure   the log of the last start                its last start failed 24 min ago: …
+ *
+ * A *volume* is a disk or an image on a storage. A *mapping* is a cluster-wide name for a host device, with an entry for each
+ * node. Each reader returns its data with its *gaps*: what is missing, and why.
+ */
+
 import { shortList } from '../../answer/units.ts';
 import { attemptReading } from '../../api/attempt.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -82,6 +94,7 @@ async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, 
     const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
     return withGaps([], { ...NO_GAPS, hidden: [hidden] });
   }
+  // The storage is asked only for this guest's volumes, so only those named after it, such as `vm-100-disk-0`, can be checked.
   const ownDisks = needed.filter((disk) => volumeName(disk.volume).includes(`-${vmid}-`)).map((disk) => ({ guest, disk }));
   const { data, ...gaps } = await readMissingVolumes(call, inventory, ownDisks, {
     content: guest.type === 'qemu' ? 'images' : 'rootdir',
@@ -117,7 +130,10 @@ interface UsedVolume {
   readonly disk: GuestDisk;
 }
 
-/** Returns the volumes that their storage doesn't list, and those whose listing failed. Unavailable storages are skipped. */
+/**
+ * Looks for the volumes in their storages' lists. Returns those that aren't listed as `missing`, and those whose list couldn't be
+ * read as `unchecked`. A volume on an unavailable storage is in neither.
+ */
 async function readMissingVolumes(
   call: Call,
   inventory: Inventory,
@@ -143,6 +159,7 @@ async function readMissingVolumes(
       return storageVolumes.filter(({ disk }) => !listedNames.has(volumeName(disk.volume)));
     },
   );
+  // `left` has the storages that the call had no time for.
   const unreadStorages = listings.left.map(([{ row }]) => row.storage);
   const timeoutGaps = unreadGaps(unreadStorages.length > 0, `storage ${shortList(unreadStorages)} could not be read in time`);
   const checked = new Set(listings.results.flatMap(({ item }) => item));
@@ -150,6 +167,7 @@ async function readMissingVolumes(
   return withGaps({ missing: listings.results.flatMap(({ data }) => data), unchecked }, listings.gaps, timeoutGaps);
 }
 
+/** Reads the configurations of the node's other running VMs, and finds this guest's PCI devices that they hold. */
 async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   if (!claimedDevices(config).some(isExclusive)) return withGaps([]);
   const otherVms = inventory.guests.filter(
@@ -203,6 +221,7 @@ function addressesOf(
   entries: readonly MappingEntry[],
   pci: Parameters<typeof pciDevicesAt>[1],
 ): readonly string[] {
+  // A device without a mapping begins with its address, as in `01:00,pcie=1`.
   const paths =
     mapping === undefined
       ? [device.split(',')[0] ?? '']

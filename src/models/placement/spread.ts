@@ -1,4 +1,16 @@
-/** Where the guests of a lost node would go, and whether memory suffices. Needs no guest's configuration. */
+/**
+ * Predicts where the guests of a lost node would go, and whether they fit into the memory there. It needs no guest's
+ * configuration.
+ *
+ * Suppose that pve1 fails. pve2 runs no guests and has 4 GiB free, and pve3 runs two HA guests and has 30 GiB free:
+ *
+ *     guest               goes to   because                       fits
+ *     VM 100, 8 GiB, HA   pve2      it has the fewest guests      no
+ *     VM 101, 8 GiB       pve3      it has the most free memory   yes
+ *
+ * HA's rules can restrict a guest to some nodes, and keep it together with other guests or apart from them. `constraints`
+ * holds those rules.
+ */
 
 import { byText } from '../../api/lenient.ts';
 import type { HaResource } from '../../pve/ha/read-ha.ts';
@@ -75,19 +87,21 @@ function placeHaGuests(
 ): readonly Move[] {
   const usableNodes = ha.usable.filter((node) => node !== lostNode);
   const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
+  // By `sid`, the nodes that the guests placed so far go to.
   const newNodes = new Map<string, string>();
   const nodeBeforeLoss = (sid: string) => ha.active.get(sid);
   const nodeNow = (sid: string) => newNodes.get(sid) ?? nodeBeforeLoss(sid);
   const moves: Move[] = [];
   for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
     const constraints = ha.constraints?.get(resource.sid);
-    // A guest joins its bundle: the guests that a rule keeps it together with. Those that already ran elsewhere limit its options.
+    // A guest joins its *bundle*: the guests that a rule keeps it together with. Those that ran elsewhere before the loss narrow
+    // its options to their node.
     const options = narrowToBundleNode(constraints, allowedNodes(constraints, usableNodes, nodeNow), nodeBeforeLoss);
-    // Those that have just been placed decide only which of the options it takes today.
+    // If some have only just been placed, it follows them. But another day's load could send them all to another of the options.
     const todaysOptions = narrowToBundleNode(constraints, options, nodeNow);
     // HA breaks a tie by comparing the names as text, so pve10 comes before pve2.
     const candidates = todaysOptions.toSorted(byText).map((node) => receivers.get(node));
-    // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
+    // If its rules weren't read or can't be evaluated, it could go anywhere, so no node is charged with its memory.
     const receiver = isPredictable(constraints) ? pickBest(candidates, order) : undefined;
     if (receiver !== undefined) newNodes.set(resource.sid, receiver.host.node);
     moves.push(placeGuest(guest, memoryOf(guest), receiver, options));
@@ -138,7 +152,7 @@ function byFreeShare(a: ReceivingNode, b: ReceivingNode): number {
   return b.free / (b.host.maxMem ?? 1) - a.free / (a.host.maxMem ?? 1);
 }
 
-/** On a tie the earlier one wins. */
+/** Returns the receiver that sorts first in this order. On a tie, the earlier one wins. */
 function pickBest(
   receivers: readonly (ReceivingNode | undefined)[],
   order: (a: ReceivingNode, b: ReceivingNode) => number,
