@@ -2,7 +2,7 @@
  * Decides which gaps (data that couldn't be read) an answer about one guest's backups mentions.
  *
  * Say that VM 100 has a fresh backup on `nas`, and that the storage `usb`, which it doesn't use, can't be read. That problem is
- * dropped. If VM 100 had no fresh backup, it would be kept, because `usb` might hold one.
+ * dropped. It is kept if a fresh backup or a second copy was looked for and not found, because `usb` might hold one.
  */
 
 import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';

@@ -1,8 +1,8 @@
 /**
  * Judges whether a snapshot on a backup server was written whole.
  *
- * Some tokens can list backups only through a dry run of pruning, in which an unfinished snapshot looks like any other. So the
- * snapshot is matched to the backup task (the *run*) that was active at its time. For VM 100's snapshot of 02:00:
+ * Some tokens can list backups only through a dry run of pruning with keep-all, in which an unfinished snapshot looks like any
+ * other. So the snapshot is matched to the backup task (the *run*) that was active at its time. For VM 100's snapshot of 02:00:
  *
  *     the run at 02:00                              completion
  *     succeeded                                     whole

@@ -83,7 +83,6 @@ function decideFate(
   if (laterBackups.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
   const fateByPruning = judgePruning(run, laterBackups, removals);
   if (fateByPruning !== undefined) return { fate: fateByPruning };
-  // Other volumes have been removed. Those that are known as later backups say nothing about this one, but the rest may.
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
   const removedVolumes = [...deletedVolumes, ...listPrunedVolumes(laterBackups)];
   // The removal of a known later backup says nothing about this one.

@@ -2,8 +2,8 @@
  * Counts a backup job's recent failures on each node, and decides whether it *fails often*.
  *
  * A *run* is the job's task on one node, and a *streak* is one failed run, or several in a row. A job fails often if its last 14
- * runs have three streaks, and it is still failing or has failed within eight days. For a nightly job, with the oldest night
- * first and `F` for a failure:
+ * runs have at least three streaks, and it is still failing or has failed within eight days. For a nightly job, with the oldest
+ * night first and `F` for a failure:
  *
  *     .F.F.F.          fails often
  *     .F.F.            no: only two streaks

@@ -136,7 +136,7 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
   const isScheduled = user === SCHEDULER_USER && options.get('quiet') === '1';
   if (isScheduled) return true;
   if (isTokenId(user)) return false;
-  // The web interface's "Run now" passes both of these options.
+  // The web interface's "Run now" starts a task through each node's API, and always sets `--all`, to 0 or 1.
   const isRunNow = options.has('all') && options.has('node');
   if (isRunNow) return true;
   if (user !== SCHEDULER_USER || similarity < 1) return false;

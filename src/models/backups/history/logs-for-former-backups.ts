@@ -51,7 +51,7 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     );
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
-    // A script's runs are told apart by their time of day, so try the latest run at each time of the last eight days.
+    // To find a script's runs, take those of the last eight days, and try the latest for each time of day.
     const weekAgo = history.now - UNKNOWN_SCHEDULE;
     const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     // The storages' lists show any older backups.
@@ -186,8 +186,8 @@ function listRunsBeforeExclusions(vmids: readonly number[], runs: readonly Task[
 }
 
 /**
- * Finds a run from before the guest was excluded. If Friday's command has `--all 1 --exclude 101` and Monday's has only
- * `--all 1`, it returns Monday's.
+ * Finds the newest of the runs for all guests from before this one was excluded. If Monday's command has only `--all 1`, and
+ * Tuesday's has `--all 1 --exclude 101`, it returns Monday's run.
  */
 function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { records }: BackupHistory): Task | undefined {
   let wasExcludedLater = false;

@@ -122,8 +122,8 @@ async function readSources(
 }
 
 /**
- * Whether all nodes' tasks are needed. They are if a guest started within eight days, because it may have come from any node.
- * They are also needed if a storage gives no list of backups, because any node may have deleted one there.
+ * Whether all nodes' tasks are needed. With `followsMoves`, they are if a guest has less than eight days' uptime, because it may
+ * have come from any node. They also are if a storage gives no list of backups, because any node may have deleted one there.
  */
 function doOtherNodesMatter({ followsMoves, guests, unlisted }: HistoryQuery): boolean {
   const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
