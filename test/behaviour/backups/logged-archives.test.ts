@@ -64,6 +64,23 @@ test.each([
   expect((await row()).backup_storage).toBe(expected);
 });
 
+test("a snapshot on a backup server no longer counts once a directory has its storage's name", async () => {
+  job.storage = world.pbs;
+  world.nights();
+  expect(await state()).toBe('covered');
+  Object.assign(world.pbs, { type: 'dir', path: '/mnt/disk' });
+  expect(await state()).toBe(NONE);
+});
+
+test("a new job's failure is reported once, and names its storage if a later backup went elsewhere", async () => {
+  guest.fails = true;
+  world.nights();
+  expect((await row()).issues).toEqual(['last run failed: disk of g101 is unreadable']);
+  guest.fails = false;
+  world.backUpNow(guest, world.pbs);
+  expect((await row()).issues).toEqual(['its last run to nas failed: disk of g101 is unreadable']);
+});
+
 test('a guest is saved although its task fails afterwards', async () => {
   world.backUpNow(guest, world.nas).row.status = 'hook failed';
   const saved = await row();
