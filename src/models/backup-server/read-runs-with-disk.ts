@@ -9,7 +9,7 @@ import type { ServerCall } from '../../pbs/api/call.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { covers } from '../../pbs/datastores/place.ts';
 import { foundNoDisk, type Job, type LastRun } from '../../pbs/jobs/job.ts';
-import { outcomeOf, readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
+import { hasSucceeded, readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import type { CopyRoute } from './copy-routes.ts';
@@ -93,10 +93,6 @@ async function readHasOtherSync({ routes, servers, now }: Survey, job: Job): Pro
     }),
   );
   return runsByJob.flat().some((run) => hasSucceeded(run) && now - (run.end ?? 0) <= MAX_ABSENCE_S);
-}
-
-function hasSucceeded({ status }: LastRun): boolean {
-  return ['ok', 'warning'].includes(outcomeOf(status));
 }
 
 /** Whether a route copies the place that another does, or a place above it. */

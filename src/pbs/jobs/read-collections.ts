@@ -12,7 +12,7 @@ import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Datastore, isReadable } from '../datastores/read-datastores.ts';
 import type { Space } from '../datastores/read-space.ts';
-import type { Task } from '../tasks/read-tasks.ts';
+import { hasSucceeded, type Task } from '../tasks/read-tasks.ts';
 import type { CollectionJob, LastRun } from './job.ts';
 
 /** What the server says about the datastores' garbage collection, by datastore. */
@@ -114,7 +114,7 @@ function parseFigures(row: Raw, time: number | undefined): CollectionJob['figure
 function lastRunOf(row: Raw, goodRunUpid: string | undefined, goodRunStart: number | undefined): LastRun | undefined {
   const status = textOf(row['last-run-state']) ?? (goodRunUpid === undefined ? undefined : 'OK');
   if (status === undefined) return undefined;
-  const isGoodRun = status === 'OK' || status.startsWith('WARNINGS');
+  const isGoodRun = hasSucceeded({ status });
   return {
     status,
     end: timeOf(row['last-run-endtime']),

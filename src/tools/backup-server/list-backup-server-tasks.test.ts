@@ -1,5 +1,6 @@
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import { afterAll, expect, test } from 'vitest';
+import { dataOf, WHOLE } from '../../../test/recorded/pbs/answers.ts';
 import { suggestedCalls } from '../../../test/support/follow-next.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
@@ -101,4 +102,22 @@ test("a warning that its log doesn't mark is shown among the other kinds of line
   const [step] = suggestedCalls((await ask({ type: 'sync' }, { form: 'text' })).text);
   expect((await ask(step?.call[1] ?? {})).text).toContain(unmarked);
   tasks.shift();
+});
+
+test('a backup that ended with warnings has a duration, but is not the later run that was OK', async () => {
+  const own = await openHarness({ backupServer: {} });
+  const { world } = own.backupServer();
+  const group = world.datastores[0]?.namespaces.get('prod/pve')?.find(({ type, id }) => type === 'vm' && id === '100');
+  const start = Math.max(...(group?.snapshots.map(({ time }) => time) ?? []));
+  const run = (time: number, status: string) => serverTask('backup', 'main:vm/100', time, { status, user: group?.owner ?? '' });
+  world.tasks.splice(0, world.tasks.length, { ...run(start, 'WARNINGS: 1'), end: start + 42 }, run(start - HOUR, UNFINISHED));
+
+  const { snapshots } = dataOf(await own.call('list_backup_snapshots', { vmid: 100, datastore: 'main' }, WHOLE));
+  const { tasks: rows } = dataOf(await own.call('list_backup_server_tasks', { state: 'failed' }, WHOLE));
+  await own.close();
+  expect(snapshots[0].duration_s).toBe(42);
+  expect(rows.map((row) => [row.state, row.later_ok])).toEqual([
+    ['warning', undefined],
+    ['failed', undefined],
+  ]);
 });

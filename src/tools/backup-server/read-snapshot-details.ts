@@ -9,7 +9,7 @@ import { readLocalTime } from '../../pbs/host/read-host.ts';
 import { isScheduledFor } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
-import { datastoreOf, groupOf, readTasks } from '../../pbs/tasks/read-tasks.ts';
+import { datastoreOf, groupOf, hasSucceeded, readTasks } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 
 export interface SnapshotDetails {
@@ -67,7 +67,7 @@ async function readDurations(
   if (verdicts.length === 0) return complete([]);
   const { data, ...gaps } = await readTasks(call, { typefilter: 'backup' }, MAX_TASKS);
   const tasks = groupBy(
-    data.filter(({ type, status }) => type === 'backup' && status === 'OK'),
+    data.filter((task) => task.type === 'backup' && hasSucceeded(task)),
     (task) => `${datastoreOf(task)} ${groupOf(task)} ${task.user}`,
   );
   const durations = verdicts.flatMap(({ group, snapshots = [] }) =>
