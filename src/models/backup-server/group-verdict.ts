@@ -17,7 +17,7 @@ import { damageOf, doubtfulAmong } from './damage.ts';
 import { runsLong } from './hung.ts';
 import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
 import { rhythmOf } from './rhythm.ts';
-import { judgeVerification, type Location, type Verified } from './verified.ts';
+import { judgeVerification, locationOf, type Verified } from './verified.ts';
 
 /**
  * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged
@@ -111,7 +111,7 @@ export function createGroupJudge(
     const tasks = index.backupTasks(group);
     const owners = index.currentOwners.get(placeText(group));
     const verifyJobs = server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
-    const location = locationOf(survey, server, group, copies);
+    const location = locationOf(group, copies.origin?.place, (name) => survey.servers.get(name)?.node);
     const verdict = {
       group,
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
@@ -157,23 +157,6 @@ function judgeSchedule(
   const syncPause = longestPause(origin?.route.job.schedule ?? '') ?? 0;
   const isLastKnown = lastFinishedAt !== undefined && (finished !== undefined || group.mayHaveNewer !== true);
   return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };
-}
-
-/** Describes where a group lies, so that its own verifications can be told from those that a sync brought along. */
-function locationOf(
-  { servers }: Survey,
-  { server, node }: ServerSurvey,
-  { datastore }: ServerGroup,
-  { origin }: Copies,
-): Location {
-  const source = origin?.place;
-  const sourceNode = servers.get(source?.server ?? '')?.node;
-  const mayShareHostName = node === undefined || sourceNode === undefined || sourceNode === node;
-  return {
-    datastore,
-    node,
-    hasSameNamedSource: source?.datastore === datastore && source.server !== server && mayShareHostName,
-  };
 }
 
 /** A backup's task starts within this many seconds of its snapshot's time. */

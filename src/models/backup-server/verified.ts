@@ -2,8 +2,11 @@
 
 import { isScheduled, type VerifyJob } from '../../pbs/jobs/job.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import type { Verification } from '../../pbs/snapshots/verification.ts';
+import { areKnownToDiffer } from '../../util/known-to-differ.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { longestPause, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import type { RouteEnd, ServerPlace } from './copy-routes.ts';
 
 /**
  * - `doubtful`: it passed, but may need a chunk that has been found bad since
@@ -25,6 +28,37 @@ export interface Location {
   readonly hasSameNamedSource: boolean;
 }
 
+/**
+ * Describes where a group of snapshots lies, so that its own verifications can be told from those that a sync brought along.
+ *
+ * @param source the place that the group was synced from, if one is known
+ * @param hostNameOf gives a configured server's host name, if that is known
+ */
+export function locationOf(
+  { server, datastore }: ServerPlace,
+  source: RouteEnd | undefined,
+  hostNameOf: (server: string) => string | undefined,
+): Location {
+  const node = hostNameOf(server);
+  const sourceNode = source?.server === undefined ? undefined : hostNameOf(source.server);
+  const isFromOtherServersNamesake = source?.datastore === datastore && source.server !== server;
+  return { datastore, node, hasSameNamedSource: isFromOtherServersNamesake && !areKnownToDiffer(node, sourceNode) };
+}
+
+/**
+ * Whether a verification read this very copy; undefined if that isn't known. Only the datastore and the host that its result
+ * names tell which copy was read. For a copy in the datastore `main` of the host `far`:
+ *
+ *     the result names   verified here
+ *     second on far      no
+ *     main on pbs        no
+ *     main on far        yes, or unknown if the copy was synced from a `main` whose host may be called `far` too
+ */
+export function isVerifiedAt({ datastore, node, hasSameNamedSource }: Location, verification: Verification): boolean | undefined {
+  if (areKnownToDiffer(verification.datastore, datastore) || areKnownToDiffer(verification.node, node)) return false;
+  return verification.datastore === undefined || hasSameNamedSource ? undefined : true;
+}
+
 interface GroupFacts {
   readonly location: Location;
   /** The verify jobs that cover the group. */
@@ -41,11 +75,10 @@ export function judgeVerification(
   if (verification === undefined)
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';
   if (verification.state !== 'ok') return verification.state;
-  const { datastore, node, hasSameNamedSource } = location;
-  const isFromOtherHost = node !== undefined && verification.node !== node;
-  if (verification.datastore !== datastore || isFromOtherHost) return 'elsewhere';
+  const isVerifiedHere = isVerifiedAt(location, verification);
+  if (isVerifiedHere === false) return 'elsewhere';
   if (doubtfulSnapshots.has(snapshot)) return 'doubtful';
-  if (hasSameNamedSource) return 'unclear';
+  if (isVerifiedHere === undefined) return 'unclear';
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';
 }
 

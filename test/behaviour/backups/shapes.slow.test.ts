@@ -62,6 +62,7 @@ function addOffsite(): LocalBackupServer {
   for (const group of groupsOn(server)) group.owner = 'root@pam';
   const run = serverTask('syncjob', 'home:main:main::pull', Math.floor(h.demo.now() / 1000) - DAY / 4);
   const last = { ...run, upid: run.upid.replace('UPID:pbs:', 'UPID:far:') };
+  world.tasks.splice(0, world.tasks.length, last);
   world.fingerprint = world.fingerprint.replace(/^../, '00');
   world.remotes.push({ name: 'home', host: 'pbs.demo.example' });
   world.jobs.push({
@@ -142,6 +143,34 @@ describe('with a second server that pulls', () => {
     delete configured['pbs'];
     setStorage('pbs-main', { username: 'root@pam' });
     expect(await coverageOf(120)).toMatchObject({ copy_verified: 'unseen', second_copy: 'unseen' });
+  });
+});
+
+describe('both tools agree on whether this very copy was verified', () => {
+  /** Gives all snapshots of a server's datastore `main` a result that this task has written. */
+  function setVerifiedBy(server: LocalBackupServer, upid: string): void {
+    for (const { snapshots } of groupsOn(server)) for (const snapshot of snapshots) snapshot.verification = { state: 'ok', upid };
+  }
+  const verificationOn = (host: string): string =>
+    serverTask('verificationjob', 'main:daily', Math.floor(h.demo.now() / 1000) - 60).upid.replace('UPID:pbs:', `UPID:${host}:`);
+  const listedState = async (server: string) =>
+    (await ask('list_backup_snapshots', { server, datastore: 'main', vmid: 120 })).snapshots[0].verified;
+
+  test.each([
+    ['this host', () => verificationOn('pbs'), ['ok', 'yes']],
+    ['a host that no known job syncs from', () => verificationOn('other'), ['elsewhere', 'no']],
+    ['no task that can be read', () => 'UPID:odd', ['unclear', 'unseen']],
+  ])('if its result names %s', async (_, upid, expected) => {
+    main.world.jobs.length = 0;
+    main.world.tasks.splice(0, main.world.tasks.length, serverTask('prune', 'main', Math.floor(h.demo.now() / 1000) - 60));
+    setVerifiedBy(main, upid());
+    expect([await listedState('pbs'), (await coverageOf(120)).copy_verified]).toEqual(expected);
+  });
+
+  test('if a second server has verified what it pulled into a datastore of the same name', async () => {
+    setVerifiedBy(addOffsite(), verificationOn('far'));
+    setStorage('pbs-main', { server: 'far.demo.example', fingerprint: undefined, username: 'root@pam' });
+    expect([await listedState('far'), (await coverageOf(120)).copy_verified]).toEqual(['ok', 'yes']);
   });
 });
 
