@@ -63,19 +63,19 @@ interface Principal {
    * The user or token whose roles apply. This is the same as `id`, except for tokens without privilege separation, which use their
    * owner's roles.
    */
-  readonly asUser: string;
+  readonly rolesFrom: string;
   readonly blocked: string | undefined;
 }
 
 function principalsOf(user: AccessUser, now: number): readonly Principal[] {
   const blocked = whyUserIsBlocked(user, now);
   return [
-    { id: user.user, kind: 'user', asUser: user.user, blocked },
+    { id: user.user, kind: 'user', rolesFrom: user.user, blocked },
     ...user.tokens.map(
       (token): Principal => ({
         id: token.id,
         kind: 'token',
-        asUser: token.privsep ? token.id : user.user,
+        rolesFrom: token.privsep ? token.id : user.user,
         blocked: blocked ?? whyTokenIsBlocked(token, now),
       }),
     ),
@@ -101,9 +101,9 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
 /** Lists what a user and their tokens can do on each path where they have an ACL entry, either directly or through a group. */
 export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[] {
   const resolution = resolutionOf(facts);
-  const pathsWithEntries = ({ asUser }: Principal): readonly string[] => {
-    if (asUser === ROOT) return ['/'];
-    const entries = [...ownEntries(facts.acl, asUser), ...groupEntries(facts.acl, asUser === user.user ? user.groups : [])];
+  const pathsWithEntries = ({ rolesFrom }: Principal): readonly string[] => {
+    if (rolesFrom === ROOT) return ['/'];
+    const entries = [...ownEntries(facts.acl, rolesFrom), ...groupEntries(facts.acl, rolesFrom === user.user ? user.groups : [])];
     return [...new Set(entries.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
   };
   return principalsOf(user, facts.now).flatMap((principal) =>
@@ -113,20 +113,20 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
 
 function holderAt(resolution: Resolution, principal: Principal, path: string, privilege?: string): Holder | undefined {
   const held = resolution.privileges(principal.id, path);
-  const grants = principal.asUser === ROOT ? [] : resolution.roles(principal.asUser, path);
+  const grants = principal.rolesFrom === ROOT ? [] : resolution.roles(principal.rolesFrom, path);
   if (privilege !== undefined && !held.has(privilege)) return undefined;
   const relevant = [...held.keys()].filter((name) => isRelevant(name, path) || name === privilege).sort(byText);
   const hasNoAccessRole = grants.some((grant) => grant.role === NO_ACCESS);
   if (relevant.length === 0 && !hasNoAccessRole) return undefined;
   const possible = [...resolution.privileges(ROOT, '/').keys()].filter((name) => isRelevant(name, path));
-  const through = describeGrantSource(principal.asUser, grants);
+  const through = describeGrantSource(principal.rolesFrom, grants);
   return {
     principal: principal.id,
     kind: principal.kind,
     path,
     level: relevant.length === 0 ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
     roles: grants.map((grant) => grant.role).sort(byText),
-    through: principal.asUser === principal.id ? through : `same as its owner: ${through}`,
+    through: principal.rolesFrom === principal.id ? through : `same as its owner: ${through}`,
     may: describeAbilities(relevant, possible),
     privileges: relevant,
     inherits: relevant.some((name) => held.get(name) === true),
@@ -146,20 +146,20 @@ function describeAbilities(held: readonly string[], possible: readonly string[])
   if (missing.length === 0 && held.length > 1) return ['everything'];
   // If all the privileges in a family (such as `VM.*`) are held, summarise them ("fully manage guests") instead of listing each
   // action.
-  const wholeFamilies = PRIVILEGE_FAMILIES.filter(({ kind }) => {
-    const countInFamily = (list: readonly string[]) => list.filter((name) => name.startsWith(kind)).length;
+  const wholeFamilies = PRIVILEGE_FAMILIES.filter(({ prefix }) => {
+    const countInFamily = (list: readonly string[]) => list.filter((name) => name.startsWith(prefix)).length;
     return countInFamily(held) === countInFamily(possible) && countInFamily(held) >= MIN_FAMILY_PRIVILEGES;
   });
-  const remaining = held.filter((name) => !wholeFamilies.some(({ kind }) => name.startsWith(kind)));
+  const remaining = held.filter((name) => !wholeFamilies.some(({ prefix }) => name.startsWith(prefix)));
   const words = [...wholeFamilies.map(({ what }) => `fully manage ${what}`), ...verbsOf(remaining)];
   const lacksOnlyFew = missing.length <= MAX_EXCEPTIONS && held.length >= MIN_HELD_FOR_EXCEPTIONS;
   return lacksOnlyFew && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
 
 const PRIVILEGE_FAMILIES = [
-  { kind: 'VM.', what: 'guests' },
-  { kind: 'Datastore.', what: 'storages' },
-  { kind: 'Sys.', what: 'nodes' },
+  { prefix: 'VM.', what: 'guests' },
+  { prefix: 'Datastore.', what: 'storages' },
+  { prefix: 'Sys.', what: 'nodes' },
 ] as const;
 
 function describeGrantSource(principal: string, grants: readonly RoleGrant[]): string {

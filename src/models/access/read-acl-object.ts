@@ -27,7 +27,11 @@ export async function resolveAclPath(call: Call, on: string, inventory: Inventor
     return path;
   }
   const vmid = GUEST_ID.exec(given)?.[1];
-  if (vmid !== undefined) return `/vms/${vmid}`;
+  return vmid === undefined ? resolveName(call, given, inventory) : `/vms/${vmid}`;
+}
+
+/** Returns the path of the one guest, node, storage or pool with this name. Throws if there is none, or several. */
+async function resolveName(call: Call, given: string, inventory: Inventory): Promise<string> {
   const disabled = await readDisabledStorages(call);
   const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabled.data]);
   const names = [

@@ -36,12 +36,12 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   if (fitsSample(groups)) return groups;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
   const failures = await Promise.all([...survey.servers.values()].map(readFailedGroups));
-  const listedNames = new Set(failures.flatMap(({ listed }) => listed));
-  const failedNames = new Set(failures.flatMap(({ mentioned }) => mentioned));
+  const failedVerifications = new Set(failures.flatMap(({ listed }) => listed));
+  const mentionedInFailures = new Set(failures.flatMap(({ mentioned }) => mentioned));
   const hasFailedVerification = (group: ServerGroup): boolean =>
-    listedNames.has(`${group.server} ${placeText(group)} ${groupName(group)}`);
+    failedVerifications.has(`${group.server} ${placeText(group)} ${groupName(group)}`);
   const hasFailedTask = (group: ServerGroup): boolean =>
-    failedNames.has(`${group.server} ${group.datastore} ${groupName(group)}`);
+    mentionedInFailures.has(`${group.server} ${group.datastore} ${groupName(group)}`);
   const originals = groups.filter((group) => routes.every((route) => syncSourceOf(route, group) === undefined));
   const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
     lastFinished === undefined || (now - lastFinished > STOPPED_MIN_AGE && now - lastFinished < STOPPED_MAX_AGE);

@@ -135,16 +135,17 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   const copy = { route, place, isFiltered, obstacle, group, newest };
 
   if (newest !== undefined) {
-    const isBehind = newest < (dueTime ?? 0) || isOutdatedWithNothingDue(facts, job, original, newest);
+    const isBehind = newest < (dueTime ?? 0) || isStalled(facts, job, original, newest);
     if (!isBehind) return { ...copy, state: 'current' };
     const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
     return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
   }
   // No usable copy was seen. The rest decides whether there should be one, and whether it could have been overlooked.
   if (isFiltered) return { ...copy, state: 'filtered' };
-  if (!isKnown(place)) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
-  const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
-  if (isAmbiguous || isUnread) return { ...copy, state: 'unseen' };
+  const isTargetUnread = !isKnown(place);
+  if (isTargetUnread) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
+  const mayHaveUnreadUsable = group !== undefined && group.count > 1 && !snapshots.has(group);
+  if (isAmbiguous || mayHaveUnreadUsable) return { ...copy, state: 'unseen' };
   const isCopyExpected = dueTime !== undefined && isSelected === true;
   return { ...copy, state: isCopyExpected ? 'missing' : 'waiting' };
 }
@@ -176,11 +177,11 @@ function findObstacle(
 
 /** How many seconds a backup can take to pass this job. If the job's source is a copy too, the backup has to get there first. */
 function allowedDelay({ routes }: CopyFacts, job: SyncJob, group: ServerGroup): number {
-  const incomingRoutes = routes.filter((route) => fitsOwner(route.job, group) && syncSourceOf(route, group) !== undefined);
+  const incomingRoutes = routes.filter((route) => hasJobsOwner(route.job, group) && syncSourceOf(route, group) !== undefined);
   return allowedAge(job) + Math.max(0, ...incomingRoutes.map((route) => allowedAge(route.job)));
 }
 
-function fitsOwner(job: SyncJob, group: ServerGroup): boolean {
+function hasJobsOwner(job: SyncJob, group: ServerGroup): boolean {
   return job.owner === undefined || job.owner === group.owner;
 }
 
@@ -189,18 +190,17 @@ function fitsOwner(job: SyncJob, group: ServerGroup): boolean {
  *
  * @param copiedTime the time of the copy's newest snapshot
  */
-function isOutdatedWithNothingDue(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
+function isStalled(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
   const snapshots = facts.snapshots.get(original) ?? [];
   const areAllOriginalsNewer = (snapshots.at(-1)?.time ?? 0) > copiedTime;
   // A single waiting backup isn't enough: if backups are rare, it may just not have been verified yet.
-  const isPilingUp =
-    job.verifiedOnly && snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime).length > 1;
-  const verifiedAt = job.verifiedOnly
-    ? snapshots.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0)
-    : 0;
+  const waitingSnapshots = snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime);
+  const isPilingUp = job.verifiedOnly && waitingSnapshots.length > 1;
+  const lastVerifiedAt = snapshots.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0);
+  const lastProgressAt = Math.max(copiedTime, job.verifiedOnly ? lastVerifiedAt : 0);
   // Allow eight more days, or only four for a job without a schedule, whose allowed delay is long already.
   const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-  const stalledFor = facts.now - Math.max(copiedTime, verifiedAt);
+  const stalledFor = facts.now - lastProgressAt;
   return (areAllOriginalsNewer || isPilingUp) && stalledFor > allowedDelay(facts, job, original) + margin;
 }
 
@@ -228,13 +228,14 @@ function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): numb
  */
 function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGroup, dueTime: number | undefined): boolean {
   if (!job.verifiedOnly || !isScheduled(job) || dueTime === undefined) return false;
-  return dueTime > (newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok') ?? 0);
+  const newestVerifiedTime = newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok') ?? 0;
+  return dueTime > newestVerifiedTime;
 }
 
 /** Whether the group at a job's target may be another guest's: a client writes it, or a second job brings that name there too. */
 function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: ServerGroup, targetGroup: ServerGroup): boolean {
   const isWrittenByClient =
-    !fitsOwner(route.job, targetGroup) && (targetGroup.lastFinished ?? 0) >= (newestDueTime(facts, route.job, original) ?? 0);
+    !hasJobsOwner(route.job, targetGroup) && (targetGroup.lastFinished ?? 0) >= (newestDueTime(facts, route.job, original) ?? 0);
   if (isWrittenByClient) return true;
   return facts.routes.some((other) => {
     if (other === route || facts.selects(other.job, targetGroup) === false) return false;
@@ -253,7 +254,8 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
     const original = facts.groupAt(place, group);
     if (original !== undefined && mayBeAnotherGuests(facts, route, original, group)) return [];
     // Clients can back up into a job's target too. What a pull brought belongs to the job's owner.
-    const isCopy = original !== undefined || (!facts.isKnown(place) && route.job.owner === group.owner);
+    const mayComeFromUnreadSource = !facts.isKnown(place) && route.job.owner === group.owner;
+    const isCopy = original !== undefined || mayComeFromUnreadSource;
     return isCopy ? [{ route, place, group: original }] : [];
   });
   return origins.find((origin) => origin.group !== undefined) ?? origins[0];

@@ -4,6 +4,7 @@
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
+import type { SyncJob } from '../../pbs/jobs/job.ts';
 import { type Group, groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
@@ -213,38 +214,39 @@ function findSnapshotInProgress(
 ): GroupVerdict['writing'] {
   if (newest === undefined || !isUnfinished(newest)) return undefined;
   const isBeingBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
-  const isBeingSynced = survey.routes.some(
-    (route) => route.job.last !== undefined && route.job.last.status === undefined && syncSourceOf(route, group) !== undefined,
-  );
+  const isRunning = ({ last }: SyncJob): boolean => last !== undefined && last.status === undefined;
+  const isBeingSynced = survey.routes.some((route) => isRunning(route.job) && syncSourceOf(route, group) !== undefined);
   if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
   return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }
 
-/**
- * Indexes what is needed to judge a server's groups: who has backed up to each namespace lately, and each group's backup
- * tasks.
- */
+/** What is needed to judge a server's groups. */
 function indexServer(server: ServerSurvey, now: number) {
-  const currentOwners = new Map<string, Set<string | undefined>>();
-  const groupCounts = new Map<string, number>();
+  return { server, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
+}
+
+/** Returns who has backed up lately to each namespace, by a name such as `main/office`. */
+function findCurrentOwners({ groups }: ServerSurvey, now: number): ReadonlyMap<string, ReadonlySet<string | undefined>> {
+  const currentGroups = groups.filter(({ lastFinished = 0 }) => now - lastFinished <= CURRENT_FOR);
+  const byPlace = [...groupBy(currentGroups, placeText)];
+  return new Map(byPlace.map(([place, placeGroups]) => [place, new Set(placeGroups.map(({ owner }) => owner))]));
+}
+
+/** Returns a function that finds a group's backup tasks, among those that are running or weren't OK. */
+function createTaskLookup({ groups, problemTasks }: ServerSurvey): (group: ServerGroup) => readonly Task[] {
+  // For example, `main vm/100 pve@pbs`.
   const taskKey = (datastore?: string, group?: string, user?: string): string => `${datastore} ${group} ${user && userOf(user)}`;
   const keyOf = (group: ServerGroup): string => taskKey(group.datastore, groupName(group), group.owner);
-  for (const group of server.groups) {
-    groupCounts.set(keyOf(group), (groupCounts.get(keyOf(group)) ?? 0) + 1);
-    if (now - (group.lastFinished ?? 0) > CURRENT_FOR) continue;
-    const owners = currentOwners.get(placeText(group)) ?? new Set<string | undefined>();
-    currentOwners.set(placeText(group), owners.add(group.owner));
-  }
-  const tasks = groupBy(
-    server.problemTasks.filter(({ type }) => type === 'backup'),
+  const groupsByKey = groupBy(groups, keyOf);
+  const tasksByKey = groupBy(
+    problemTasks.filter(({ type }) => type === 'backup'),
     (task) => taskKey(datastoreOf(task), groupOf(task), task.user),
   );
-  // A task names no namespace. If one user has the group in several, only running tasks are kept: their time shows the group.
-  const backupTasks = (group: ServerGroup): readonly Task[] => {
-    const isInOneNamespace = groupCounts.get(keyOf(group)) === 1;
-    const isRunning = ({ status }: Task): boolean => status === undefined;
-    return (tasks.get(keyOf(group)) ?? []).filter((task) => isInOneNamespace || isRunning(task));
+  return (group) => {
+    const tasks = tasksByKey.get(keyOf(group)) ?? [];
+    // A task names no namespace. If one user has the group in several, only running tasks are kept: their time shows the group.
+    const isInOneNamespace = groupsByKey.get(keyOf(group))?.length === 1;
+    return isInOneNamespace ? tasks : tasks.filter(({ status }) => status === undefined);
   };
-  return { server, currentOwners, backupTasks };
 }

@@ -50,8 +50,9 @@ export async function readRunsWithDisk<J extends Job>(
 ): Promise<Reading<JobWithDisk<J>>> {
   const hasMissedRun = foundNoDisk(listedJob.last);
   if (!hasMissedRun && !needsUnpluggedDisk(listedJob, server)) return complete({ job: listedJob, absence: undefined });
+  const listedRuns = listedJob.last === undefined ? [] : [listedJob.last];
   const needsTasks = hasMissedRun || listedJob.kind === 'gc';
-  const runs = needsTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete([listedJob.last ?? []].flat());
+  const runs = needsTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
   const runWithDisk = runs.data.find(hasFoundDisk);
   // A failed garbage collection that is known only from last week's problems may have been followed by a good one.
   const last = runWithDisk ?? (hasMissedRun ? listedJob.last : undefined);
@@ -109,12 +110,12 @@ async function readRunsUntil(
   job: Job,
   isWanted: (run: LastRun) => boolean,
 ): Promise<Reading<readonly LastRun[]>> {
-  const sample = job.kind === 'gc' ? { type: 'garbage_collection', id: job.id } : parseUpid(job.last?.upid);
-  if (sample === undefined) return complete([]);
-  const filter = { store: job.datastore, typefilter: sample.type };
+  const knownTask = job.kind === 'gc' ? { type: 'garbage_collection', id: job.id } : parseUpid(job.last?.upid);
+  if (knownTask === undefined) return complete([]);
+  const filter = { store: job.datastore, typefilter: knownTask.type };
   // A task's id ends with its job's, such as `-:main:usb::to-usb`. That of a prune or a garbage collection is only its place.
-  const hasJobsId = (id: string): boolean => id === sample.id || id.endsWith(`:${job.id}`);
-  const isRun = ({ type, id }: Task): boolean => type === sample.type && hasJobsId(id);
+  const hasJobsId = (id: string): boolean => id === knownTask.id || id.endsWith(`:${job.id}`);
+  const isRun = ({ type, id }: Task): boolean => type === knownTask.type && hasJobsId(id);
   const isWantedRun = (task: Task): boolean => isRun(task) && isWanted(task);
   const { data: tasks = [], ...gaps } = await attemptReading(async () => {
     const newest = await readTasks(call, filter, TASK_LIMITS.first);

@@ -71,7 +71,9 @@ const HARMLESS_ROLE = /Audit$|^NoAccess$/;
 
 export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
   const excess = findExcessPrivileges(rights);
-  const canReplace = excess.length > 0 && userOf(tokenId) !== userOf(SUGGESTED_TOKEN);
+  const hasExcess = excess.length > 0;
+  const hasSuggestedUser = userOf(tokenId) === userOf(SUGGESTED_TOKEN);
+  const canReplace = hasExcess && !hasSuggestedUser;
   const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));
   const remedies: readonly Remedy[] = [
     // The token may be the one that a cluster backs up with, so a new one is the safe way.
@@ -83,7 +85,7 @@ export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
     holdsAny: rights.granted.size > 0,
     areas: NEEDS.map((need) => judgeArea(need, rights)),
     excess,
-    remedies: remedies.filter(({ kind, lines }) => lines.length > 0 && (kind !== 'revoke' || excess.length > 0)),
+    remedies: remedies.filter(({ kind, lines }) => lines.length > 0 && (kind !== 'revoke' || hasExcess)),
   };
 }
 
@@ -162,9 +164,8 @@ function keepsPrivilege(path: string, privilege: Privilege, { granted }: Rights,
 function pathsThatDiffer({ granted }: Rights): readonly string[] {
   const longestFirst = [...granted.keys()].sort((a, b) => b.length - a.length);
   const privilegesAt = (path: string | undefined): string => [...(granted.get(path ?? '')?.keys() ?? [])].sort(byText).join();
-  return longestFirst.filter(
-    (path) => privilegesAt(path) !== privilegesAt(longestFirst.find((top) => top !== path && isWithin(path, top))),
-  );
+  const nearestAbove = (path: string): string | undefined => longestFirst.find((top) => top !== path && isWithin(path, top));
+  return longestFirst.filter((path) => privilegesAt(path) !== privilegesAt(nearestAbove(path)));
 }
 
 function topmost(paths: readonly string[]): readonly string[] {
