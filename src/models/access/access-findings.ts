@@ -1,4 +1,19 @@
-/** The rules of an access review: finds risky or unused users, tokens, groups and roles. */
+/**
+ * The rules of an access review: finds risky or unused users, tokens, groups and roles. Some of the demo's findings:
+ *
+ *     severity   subject           what
+ *     warning    anna@pve          is an administrator, and can log in with just a password
+ *     warning    anna@pve!deploy   never expires, and can take over the cluster
+ *     info       erik@pve          disabled, but still has PVEVMAdmin on /vms and token erik@pve!script
+ *     info       retired           group with no members and no permissions
+ *
+ * A finding's `what` is its text in the review, and `evidence` has only the specifics. Its `command` shows more, and `change` has
+ * the commands that fix it, with their risk.
+ *
+ * A `Resolution` works out a user's or token's privileges on a path from the ACL. A *level* sums those up, from `has admin
+ * rights` down to `read-only`. A token with `privsep` (privilege separation) has its own permissions, and one without has all its
+ * user's.
+ */
 
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { Change } from '../../findings/finding.ts';
@@ -163,12 +178,13 @@ function rootTokenFindings({ user, token, onlyReads }: ActiveToken): readonly Ac
   ];
 }
 
+/** Reports a token that has all its user's privileges, unless the user has none. */
 function separationFindings({ user, token, level, ability, onlyReads, isService }: ActiveToken): readonly AccessFinding[] {
   if (token.privsep || level === undefined) return [];
   return [
     {
       ...aboutToken(user, token),
-      // A user that was made for the token limits it as well as separation would.
+      // It is only an info if the user was made for the token, because that limits it as well as separation would.
       severity: onlyReads || isService ? 'info' : 'warning',
       code: 'token-not-separated',
       what: `privilege separation is off: the token can do everything ${user.user} can (it ${ability})`,
@@ -180,7 +196,7 @@ function separationFindings({ user, token, level, ability, onlyReads, isService 
 function neverExpiresFindings(active: ActiveToken): readonly AccessFinding[] {
   const { user, token, level, privileges, ability, onlyReads, isService } = active;
   if (token.expires !== 'never' || onlyReads) return [];
-  // Automation needs a token that lasts, and often a few privileges on nodes, but not the one to grant any others.
+  // A service user's token needs to last, and often has a few privileges on nodes. That is routine, unless it can grant others.
   const isRoutine = isService && !privileges.includes('Permissions.Modify');
   return [
     {
@@ -207,7 +223,10 @@ function expiryFindings(user: AccessUser, token: AccessToken, now: number): read
   return [{ severity: 'warning', code: 'token-expiring', subject: token.id, what, evidence, command, remark }];
 }
 
-/** Says to move the user's date if that is near, because the token's own date then doesn't help. Otherwise the check's remark fits. */
+/**
+ * Advises moving the user's expiry date if that is near, because extending the token alone wouldn't help. Returns undefined
+ * otherwise, so that the usual advice applies.
+ */
 function extensionRemark(user: AccessUser, token: AccessToken, now: number): string | undefined {
   const isNear = (expires: AccessUser['expires']): boolean =>
     typeof expires === 'number' && expires - now <= EXPIRY_NOTICE_SECONDS;
@@ -272,6 +291,7 @@ function userDeletion({ user, realm }: AccessUser): Change | undefined {
   };
 }
 
+/** Checks the second factors of each user who can log in, and what is left of each user who can't. */
 function userFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
   const isRootAlone = humanAdministrators(facts, resolution).every(({ user }) => user === ROOT);
   return (facts.users ?? []).flatMap((user): readonly AccessFinding[] => {
@@ -349,6 +369,11 @@ export function withOpenLogins(findings: readonly AccessFinding[], addresses: re
 
 const SERVICE_LOGIN = 'no second factor, but may have only tokens and no password';
 
+/**
+ * Reports a missing, weak or outdated second factor.
+ *
+ * @param isRootAlone whether no person other than root@pam is an administrator
+ */
 function factorFindings(
   facts: AccessFacts,
   resolution: Resolution,
@@ -399,6 +424,7 @@ function groupDeletion(group: string, aclPaths: ReadonlySet<string>): Change | u
   return { steps: [`pveum group delete ${shellWord(group)}`], risk: 'This deletes the group and its list of members' };
 }
 
+/** Reports the custom roles and the groups that no ACL entry uses. */
 function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
   const aclPaths = new Set(facts.acl.map((row) => row.path));
   const usedRoles = new Set(facts.acl.map((row) => row.role));

@@ -1,4 +1,14 @@
-/** Lists who can do what on an ACL path, and through which entries. */
+/**
+ * Lists who can do what on an ACL path, and through which entries. For `/vms/100` in the demo, the *holders* include:
+ *
+ *     principal         level              through                              may
+ *     anna@pve          has admin rights   group admins on /                    everything
+ *     anna@pve!deploy   has admin rights   same as its owner: group admins…     everything
+ *     carla@pve         can make changes   group operators on /pool/prod        fully manage guests
+ *
+ * A *principal* is a user or a token. A `Resolution` works out a principal's roles and privileges on a path from the ACL. Only
+ * the privileges that are *relevant* to the path are shown, such as `VM.*` for a guest.
+ */
 
 import { isoTime } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
@@ -111,6 +121,10 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
   );
 }
 
+/**
+ * Describes a principal's access to a path. Returns undefined if it lacks `privilege`, or has neither a relevant privilege nor
+ * NoAccess there.
+ */
 function holderAt(resolution: Resolution, principal: Principal, path: string, privilege?: string): Holder | undefined {
   const held = resolution.privileges(principal.id, path);
   const grants = principal.rolesFrom === ROOT ? [] : resolution.roles(principal.rolesFrom, path);
@@ -118,6 +132,7 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
   const relevant = [...held.keys()].filter((name) => isRelevant(name, path) || name === privilege).sort(byText);
   const hasNoAccessRole = grants.some((grant) => grant.role === NO_ACCESS);
   if (relevant.length === 0 && !hasNoAccessRole) return undefined;
+  // root@pam holds every privilege, so its list shows what could be held here.
   const possible = [...resolution.privileges(ROOT, '/').keys()].filter((name) => isRelevant(name, path));
   const through = describeGrantSource(principal.rolesFrom, grants);
   return {
@@ -129,6 +144,7 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
     through: principal.rolesFrom === principal.id ? through : `same as its owner: ${through}`,
     may: describeAbilities(relevant, possible),
     privileges: relevant,
+    // `held` says of each privilege whether it propagates.
     inherits: relevant.some((name) => held.get(name) === true),
     blocked: principal.blocked,
   };
@@ -141,6 +157,12 @@ const MIN_HELD_FOR_EXCEPTIONS = 7;
 /** A family with fewer privileges than this is listed action by action. */
 const MIN_FAMILY_PRIVILEGES = 3;
 
+/**
+ * Puts privileges into words, as briefly as it can: `everything`, `everything except: …`, `fully manage guests`, or single
+ * actions such as `open the console`.
+ *
+ * @param possible all the privileges that are relevant to the path
+ */
 function describeAbilities(held: readonly string[], possible: readonly string[]): readonly string[] {
   const missing = possible.filter((name) => !held.includes(name));
   if (missing.length === 0 && held.length > 1) return ['everything'];
@@ -162,6 +184,7 @@ const PRIVILEGE_FAMILIES = [
   { prefix: 'Sys.', what: 'nodes' },
 ] as const;
 
+/** Says where roles come from: `permission on /vms`, `group admins on /`, or `permission on /vms, this path only`. */
 function describeGrantSource(principal: string, grants: readonly RoleGrant[]): string {
   if (principal === ROOT) return 'root@pam can do everything';
   const words = grants.map((grant) => {

@@ -1,4 +1,14 @@
-/** Finds the object that review_access is asked about, and the pools from which it inherits permissions. */
+/**
+ * Finds the object that review_access is asked about, and the pools from which it inherits permissions.
+ *
+ *     on=                 ACL path
+ *     100, or vm:100      /vms/100
+ *     pve1                /nodes/pve1
+ *     prod                /pool/prod
+ *
+ * If VM 100 is in the pool `prod`, a permission on `/pool/prod` applies to it too. The *inventory* lists the cluster's nodes,
+ * storages, guests and pools, as far as the token sees them. `Gaps` say what an answer is missing.
+ */
 
 import { attempt, errorOf } from '../../api/attempt.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -32,6 +42,7 @@ export async function resolveAclPath(call: Call, on: string, inventory: Inventor
 
 /** Returns the path of the one guest, node, storage or pool with this name. Throws if there is none, or several. */
 async function resolveName(call: Call, given: string, inventory: Inventory): Promise<string> {
+  // A disabled storage can have permissions too, so its name is accepted.
   const disabled = await readDisabledStorages(call);
   const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabled.data]);
   const names = [
@@ -68,6 +79,7 @@ export async function guestCoverageAt(call: Call, path: string, inventory: Inven
   const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
   if (Number.isNaN(vmid) || inventory.guests.some((guest) => guest.vmid === vmid)) return NO_GAPS;
   const coverage = await guestCoverage(call);
+  // The token sees all guests, so this one isn't hidden: it doesn't exist.
   if (coverage.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
   return mergeGaps(coverage, {
     ...NO_GAPS,
@@ -113,7 +125,7 @@ export async function readPoolMembership(call: Call, path: string, inventory: In
 /** Captures `zone/vnet`, and the VLAN tag with its slash if there is one. */
 const VNET_PATH = /^\/sdn\/zones\/([^/]+\/[^/]+)(\/\d+)?$/;
 
-/** Returns undefined if `path` is neither a storage nor a VNet. */
+/** Returns a test of whether a pool contains the storage or VNet at `path`. Returns undefined for any other path. */
 function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefined {
   const storage = /^\/storage\/([^/]+)$/.exec(path)?.[1];
   if (storage !== undefined) return (pool) => pool.storages.includes(storage);
