@@ -1,6 +1,15 @@
 /**
- * Decides which groups' snapshots an answer reads first. The server opens a file per snapshot, so an answer may not reach
- * them all.
+ * Decides which backup groups' snapshots an answer reads first. A *group* holds one guest's snapshots. The server opens a file
+ * for each snapshot, so on a large server an answer may not reach them all. The order is:
+ *
+ * 1. groups that a failed verification lists at the end of its log, such as `main/office vm/100`
+ * 2. groups that a failed task names in its id, or a verification in its errors
+ * 3. up to 20 groups whose backups seem to have stopped
+ * 4. the groups that the caller prefers
+ * 5. the other stopped groups, and then the remaining originals
+ * 6. groups in a sync job's target, which are probably copies
+ *
+ * If all groups fit in the overview's *sample* (see `SAMPLE_LIMITS`), their order stays as it is.
  */
 
 import { parseUpid } from '../../pbs/api/upid.ts';
@@ -25,10 +34,9 @@ const STOPPED_MAX_AGE = 30 * DAY;
 const VERIFY_LINE = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/;
 
 /**
- * Returns all groups (each holds one guest's snapshots), beginning with those that most likely show a problem. Synced copies
- * come last.
+ * Returns all groups, beginning with those that most likely show a problem.
  *
- * @param survey the jobs, tasks and groups of all servers
+ * @param survey the jobs, tasks and groups of all servers; its `routes` are the sync jobs
  * @param preferred the keys of the groups with most to lose, in that order
  */
 export async function readUrgentFirst(survey: Survey, preferred: readonly string[] = []): Promise<readonly ServerGroup[]> {
@@ -79,13 +87,14 @@ interface FailedGroups {
   readonly mentioned: readonly string[];
 }
 
+/** Finds the groups that a server's failed tasks name. It reads the logs of a few failed verifications for that. */
 async function readFailedGroups({ server, call, rights, problemTasks, verifyJobs = [] }: ServerSurvey): Promise<FailedGroups> {
   const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
   const verifications = failed.filter(({ type }) => type.startsWith('verif')).map(({ upid }) => upid);
-  // A monthly job's last run can be older than the tasks that were listed.
+  // Add each verify job's last run if it failed, because a monthly job's can be older than the tasks that were listed.
   const failedJobRuns = verifyJobs.flatMap(({ last }) => (outcomeOf(last?.status) === 'failed' ? (last?.upid ?? []) : []));
   const upids = seesAllTasks(rights) ? unique([...verifications, ...failedJobRuns]) : [];
-  // A log that can't be read changes only the order, and the answer says which groups it left.
+  // Ignore a log that can't be read. It changes only the order, and the answer says which groups it left unread.
   const { data: logs } = await readLogs(call, upids.slice(0, MAX_LOGS));
   const inErrors = [...logs.values()].flatMap(reasonsOf).flatMap((line) => {
     const [, datastore, group] = VERIFY_LINE.exec(line) ?? [];

@@ -1,8 +1,19 @@
 /**
- * Finds the copies of a group (one guest's snapshots in one namespace) by following the sync jobs. Equal names and times
- * alone prove nothing: two clusters can back up their VM 100 in the same second.
+ * Finds the copies of a *group* (one guest's snapshots in one namespace), and judges whether they are current.
  *
- * A route is a sync job with its two ends. A backup is due once the job's schedule has given it time to be copied.
+ * It follows the sync jobs, because equal names and times alone prove nothing: two clusters can back up their VM 100 in the same
+ * second. A *route* is a sync job with its two ends, each a *place* (a datastore and namespace).
+ *
+ * A backup is *due* once the job's schedule has given it time to be copied: 36 hours for a daily job. Say a daily job syncs
+ * `main` to `second`, and `main` has backups of `vm/100` from 1, 2 and 3 days ago:
+ *
+ *     newest backup on `second`   state of the copy
+ *     1 or 2 days old             current, because the newest backup isn't due yet
+ *     3 days old                  behind
+ *     none                        missing
+ *
+ * A snapshot is *usable* if it is finished and hasn't failed verification. A job can be set to copy only verified backups
+ * (`verifiedOnly`), or only encrypted ones (`encryptedOnly`).
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -16,7 +27,7 @@ import { filterVerdicts } from './group-filter.ts';
 import { isKnownAt, type ListedServer } from './read-servers.ts';
 import { groupKey, type ServerGroup, type Survey } from './read-survey.ts';
 
-/** What a sync job whose source includes a group has made of it. */
+/** The copy of a group that one sync job has made, or should have made. */
 export interface SyncedCopy {
   readonly route: CopyRoute;
   readonly place: RouteEnd;
@@ -86,6 +97,7 @@ interface CopyFacts extends Pick<KnownGroups, 'now' | 'routes' | 'isKnown'> {
   groupAt(end: RouteEnd, group: ServerGroup): ServerGroup | undefined;
 }
 
+/** @param snapshots by group, newest first. A group that isn't in it shows only its count and its last finished backup. */
 export function createCopyFinder(
   { now, routes, groups, tapeJobs, isKnown }: KnownGroups,
   snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>,
@@ -127,16 +139,18 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
   const targetGroup = facts.groupAt(place, original);
   const isAmbiguous = targetGroup !== undefined && mayBeAnotherGuests(facts, route, original, targetGroup);
   const group = isAmbiguous ? undefined : targetGroup;
-  // Snapshots dated in the future are ignored. They would make the copy look current, while the job skips all real ones as
+  // Ignore snapshots that are dated in the future. They would make the copy look current, while the job skips all real ones as
   // older.
   const newest = group && newestUsableTime(facts, group, ({ time }) => time <= now + DAY);
   // Nothing falls due for a job that skips the group, so an earlier copy is compared with the newest original.
   const dueTime = isFiltered ? newestUsableTime(facts, original) : newestDueTime(facts, job, original);
   const copy = { route, place, isFiltered, obstacle, group, newest };
 
+  // There is a usable copy, so the question is whether it is new enough.
   if (newest !== undefined) {
     const isBehind = newest < (dueTime ?? 0) || isStalled(facts, job, original, newest);
     if (!isBehind) return { ...copy, state: 'current' };
+    // An old server's list of groups can understate the last backup, and the snapshots that would show it weren't read.
     const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
     return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
   }
@@ -164,6 +178,7 @@ function newestUsableTime(
   return groupSnapshots.find((snapshot) => isUsable(snapshot) && accepts(snapshot))?.time;
 }
 
+/** Says why the job won't copy the group's newest usable backup, if it takes only encrypted or verified ones. */
 function findObstacle(
   { snapshots }: CopyFacts,
   { encryptedOnly, verifiedOnly }: SyncJob,
@@ -181,12 +196,14 @@ function allowedDelay({ routes }: CopyFacts, job: SyncJob, group: ServerGroup): 
   return allowedAge(job) + Math.max(0, ...incomingRoutes.map((route) => allowedAge(route.job)));
 }
 
+/** Whether the group has the owner that the job gives its copies. True if the job names no owner. */
 function hasJobsOwner(job: SyncJob, group: ServerGroup): boolean {
   return job.owner === undefined || job.owner === group.owner;
 }
 
 /**
- * Whether a copy is long outdated because newer backups never fall due: they are pruned first, or nothing verifies them.
+ * Whether a copy has long stood still, although it lacks no backup that is due. That happens if the originals are pruned before
+ * they fall due, or if the job waits for a verification that never comes.
  *
  * @param copiedTime the time of the copy's newest snapshot
  */
@@ -213,7 +230,7 @@ function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): numb
     if (time >= cutOff) return false;
     if (encryptedOnly && encryption !== 'encrypted') return false;
     if (!verifiedOnly) return true;
-    // A backup gets as long to be verified as a weekly job would need.
+    // The delay counts from the verification. A backup that has none gets as long to be verified as a weekly job would need.
     const verifiedAt = verification?.time ?? time + UNKNOWN_SCHEDULE;
     return verification?.state !== 'failed-elsewhere' && verifiedAt < cutOff;
   };
@@ -234,6 +251,7 @@ function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGro
 
 /** Whether the group at a job's target may be another guest's: a client writes it, or a second job brings that name there too. */
 function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: ServerGroup, targetGroup: ServerGroup): boolean {
+  // The group has another owner than the job's copies, and its last backup is no older than the one that is due.
   const isWrittenByClient =
     !hasJobsOwner(route.job, targetGroup) && (targetGroup.lastFinished ?? 0) >= (newestDueTime(facts, route.job, original) ?? 0);
   if (isWrittenByClient) return true;
@@ -242,6 +260,7 @@ function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: Server
     const source = syncSourceOf(other, targetGroup);
     if (source === undefined) return false;
     const otherOriginal = facts.groupAt(source, targetGroup);
+    // The second job's source has another group of this name, or can't be read.
     return otherOriginal === undefined ? !facts.isKnown(source) : otherOriginal !== original;
   });
 }
@@ -253,7 +272,7 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
     if (place === undefined || facts.selects(route.job, group) === false) return [];
     const original = facts.groupAt(place, group);
     if (original !== undefined && mayBeAnotherGuests(facts, route, original, group)) return [];
-    // Clients can back up into a job's target too. What a pull brought belongs to the job's owner.
+    // Clients can back up into a job's target too. So if the source can't be read, only the job's owner marks a group as a copy.
     const mayComeFromUnreadSource = !facts.isKnown(place) && route.job.owner === group.owner;
     const isCopy = original !== undefined || mayComeFromUnreadSource;
     return isCopy ? [{ route, place, group: original }] : [];
@@ -261,9 +280,11 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
   return origins.find((origin) => origin.group !== undefined) ?? origins[0];
 }
 
+/** Whether the job has had its chance to make a copy that is behind or missing. */
 function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
   if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
-  // A disk that has just come back is behind until the job's next run. An absence that lasts is the job's own finding.
+  // Its removable disk was unplugged at its last run. A disk that has just come back is behind until the next run, and an absence
+  // that lasts is the job's own finding.
   if (foundNoDisk(job.last)) return false;
   const { status, start = now } = job.last;
   const hasRunEnded = status !== undefined;
@@ -272,7 +293,7 @@ function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boole
   return state === 'behind' && now - start > allowedAge(job);
 }
 
-/** `second/office`, with the server or remote in front if it isn't `from`. */
+/** Names one end of a sync job: `second/office`, or `far:second/office` if it is on another server than `from`. */
 export function endText(end: RouteEnd, from: string): string {
   const host = end.server ?? end.remote;
   return host === from ? placeText(end) : `${host}:${placeText(end)}`;

@@ -1,6 +1,17 @@
 /**
- * Judges a group (one guest's snapshots in one namespace) from what the backup server alone knows. The server knows neither
- * the guest nor the schedule of its backups.
+ * Judges a *group* (one guest's snapshots in one namespace) from what the backup server alone knows.
+ *
+ * The server knows neither the guest nor the schedule of its backups, so the schedule is guessed from the snapshots' times. In
+ * the demo:
+ *
+ *     group    its snapshots                                state
+ *     vm/120   one every night, all verified                ok
+ *     vm/101   the newest failed verification               failed
+ *     ct/200   an older one failed verification             older-failed
+ *     vm/122   one every night, but none for 12 days        stale
+ *
+ * Snapshots share their data in *chunks*, so one bad chunk can put several in doubt. A snapshot's *manifest* is the file that is
+ * written last. The *survey* holds all servers' jobs, tasks and groups, and its `routes` are the sync jobs.
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -156,6 +167,7 @@ function judgeSchedule(
   const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
   const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], zone?.offsetAt(now) ?? 0);
   const syncPause = longestPause(origin?.route.job.schedule ?? '') ?? 0;
+  // Without the snapshots, an old server's list of groups can understate the last backup (`mayHaveNewer`).
   const isLastKnown = lastFinishedAt !== undefined && (finished !== undefined || group.mayHaveNewer !== true);
   return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };
 }
@@ -163,7 +175,7 @@ function judgeSchedule(
 /** A backup's task starts within this many seconds of its snapshot's time. */
 export const SAME_RUN_SECONDS = 120;
 
-/** The newest failure that belongs to a later run than the last finished backup. */
+/** Returns the newest failed task that belongs to a later run than the last finished backup. */
 function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snapshot | undefined): Task | undefined {
   // The finished backup's own task can start a little after its snapshot's time, so a margin is left. If an unfinished
   // snapshot follows closely, the margin ends halfway to that.
@@ -173,7 +185,11 @@ function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snap
   return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > cutOff);
 }
 
-/** The first case that applies decides. */
+/**
+ * Sums up a verdict in one word. The first case that applies decides.
+ *
+ * @param isReadOnly whether the group's datastore is in read-only maintenance
+ */
 function stateOf(
   { group, snapshots, isOverdue, writing, failed, damaged, doubtfulSnapshots, newestWritten }: Omit<GroupVerdict, 'state'>,
   isReadOnly: boolean,
@@ -193,9 +209,11 @@ function stateOf(
   if (isOverdue && isOld) return 'dormant';
   if (isOverdue) return 'stale';
   if (snapshots === undefined) return 'unread';
+  // All that it holds are attempts that were interrupted long ago.
   if (isOld && newestFinished === undefined) return 'dormant';
   if (failed.length === 0 && newestFinished !== undefined && doubtfulSnapshots.has(newestFinished)) return 'doubtful';
   if (damaged.length > 0) return 'older-failed';
+  // Its only snapshot is still being written.
   if (newest === undefined) return 'running';
   return 'ok';
 }
@@ -217,6 +235,7 @@ function findSnapshotInProgress(
   const isRunning = ({ last }: SyncJob): boolean => last !== undefined && last.status === undefined;
   const isBeingSynced = survey.routes.some((route) => isRunning(route.job) && syncSourceOf(route, group) !== undefined);
   if (isBeingBackedUp || isBeingSynced) return { snapshot: newest, maybe: false };
+  // No such task was listed. That proves nothing if the token sees neither all tasks nor, as the group's owner, these.
   const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
   return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
 }

@@ -1,7 +1,15 @@
 /**
- * Notices backups that have vanished with their mount. The server keeps a datastore open, and lists the empty mount point without an
- * error. Only its last garbage collection tells what was there.
+ * Notices backups that have vanished with their mount. The server keeps a datastore open, and lists the empty mount point without
+ * an error. Only the figures of its last garbage collection tell what was there.
+ *
+ * Say that run counted 4 *index files* on the datastore `main` (a backup has one for each disk or archive), and today `main`
+ * lists no backup. The answer then has a *gap*, a note on missing data:
+ *
+ *     It shows no backups, although its last garbage collection counted some: is it mounted?
+ *
+ * A datastore whose last run counted nothing is new, or was emptied on purpose. A *group* holds one guest's backups.
  */
+
 import { shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { onServer } from '../../pbs/api/call.ts';
@@ -39,12 +47,15 @@ function emptyNamespacesOf({ datastore, namespaces = [] }: Datastore, server: Li
   return namespaces.filter((namespace) => !inUse.has(namespace));
 }
 
+/** Returns `prod` for `prod/pve`, the root (`''`) for `prod`, and nothing for the root. */
 function parentOf(namespace: string): readonly string[] {
   return namespace === '' ? [] : [namespace.split('/').slice(0, -1).join('/')];
 }
 
+/** Reports a loss if a namespace is empty, and less than half of the `counted` index files are left. */
 function detectLoss(store: Datastore, server: ListedServer, counted = 0): Loss | undefined {
   const empty = emptyNamespacesOf(store, server);
+  // Estimate the index files, by assuming that each of a group's snapshots has as many as its newest.
   const left = server.groups
     .filter((group) => group.datastore === store.datastore && hasFinished(group))
     .reduce((sum, { count, indexFiles = 1 }) => sum + count * Math.max(1, indexFiles), 0);
@@ -56,6 +67,7 @@ export function findDatastoreLoss(store: DatastoreReport, { survey }: ServerRepo
   return detectLoss(store, survey, store.garbageCollection?.job.figures?.indexFiles);
 }
 
+/** Returns `shows no backups`, or `shows no backups in office` if the datastore still has some elsewhere. */
 export function lossText({ left, empty }: Loss): string {
   return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(empty, 3)}`;
 }

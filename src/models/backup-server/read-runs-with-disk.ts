@@ -1,6 +1,17 @@
 /**
- * Finds out how a job did before its removable disk was unplugged. The server doesn't say: a sync goes on failing without the
- * disk, which replaces its last result, and the status of a garbage collection can't be read at all.
+ * Finds out how a backup server's job did before its removable disk was unplugged.
+ *
+ * The server doesn't say. A sync goes on failing without the disk, which replaces its last result, and the status of a garbage
+ * collection can't be read at all. So this file searches the list of tasks. Take a daily sync to the datastore `usb`:
+ *
+ *     Wednesday   datastore 'usb' is not mounted
+ *     Tuesday     datastore 'usb' is not mounted
+ *     Monday      OK
+ *
+ * Monday's run becomes the job's `last`, and its disk has been absent `since` that run ended. After 35 days, the sync is
+ * `overdue`.
+ *
+ * The *survey* holds all servers' jobs and datastores. Its `routes` are the sync jobs, each with its source and target.
  */
 
 import { attemptReading } from '../../api/attempt.ts';
@@ -39,7 +50,8 @@ interface JobWithDisk<J extends Job> {
 }
 
 /**
- * Sends no request unless the job's disk is away, or was at its last attempt.
+ * Returns the job with its last run that found the disk, and says since when the disk is away. Sends no request unless the job's
+ * disk is away, or was at its last attempt.
  *
  * Source: GET /nodes/localhost/tasks, which reads the server's list of tasks, and opens no datastore.
  */
@@ -54,7 +66,8 @@ export async function readRunsWithDisk<J extends Job>(
   const needsTasks = hasMissedRun || listedJob.kind === 'gc';
   const runs = needsTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
   const runWithDisk = runs.data.find(hasFoundDisk);
-  // A failed garbage collection that is known only from last week's problems may have been followed by a good one.
+  // If no run with the disk is known, keep the listed run only if it failed for lack of the disk. A failed garbage collection
+  // that is known only from last week's problems may have been followed by a good one.
   const last = runWithDisk ?? (hasMissedRun ? listedJob.last : undefined);
   const job = { ...listedJob, last };
   const oldestAttempt = runs.data.at(-1) ?? last;
@@ -74,14 +87,14 @@ function needsUnpluggedDisk(job: Job, { stores }: ServerSurvey): boolean {
 
 function isOverdue(job: Job, { hasMissedRun, since }: DiskAbsence, now: number): boolean {
   if (job.kind !== 'sync' || since === undefined) return false;
-  // A quarterly sync needs no disk until it is due.
+  // A quarterly sync needs no disk until it is due, so the job must have tried to run, or be past its schedule.
   const hasBeenDue = hasMissedRun || now - since > allowedAge(job);
   return hasBeenDue && now - since > MAX_ABSENCE_S;
 }
 
 /**
- * Reads whether another sync, on any configured server, has copied the job's source within the longest absence allowed. A list
- * of tasks that can't be read is among its own server's gaps already.
+ * Reads whether another sync, on any configured server, has copied the job's source in the last 35 days. A list of tasks that
+ * can't be read is ignored here, because its own server reports that already.
  */
 async function readHasOtherSync({ routes, servers, now }: Survey, job: Job): Promise<boolean> {
   const ownRoute = routes.find((route) => route.job === job);
@@ -110,6 +123,7 @@ async function readRunsUntil(
   job: Job,
   isWanted: (run: LastRun) => boolean,
 ): Promise<Reading<readonly LastRun[]>> {
+  // The job's tasks are recognised by their type and id, which its last run shows.
   const knownTask = job.kind === 'gc' ? { type: 'garbage_collection', id: job.id } : parseUpid(job.last?.upid);
   if (knownTask === undefined) return complete([]);
   const filter = { store: job.datastore, typefilter: knownTask.type };
@@ -122,5 +136,6 @@ async function readRunsUntil(
     const mayLackRun = newest.data.length >= TASK_LIMITS.first && !newest.data.some(isWantedRun);
     return mayLackRun ? readTasks(call, filter, TASK_LIMITS.most) : newest;
   });
+  // Once the wanted run is found, it doesn't matter that other tasks were cut off or hidden.
   return withGaps(tasks.filter(isRun), tasks.some(isWantedRun) ? NO_GAPS : gaps);
 }

@@ -1,6 +1,13 @@
 /**
- * Reads the backup servers' sync and tape jobs, and the groups that they hold. Both `read-survey.ts` and the cluster's
- * backup coverage use this, and within one call they share its responses.
+ * Reads the backup servers in two steps. Both `read-survey.ts` and the cluster's backup coverage use them, and within one call
+ * they share the responses.
+ *
+ * 1. `readServers` reads each server's *setup*: the token's privileges, the datastores' names, and the sync and tape jobs. A sync
+ * job becomes a *route* once its ends are matched to configured servers: the remote `home` may be the server `pbs`.
+ * 2. `readServerGroups` lists the *groups* in the *places* that the caller wants. A place is a datastore and namespace, such as
+ * `main/office`, and a group holds one guest's snapshots there, such as `vm/100`.
+ *
+ * A server that fails costs only its own part of the result. The `gaps` say what is missing.
  */
 
 import { attempt, attemptReading } from '../../api/attempt.ts';
@@ -49,6 +56,7 @@ export interface Servers {
 
 export async function readServers(calls: readonly ServerCall[]): Promise<Servers> {
   const readings = await Promise.all(calls.map(async (call) => ({ call, ...(await onServer(call, readSetup)) })));
+  // For a server that couldn't be read, only what the settings say is known.
   const all = readings.map(
     ({ call, data }): SyncSetup => data ?? { ...configuredIdentity(call), datastores: undefined, syncJobs: [], remotes: [] },
   );
@@ -88,7 +96,7 @@ export interface ListedServer extends ServerSetup, GroupListing {
   readonly gaps: Readonly<Record<'datastores' | 'groups', Gaps>>;
 }
 
-/** Lists each datastore by itself, so that one that hangs doesn't hold up the others. */
+/** Lists the groups in the wanted places. Each datastore is read by itself, so that one that hangs doesn't hold up the others. */
 export async function readServerGroups(
   setup: ServerSetup,
   datastores: readonly string[],

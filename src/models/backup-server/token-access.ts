@@ -1,4 +1,15 @@
-/** Compares a token with the recommended one: what it lacks, what it shouldn't hold, and the commands that fix both. */
+/**
+ * Compares a backup server's token with the recommended one, which has the roles Audit, RemoteAudit and TapeAudit on `/`. It says
+ * what the token lacks, what it shouldn't hold (its *excess*), and which commands fix both (the *remedies*).
+ *
+ * For example, a token with only Audit on `/` sees `none` of the *area* "tape jobs". Its remedy includes this line, once for the
+ * token and once for its user:
+ *
+ *     proxmox-backup-manager acl update / TapeAudit --auth-id (the user or token)
+ *
+ * `Rights` is what the server says about the token: `granted` has its privileges by path, and `ownAcl` has the ACL entries of the
+ * token and its user, or is undefined if the token can't read the ACL.
+ */
 
 import { byText } from '../../api/lenient.ts';
 import type { Requirement } from '../../api/requirement.ts';
@@ -74,9 +85,10 @@ export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
   const hasExcess = excess.length > 0;
   const hasSuggestedUser = userOf(tokenId) === userOf(SUGGESTED_TOKEN);
   const canReplace = hasExcess && !hasSuggestedUser;
+  // The token's own entries with a role beyond auditing. Undefined if the ACL can't be read.
   const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));
   const remedies: readonly Remedy[] = [
-    // The token may be the one that a cluster backs up with, so a new one is the safe way.
+    // Offer a new token first, because this one may be the one that a cluster backs up with.
     { kind: 'replace', lines: canReplace ? createTokenLines(SUGGESTED_TOKEN) : [] },
     { kind: 'revoke', lines: revoked?.map(removeLine) ?? revokeUnknownRoles(tokenId, excess) },
     { kind: 'grant', lines: grantCommands(tokenId, rights, revoked ?? []) },
@@ -96,7 +108,7 @@ function missingPrivileges({ area, privilege, paths }: AreaNeed, rights: Rights)
 function judgeArea(need: AreaNeed, rights: Rights): Area {
   const lacks = missingPrivileges(need, rights);
   const pathsInArea = [...need.paths, ...rights.granted.keys()].filter((path) => need.paths.some((top) => isWithin(path, top)));
-  // Datastore.Backup lists the backups that the token owns.
+  // A token with only Datastore.Backup still sees some backups: those that it owns.
   const viewingPrivileges: readonly Privilege[] =
     need.privilege === 'Datastore.Audit' ? [need.privilege, 'Datastore.Backup'] : [need.privilege];
   const seesSome = pathsInArea.some((path) => viewingPrivileges.some((privilege) => rights.has(privilege, path)));
@@ -132,10 +144,12 @@ function revokeUnknownRoles(tokenId: string, excess: readonly Excess[]): readonl
  */
 function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEntry[]): readonly string[] {
   const noAccessEntries = rights.ownAcl?.filter(({ role }) => role === 'NoAccess') ?? [];
-  // An entry replaces the roles from above, so a role on / doesn't reach below a path that has entries of its own.
+  // Find the paths that need a grant of their own. An entry replaces the roles from above, so a role on / doesn't reach below a
+  // path that has entries.
   const pathsWithEntries =
     rights.ownAcl?.filter((entry) => !noAccessEntries.includes(entry)).map(({ path }) => path) ?? pathsThatDiffer(rights);
   const lines = NEEDS.flatMap((need) => {
+    // An area needs commands if the token can't read all of it today, or may not once the entries are revoked.
     const losesAccess = revoked.some(({ path }) => overlapsArea(path, need));
     if (missingPrivileges(need, rights).length === 0 && !losesAccess) return [];
     const pathsToGrant = ['/', ...pathsWithEntries].filter(
@@ -168,6 +182,7 @@ function pathsThatDiffer({ granted }: Rights): readonly string[] {
   return longestFirst.filter((path) => privilegesAt(path) !== privilegesAt(nearestAbove(path)));
 }
 
+/** Drops the paths that lie below another: `/datastore/main` goes if `/datastore` is there. */
 function topmost(paths: readonly string[]): readonly string[] {
   return paths.filter((path) => !paths.some((top) => top !== path && isWithin(path, top))).sort(byText);
 }

@@ -1,4 +1,13 @@
-/** Asks the other clusters which groups their jobs write to. shared-groups.ts concludes which ones this cluster shares. */
+/**
+ * Reads what is needed to tell whether two clusters back up into the same *group*, which should hold one guest's snapshots.
+ *
+ * If north and south each have a VM 100, and back it up to the same namespace as the same user, both write to the group `vm/100`.
+ * For north, the result then says that this group is shared with south. shared-groups.ts decides that; this file asks each
+ * cluster for its storages, guests and jobs.
+ *
+ * `listing` is what the backup servers hold for this cluster. Its *joined* storages are those that were matched to a *place* (a
+ * server, datastore and namespace). A *target* is any cluster's storage on a backup server.
+ */
 
 import { attempt } from '../../../api/attempt.ts';
 import { withTimeout } from '../../../api/call.ts';
@@ -21,12 +30,12 @@ const TIME_SHARE = 1 / 4;
 
 const NOTHING_KNOWN: GroupSharing = { sharedWith: new Map(), undecided: new Set(), areAllRead: false };
 
-/** What isn't read of a cluster that has no storage in the same namespaces. */
+/** Stands in for the jobs and identity of a cluster that has no storage in the same places, which aren't read. */
 const NO_DETAILS = { jobs: undefined, identity: {}, members: [] } as const;
 
 /**
- * Returns undefined for a question about one cluster, which asks no other. A cluster that can't be read leaves no gap here,
- * because it reports that itself.
+ * Finds the groups that this cluster shares with others. Returns undefined for a question about one cluster, which asks no other.
+ * A cluster that can't be read leaves no gap here, because it reports that itself.
  *
  * Source: as `readClaimsAround`. For clusters with a namespace in common, also `readBackupJobs` and `readClusterIdentity`.
  */
@@ -40,11 +49,12 @@ export async function readGroupSharing(call: Call, listing: ServerListing): Prom
   const joinedPlaces = new Set(listing.joined.map(({ listed }) => placeKey(listed)));
   const isInJoinedPlace = ({ place }: Target): boolean => joinedPlaces.has(placeKey(place));
 
-  /** Joining can prove which server a storage is on. That holds for every storage with the same address. */
+  /** A storage with the same address as a joined one is on the same server, so it is no longer in doubt. */
   function confirmTarget(target: Target): Target {
     return joinedAddresses.has(addressOf(target.definition)) ? { ...target, isCertain: true } : target;
   }
 
+  /** Reads how a cluster writes to this cluster's places. Returns undefined if it can't be read in time. */
   async function readWriter(cluster: Call): Promise<Writer | undefined> {
     const { data: claims } = await readClaimsOrGap(cluster, listing.identities, waitMs());
     if (claims === undefined) return undefined;
@@ -56,6 +66,7 @@ export async function readGroupSharing(call: Call, listing: ServerListing): Prom
 
   const others = (await Promise.all(otherClustersOf(call).map(readWriter))).filter((writer) => writer !== undefined);
   const areAllRead = others.length + 1 >= countConfiguredClusters([call.session]);
+  // Keep the clusters that have a storage in one of these places, or may have one that their token can't see.
   const neighbours = others.filter(({ targets, seesAllStorages }) => targets.length > 0 || !seesAllStorages);
   if (neighbours.length === 0) return { ...NOTHING_KNOWN, areAllRead };
   const own = await readWriter(call);
@@ -64,7 +75,7 @@ export async function readGroupSharing(call: Call, listing: ServerListing): Prom
   return { ...findSharedGroups(groups, own, neighbours), areAllRead };
 }
 
-/** In a question about all clusters, each of them can ask this of every other. */
+/** This is read once per call, because in a question about all clusters, each of them can ask it of every other. */
 const readJobsAndIdentity = oncePerCall(async (call: Call) => {
   const inventory = await readInventory(call);
   const [{ data: jobs }, { identity, members }] = await Promise.all([

@@ -1,7 +1,15 @@
 /**
- * Finds the groups that this cluster *shares*: another cluster has a guest of the same type and VMID, enabled jobs of both
- * write to the same namespace, and the group's owner lets both. The server takes the two guests for one, so pruning keeps
- * either's backups, and nothing says whose a backup is.
+ * Finds the *groups* (each meant for one guest's snapshots) that this cluster *shares* with another.
+ *
+ * Say north and south each have a VM 100, and an enabled job that backs it up to the same namespace, with the same token. The
+ * server takes the two guests for one, `vm/100`, so pruning keeps either's backups, and nothing says whose a backup is.
+ *
+ *     if south instead has                         the group is
+ *     a container 100, another token or no job     not shared
+ *     jobs that its token can't see                undecided
+ *     north's nodes, authority and guest name      not shared: it is one cluster, configured twice
+ *
+ * A cluster's `targets` are its storages on backup servers, and a `place` is a server, datastore and namespace.
  *
  * Limit: once two clusters have stopped sharing a group, the other guest's backups in it count as this guest's until the next
  * run. Only their notes can show whose they are.
@@ -24,7 +32,7 @@ export interface Writer extends ClusterClaims, Pick<IdentityDetails, 'identity' 
   readonly jobs: readonly BackupJob[] | undefined;
 }
 
-/** Undefined if it is unknown. */
+/** Yes, no, or undefined for unknown. `allOf` and `anyOf` combine such values. */
 type Truth = boolean | undefined;
 
 /** @param groups those on the storages of `own` */
@@ -50,6 +58,7 @@ export function findSharedGroups(
 function writesTo({ guests, seesAllGuests, targets, seesAllStorages, jobs }: Writer, group: ServerGroup): Truth {
   const guest = guests.get(groupName(group));
   if (guest === undefined && seesAllGuests) return false;
+  // Its storages that lead to the group's place, with a user who can write to the group.
   const ownedTargets = targets.filter(({ place, username }) => placeKey(place) === placeKey(group) && canWrite(username, group));
   if (ownedTargets.length === 0) return seesAllStorages ? false : undefined;
   if (guest === undefined || jobs === undefined) return undefined;
@@ -58,8 +67,9 @@ function writesTo({ guests, seesAllGuests, targets, seesAllStorages, jobs }: Wri
 
 /** Whether a job backs the guest up to the target. */
 function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }: Target): Truth {
+  // The job is off, or writes to a directory instead of a storage.
   if (!job.enabled || job.directory !== undefined) return false;
-  // A hook script can enable the storage for the time of the job.
+  // The storage is disabled, and the job has no hook script that could enable it for the run.
   if (!definition.enabled && !job.hasHook) return false;
   if (!isDefinedFor(definition, guest.node)) return false;
   const storage = targetStorageOn(job, guest.node);
@@ -69,8 +79,9 @@ function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }:
 }
 
 /**
- * False for one cluster that is configured twice. No single value decides: many nodes are called `pve`, and a cloned node has
- * the certificate authority of its original.
+ * Whether these are two clusters, rather than one that is configured twice. They are if their guests' names differ, if they have
+ * no node in common, or if their certificate authorities (`ca`) differ. One equal value proves nothing, because many nodes are
+ * called `pve`, and a cloned node has the authority of its original.
  *
  * Limit: two nodes with the same name, address and certificate authority count as one cluster, except for the guests whose names
  * differ.
