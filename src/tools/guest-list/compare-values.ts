@@ -13,9 +13,9 @@ export function isKeyword(wanted: string, column: ComparedColumn): boolean {
 }
 
 /** A keyword also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
-export function meetsKeyword(own: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
-  if (someText(own.items, (text) => (scale === 'setting' ? mainValueOf(text) : text) === keyword)) return true;
-  return keyword === UNKNOWN ? own.whyUnknown !== undefined : isUnset(own);
+export function meetsKeyword(value: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
+  if (someText(value.items, (text) => (scale === 'setting' ? mainValueOf(text) : text) === keyword)) return true;
+  return keyword === UNKNOWN ? value.whyUnknown !== undefined : isUnset(value);
 }
 
 /** Whether a word asks how many snapshots a guest has (`0`, `3`, `yes`), or whether it has an ISO image (`yes`, `no`). */
@@ -25,10 +25,10 @@ export function isQuantity(wanted: string, { name }: ComparedColumn): boolean {
 }
 
 /** `snapshots=1` is a count, so only a word means "any". Like a keyword, the word also finds a snapshot of that name. */
-export function meetsQuantity(own: GuestValue, wanted: string, { name }: ComparedColumn): Verdict {
-  if (own.whyUnknown !== undefined) return undefined;
-  if (someText(own.items, (text) => text === wanted)) return true;
-  const count = own.items.filter((item) => item !== undefined).length;
+export function meetsQuantity(value: GuestValue, wanted: string, { name }: ComparedColumn): Verdict {
+  if (value.whyUnknown !== undefined) return undefined;
+  if (someText(value.items, (text) => text === wanted)) return true;
+  const count = value.items.filter((item) => item !== undefined).length;
   const isCount = name === 'snapshots' && /^\d+$/.test(wanted);
   if (isCount) return count === Number(wanted);
   return booleanToDigit(wanted) === '1' ? count > 0 : count === 0;
@@ -37,13 +37,13 @@ export function meetsQuantity(own: GuestValue, wanted: string, { name }: Compare
 function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
   if ([...items, ...synonyms].includes(undefined)) return true;
   if (mayBeUnset) return undefined;
-  return items.length > 0 ? false : falseUnless(whyUnknown);
+  return items.length > 0 ? false : falseOrUnknown(whyUnknown);
 }
 
-export function hasAmount(own: GuestValue, limit: Amount, compare: (own: number, limit: number) => boolean): Verdict {
-  const amounts = own.items.flatMap((item) => (item === undefined ? [] : (limit.measure(item) ?? [])));
-  const trunkVlans = (own.trunks ?? []).flatMap((range) => decidingVlans(range, limit.amount));
-  return [...amounts, ...trunkVlans].some((amount) => compare(amount, limit.amount)) || falseUnless(own.whyUnknown);
+export function hasAmount(value: GuestValue, limit: Amount, compare: (amount: number, limit: number) => boolean): Verdict {
+  const amounts = value.items.flatMap((item) => (item === undefined ? [] : (limit.measure(item) ?? [])));
+  const trunkVlans = (value.trunks ?? []).flatMap((range) => decidingVlans(range, limit.amount));
+  return [...amounts, ...trunkVlans].some((amount) => compare(amount, limit.amount)) || falseOrUnknown(value.whyUnknown);
 }
 
 /** Returns the VLANs of a range such as `20-30` that decide any comparison: its ends, and the limit if it lies between them. */
@@ -53,15 +53,15 @@ function decidingVlans(range: string, limit: number): readonly number[] {
 }
 
 /** @param isPart true for `~`, and false for `=` */
-export function hasText(own: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
+export function hasText(value: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
   const isSame = (text: string): boolean => isSameText(text, wanted, column);
   const isWanted = isPart ? (text: string) => containsText(text, wanted, column) : isSame;
-  if (someText(own.certainItems ?? own.items, isWanted) || someText(own.lines, isWanted)) return true;
-  if (someText(own.synonyms, isSame)) return true;
-  const isSwitchedSo = own.isOn !== undefined && booleanToDigit(wanted) === String(Number(own.isOn));
-  if (isSwitchedSo && !isProxmoxWord(wanted, column)) return true;
-  if (own.matches !== undefined) return own.matches(wanted);
-  return isRedacted(own) ? undefined : falseUnless(own.whyUnknown);
+  if (someText(value.certainItems ?? value.items, isWanted) || someText(value.lines, isWanted)) return true;
+  if (someText(value.synonyms, isSame)) return true;
+  const isSwitchAsWanted = value.isOn !== undefined && booleanToDigit(wanted) === String(Number(value.isOn));
+  if (isSwitchAsWanted && !isProxmoxWord(wanted, column)) return true;
+  if (value.matches !== undefined) return value.matches(wanted);
+  return isRedacted(value) ? undefined : falseOrUnknown(value.whyUnknown);
 }
 
 /**
@@ -70,32 +70,45 @@ export function hasText(own: GuestValue, wanted: string, isPart: boolean, column
  * Limit: only the options that are written in the line are found, and not a default such as `backup=1`.
  */
 function containsText(text: string, wanted: string, { name }: ComparedColumn): boolean {
-  const core = withoutWildcards(wanted);
-  if (formOf(name) !== 'options') return hasPiece(text, core);
-  const options = core.split(',');
+  const bareText = withoutWildcards(wanted);
+  if (formOf(name) !== 'options') return includesOutsideSecrets(text, bareText);
+  const options = bareText.split(',');
   // Each option keeps the commas that it was typed with, so that `vmbr1,tag=20` doesn't find vmbr10.
   const withCommas = options.map((option, at) => `${at > 0 ? ',' : ''}${option}${at < options.length - 1 ? ',' : ''}`);
   const line = options.length > 1 ? `,${text},` : text;
-  return withCommas.every((option) => hasPiece(line, option));
+  return withCommas.every((option) => includesOutsideSecrets(line, option));
 }
 
 /** The marker of a secret is no part of the value, so `notes~red` doesn't find it. */
-function hasPiece(text: string, wanted: string): boolean {
+function includesOutsideSecrets(text: string, wanted: string): boolean {
   return text.split(REDACTED).some((piece) => piece.includes(wanted));
 }
 
-/** Our own columns are compared whole, so that `responding` doesn't find "not responding". A `*` at either end stands for any text. */
+/** Decides `=`. Proxmox's settings, `disks` and `iso` hold lines of the configuration, and the other columns our own words. */
 function isSameText(text: string, wanted: string, column: ComparedColumn): boolean {
   const { name, scale } = column;
   const isLine = scale === 'setting' || name === 'disks' || name === 'iso';
-  const core = withoutWildcards(wanted);
-  if (core !== wanted && isLine) return containsText(text, core, column);
-  if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(core) : text.endsWith(core);
-  if (wanted.endsWith('*')) return text.startsWith(core);
-  if (!isLine) return text === wanted;
+  return isLine ? lineEquals(text, wanted, column) : wordEquals(text, wanted);
+}
+
+/** Compares the whole text, so that `responding` doesn't find "not responding". A `*` at either end stands for any text. */
+function wordEquals(text: string, wanted: string): boolean {
+  const bareText = withoutWildcards(wanted);
+  if (wanted.startsWith('*')) return wanted.endsWith('*') ? text.includes(bareText) : text.endsWith(bareText);
+  if (wanted.endsWith('*')) return text.startsWith(bareText);
+  return text === wanted;
+}
+
+/** Compares a line of the configuration by whole parts, so that `net0=bridge=vmbr1` finds a card on vmbr1, but not on vmbr10. */
+function lineEquals(line: string, wanted: string, column: ComparedColumn): boolean {
+  const { name, scale } = column;
+  const bareText = withoutWildcards(wanted);
+  const hasWildcard = bareText !== wanted;
+  if (hasWildcard) return containsText(line, bareText, column);
   const options = formOf(name) === 'options' ? wanted.replace(/,$/, '').split(',') : [wanted];
-  if (options.length > 1 || scale !== 'setting') return options.every((option) => hasPart(text, option));
-  return hasValue(text, { name, value: wanted });
+  if (options.length > 1 || scale !== 'setting') return options.every((option) => hasPart(line, option));
+  // One value of a setting, which may be spelt in another way: `onboot=yes` finds `1`.
+  return hasValue(line, { name, value: wanted });
 }
 
 function someText(items: readonly Item[] | undefined, test: (text: string) => boolean): boolean {
@@ -108,6 +121,6 @@ function isRedacted({ items, lines }: GuestValue): boolean {
   return someText(items, hasMarker) || someText(lines, hasMarker);
 }
 
-function falseUnless(whyUnknown: string | undefined): Verdict {
+function falseOrUnknown(whyUnknown: string | undefined): Verdict {
   return whyUnknown === undefined ? false : undefined;
 }

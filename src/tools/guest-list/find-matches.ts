@@ -9,11 +9,11 @@ import type { Inventory } from '../../pve/inventory/inventory.ts';
 import { poolCoverage, staleInventoryGaps } from '../../pve/inventory/inventory-gaps.ts';
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
+import { applyConditions, type Examined, isRuledOut, type Question, type Search, valuesIn } from './apply-conditions.ts';
 import { compareColumn, costOf } from './compared-columns.ts';
 import type { Condition } from './conditions.ts';
 import type { Filters } from './guest-filters.ts';
 import type { Listed, Sort } from './guest-order.ts';
-import { type Examined, isRuledOut, type Question, type Sifting, siftGuests, valuesIn } from './sift-guests.ts';
 import { findUndecided, type UnknownValue } from './unknown-values.ts';
 
 /** The guests that the filters select. */
@@ -27,7 +27,7 @@ export interface Population {
   sortedBy(sort: Sort): readonly Listed[];
 }
 
-export interface Outcome extends Sifting {
+export interface Outcome extends Search {
   /** The guests that are known to meet all conditions. */
   readonly matches: readonly Examined[];
   readonly undecided: readonly UnknownValue[];
@@ -47,7 +47,8 @@ export function askFor(conditions: readonly Condition[], furtherNames: readonly 
   const columns = [...conditions.map(({ column }) => column), ...furtherNames.map((name) => compareColumn(name, 'by'))];
   // If two conditions need different data for one column, the more thorough read serves both.
   const costliestLast = columns.toSorted((a, b) => costOf(a) - costOf(b));
-  return { conditions, columns: [...new Map(costliestLast.map((column) => [column.name, column])).values()] };
+  const costliestByName = new Map(costliestLast.map((column) => [column.name, column]));
+  return { conditions, columns: [...costliestByName.values()] };
 }
 
 export async function findMatches(
@@ -59,40 +60,46 @@ export async function findMatches(
   const { conditions, columns } = question;
   const needsPools = columns.some(({ name }) => name === 'pool');
   const poolGaps = needsPools ? await poolCoverage(call) : NO_GAPS;
-  const sifting = await siftGuests(call, { inventory, seesAllPools: poolGaps.coverage === 'complete' }, listed, question);
-  requireNumbers(conditions, sifting.examined);
-  const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
-  const guestsInScope = sifting.examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
-  const nodes = new Set(guestsInScope.map(({ guest }) => guest.node));
-  const undecided = sifting.remaining
+  const search = await applyConditions(call, { inventory, seesAllPools: poolGaps.coverage === 'complete' }, listed, question);
+  requireNumbers(conditions, search.examined);
+  const nodes = findNodesInScope(search.examined, conditions);
+  const undecided = search.remaining
     .map((examined) => findUndecided(examined, conditions))
     .filter((value) => value !== undefined);
   const undecidedVmids = new Set(undecided.map(({ vmid }) => vmid));
-  const matches = sifting.remaining.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
+  const matches = search.remaining.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
+  const hasOnlyUndecided = matches.length === 0 && undecided.length > 0;
   return {
-    ...sifting,
+    ...search,
     matches,
     undecided,
-    isAllUnknown: matches.length === 0 && undecided.length > 0 && !hasDecidedCandidate(sifting.examined, undecided, conditions),
+    isAllUnknown: hasOnlyUndecided && !hasKnownMismatch(search.examined, undecided, conditions),
     nodes,
-    gaps: mergeGaps(coverage, membershipGaps, poolGaps, staleInventoryGaps(inventory, nodes), sifting.gaps),
+    gaps: mergeGaps(coverage, membershipGaps, poolGaps, staleInventoryGaps(inventory, nodes), search.gaps),
   };
+}
+
+/** Returns the nodes of the guests that the question may be about. With `where=node=pve1`, an offline pve3 doesn't matter. */
+function findNodesInScope(examined: readonly Examined[], conditions: readonly Condition[]): ReadonlySet<string> {
+  const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
+  const guestsInScope = examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
+  return new Set(guestsInScope.map(({ guest }) => guest.node));
 }
 
 /**
  * Whether a condition that is unknown for some guests has ruled out another by its value. Guests that it doesn't apply to, or
  * that other conditions rule out, don't count: a running guest says nothing about `stopped_since`.
  */
-function hasDecidedCandidate(
+function hasKnownMismatch(
   examined: readonly Examined[],
   undecided: readonly UnknownValue[],
   conditions: readonly Condition[],
 ): boolean {
   const unknownFields = new Set(undecided.map(({ field }) => field));
-  const openConditions = conditions.filter(({ column }) => unknownFields.has(column.name));
+  const undecidedConditions = conditions.filter(({ column }) => unknownFields.has(column.name));
   const otherConditions = conditions.filter(({ column }) => !unknownFields.has(column.name));
   const candidates = examined.filter(({ values }) => !isRuledOut(values, otherConditions));
-  return openConditions.some((condition) =>
+  return undecidedConditions.some((condition) =>
     valuesIn(candidates, condition).some((value) => value.items.length > 0 && condition.holds(value) === false),
   );
 }
@@ -111,9 +118,9 @@ function requireNumbers(conditions: readonly Condition[], examined: readonly Exa
     const { column, limit, text } = condition;
     if (limit === undefined || column.scale !== 'setting') continue;
     const items = valuesIn(examined, condition).flatMap((value) => value.items);
-    const other = items.find((item) => item !== undefined && limit.measure(item) === undefined);
-    if (other === undefined) continue;
-    const example = JSON.stringify(oneLine(String(other), EXAMPLE_CHARS));
+    const nonNumber = items.find((item) => item !== undefined && limit.measure(item) === undefined);
+    if (nonNumber === undefined) continue;
+    const example = JSON.stringify(oneLine(String(nonNumber), EXAMPLE_CHARS));
     throw new ApiError(
       'bad-argument',
       `where: ${JSON.stringify(text)} can't be compared, because ${column.name} has values such as ${example}.`,

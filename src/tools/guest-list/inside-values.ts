@@ -58,16 +58,18 @@ export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   const isOfFamily = (address: string): boolean => family === undefined || isIP(ipOf(address)) === family;
   const addresses = network.addresses.filter(({ address }) => isOfFamily(address));
   const ips = addresses.map(({ address }) => withoutPrefixLength(address));
+  const automaticMethods = listAutomaticMethods(network.nics, family);
+
+  const hasGuestAnswered = selfReport?.live !== undefined;
   const hasAddresses = network.addresses.length > 0;
   const areAllConfigured = config !== undefined && (hasAddresses ? !hasUnknownAddresses(config) : isIsolated(config));
-  const methods = network.nics.map(({ ip, ip6 }) => (family === 6 ? ip6 : ip)).filter((ip) => ip === 'dhcp' || ip === 'auto');
   // A card with a static IPv4 address may still get an IPv6 address from the network.
-  const isAssigned = family !== undefined && methods.length > 0;
-  const areAllKnown = selfReport?.live !== undefined || (areAllConfigured && !isAssigned);
+  const isFamilyAutomatic = family !== undefined && automaticMethods.length > 0;
+  const areAllKnown = hasGuestAnswered || (areAllConfigured && !isFamilyAutomatic);
   return {
     cell: addressCellOf(facts),
     items: ips.length === 0 && areAllKnown ? UNSET.items : ips,
-    synonyms: [...methods, ...(hasOnlyInternalAddresses({ ...network, addresses }) ? UNSET.items : [])],
+    synonyms: [...automaticMethods, ...(hasOnlyInternalAddresses({ ...network, addresses }) ? UNSET.items : [])],
     whyUnknown: areAllKnown ? undefined : unreported(facts).whyUnknown,
     matches(wanted) {
       if (ips.some((ip) => isWithin(ip, [wanted]))) return true;
@@ -75,6 +77,12 @@ export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
     },
     inFamily: (wantedFamily) => addressesOf(facts, wantedFamily),
   };
+}
+
+/** Returns `dhcp` or `auto` for each card that gets its address from the network. Without a family, IPv4 is meant. */
+function listAutomaticMethods(nics: readonly GuestNic[], family: Family | undefined): readonly string[] {
+  const settings = nics.map(({ ip, ip6 }) => (family === 6 ? ip6 : ip));
+  return settings.filter((setting) => setting === 'dhcp' || setting === 'auto');
 }
 
 /**

@@ -9,11 +9,11 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Sentence } from '../common/first-lines.ts';
 import { guestAndState, noGuestsVisible } from '../common/guest-text.ts';
+import type { Examined, Search } from './apply-conditions.ts';
 import type { Condition } from './conditions.ts';
 import type { Outcome, Population } from './find-matches.ts';
 import type { Filters } from './guest-filters.ts';
 import { totalsOf } from './guest-groups.ts';
-import type { Examined, Sifting } from './sift-guests.ts';
 import type { UnknownValue } from './unknown-values.ts';
 
 const GUEST_NOUNS = { qemu: 'VM', lxc: 'container' } as const;
@@ -64,17 +64,17 @@ function countAllGuests({ inventory, coverage }: Population): string {
 /**
  * Counts the guests of a call with `where=` or `by=`.
  *
- * @param isContinued true if only the guests after the cursor were compared
+ * @param skipsEarlierGuests true if only the guests after the cursor were compared
  */
 export function countMatches(
   population: Population,
   { matches, stop, isAllUnknown }: Outcome,
   conditions: readonly Condition[],
-  isContinued = false,
+  skipsEarlierGuests = false,
 ): string {
   const { inventory, filters } = population;
   const allGuests = countAllGuests(population);
-  if (isContinued) return `${counted(matches.length, 'further guest')} ${matchText(matches, conditions, filters)}`;
+  if (skipsEarlierGuests) return `${counted(matches.length, 'further guest')} ${matchText(matches, conditions, filters)}`;
   if (conditions.length === 0 && matches.length === inventory.guests.length) return `Found ${allGuests}`;
   if (conditions.length === 0 && Object.keys(filters).length === 0) return `Counted ${matches.length} of ${allGuests}`;
   if (isAllUnknown) return `Can't tell which guests ${matchText(matches, conditions, filters)}`;
@@ -94,7 +94,7 @@ export function openingOf(
   population: Population,
   countText: string,
   unknownValues: readonly UnknownValue[],
-  stop: Sifting['stop'],
+  stop: Search['stop'],
 ): string {
   const unknownFields = inSentence(unique(unknownValues.map(({ field }) => field)), 'or');
   const clauses = [

@@ -2,9 +2,9 @@
 
 import { int, list, listingGaps, type RowOf, table, text } from '../../answer/spec.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import type { Examined } from './apply-conditions.ts';
 import type { Condition } from './conditions.ts';
 import { isWhollyUnknown } from './guest-value.ts';
-import type { Examined } from './sift-guests.ts';
 
 const unknownColumns = { field: text(), reason: text(), guests: int(), vmids: list() };
 

@@ -25,7 +25,7 @@ export interface Question {
   readonly columns: readonly ComparedColumn[];
 }
 
-export interface Sifting {
+export interface Search {
   /** All guests with the values that were read. */
   readonly examined: readonly Examined[];
   /** The guests that no condition rules out, in their order. A condition may still be unknown for them. */
@@ -35,12 +35,12 @@ export interface Sifting {
   readonly stop?: { readonly after: Listed; readonly unreadCount: number; readonly why: string };
 }
 
-export async function siftGuests(
+export async function applyConditions(
   call: Call,
   view: InventoryView,
   listed: readonly Listed[],
   question: Question,
-): Promise<Sifting> {
+): Promise<Search> {
   const { conditions, columns } = question;
   const inventoryColumns = columns.filter(({ needs }) => needs.length === 0);
   const inventoryValuesOf = (entry: Listed): Values =>
