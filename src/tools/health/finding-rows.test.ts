@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { CLUSTER, type Finding, onNode, related } from '../../findings/finding.ts';
 import { groupsOf, problemGroups } from '../../findings/groups.ts';
-import { rowContext, splitGroupsByObject, textRows } from './finding-rows.ts';
+import { rowContext, textRows } from './finding-rows.ts';
+import { splitGroupsByObject } from './split-groups.ts';
 
 const SHARED = 'x'.repeat(90);
 

@@ -162,14 +162,14 @@ export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   return [...groupBy(gaps, causeOf).values()].map((sameCause) => {
     const [firstGap] = sameCause;
     const { missingPrivilege, why } = firstGap;
-    const collect = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
+    const distinct = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
     return {
-      what: collect(({ what = [] }) => what),
+      what: distinct(({ what = [] }) => what),
       why: String(why),
       kind: findErrorKind(firstGap),
-      storages: collect(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
+      storages: distinct(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
       privilege: missingPrivilege && privilegesText(missingPrivilege),
-      paths: collect((gap) => gap.missingPrivilege?.path ?? []),
+      paths: distinct((gap) => gap.missingPrivilege?.path ?? []),
       by_design: !sameCause.some((gap) => isUnexpectedGap(gap)),
       spared: findSpared(sameCause),
     };

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { canAttach } from '../../../src/health/guests/disk-users.ts';
 import { adviceSteps } from '../../../src/report/message/mail-advice.ts';
-import { splitGroupsByRemark } from '../../../src/tools/health/finding-rows.ts';
+import { splitGroupsByRemark } from '../../../src/tools/health/split-groups.ts';
 import { HomeLab } from '../../support/home-lab.ts';
 import { linesOf, tableOf } from '../../support/read-answer.ts';
 
