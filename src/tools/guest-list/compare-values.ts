@@ -1,4 +1,19 @@
-/** Compares a guest's value with what a condition wants. Text is literal, never a pattern, and in lower case. */
+/**
+ * Compares a guest's value with what a condition of `where=` wants. The *verdict* is true, false, or undefined for "unknown":
+ *
+ *     condition        the guest                           decided by      verdict
+ *     snapshots=none   has no snapshot                     meetsKeyword    true
+ *     snapshots=2      has three                           meetsQuantity   false
+ *     memory>=16G      has 64 GiB                          hasAmount       true
+ *     bios=ovmf        has an unreadable configuration     hasText         undefined
+ *
+ * `wanted` is the text after the operator, in lower case. It is no regular expression. A guest's value has these parts:
+ *
+ * - `items`: what it consists of, such as each tag. An undefined item means "not set".
+ * - `lines`: the full texts that the items shorten, such as a disk's line in the configuration
+ * - `synonyms`: other words that find it, such as `default`
+ * - `whyUnknown`: set if it is unknown, or if there may be more to it than `items`
+ */
 
 import { REDACTED } from '../../redact/marker.ts';
 import { booleanToDigit, hasPart, hasValue, mainValueOf, withoutWildcards } from '../common/match-settings.ts';
@@ -7,12 +22,12 @@ import { type ComparedColumn, isProxmoxWord } from './compared-columns.ts';
 import { type GuestValue, type Item, NONE, NOT_SET, UNKNOWN, type Verdict } from './guest-value.ts';
 import { formOf } from './value-forms.ts';
 
-/** Whether a word stands for a missing value in this column. */
+/** Whether the word is `none`, `not set` or `unknown`, and means a missing value. In `vga=none`, it is a real value instead. */
 export function isKeyword(wanted: string, column: ComparedColumn): boolean {
   return [NONE, NOT_SET, UNKNOWN].includes(wanted) && !isProxmoxWord(wanted, column);
 }
 
-/** A keyword also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
+/** Decides a keyword. It also finds a value of that name, such as the tag `unknown`, or the empty drive `none,media=cdrom`. */
 export function meetsKeyword(value: GuestValue, keyword: string, { scale }: ComparedColumn): Verdict {
   if (someText(value.items, (text) => (scale === 'setting' ? mainValueOf(text) : text) === keyword)) return true;
   return keyword === UNKNOWN ? value.whyUnknown !== undefined : isUnset(value);
@@ -24,7 +39,7 @@ export function isQuantity(wanted: string, { name }: ComparedColumn): boolean {
   return name === 'iso' && /^[01]$/.test(booleanToDigit(wanted));
 }
 
-/** `snapshots=1` is a count, so only a word means "any". Like a keyword, the word also finds a snapshot of that name. */
+/** `snapshots=1` means exactly one, and `snapshots=yes` at least one. The word also finds a snapshot of that name. */
 export function meetsQuantity(value: GuestValue, wanted: string, { name }: ComparedColumn): Verdict {
   if (value.whyUnknown !== undefined) return undefined;
   if (someText(value.items, (text) => text === wanted)) return true;
@@ -36,10 +51,12 @@ export function meetsQuantity(value: GuestValue, wanted: string, { name }: Compa
 
 function isUnset({ items, synonyms = [], whyUnknown, mayBeUnset }: GuestValue): Verdict {
   if ([...items, ...synonyms].includes(undefined)) return true;
+  // One item is unknown, and may be the one that isn't set, as with the VLAN of a second card.
   if (mayBeUnset) return undefined;
   return items.length > 0 ? false : falseOrUnknown(whyUnknown);
 }
 
+/** Whether any item passes the comparison with `limit`. For `vlan`, the VLANs that a card carries as trunks count too. */
 export function hasAmount(value: GuestValue, limit: Amount, compare: (amount: number, limit: number) => boolean): Verdict {
   const amounts = value.items.flatMap((item) => (item === undefined ? [] : (limit.measure(item) ?? [])));
   const trunkVlans = (value.trunks ?? []).flatMap((range) => decidingVlans(range, limit.amount));
@@ -52,20 +69,28 @@ function decidingVlans(range: string, limit: number): readonly number[] {
   return low < limit && limit < high ? [low, limit, high] : [low, high];
 }
 
-/** @param isPart true for `~`, and false for `=` */
+/**
+ * Whether the value has the wanted text.
+ *
+ * @param isPart true for `~`, which finds a part of a text, and false for `=`
+ */
 export function hasText(value: GuestValue, wanted: string, isPart: boolean, column: ComparedColumn): Verdict {
   const isSame = (text: string): boolean => isSameText(text, wanted, column);
   const isWanted = isPart ? (text: string) => containsText(text, wanted, column) : isSame;
+  // `certainItems` replace items that name several possibilities: of `Windows 11/2022/2025`, only `Windows` is certain.
   if (someText(value.certainItems ?? value.items, isWanted) || someText(value.lines, isWanted)) return true;
   if (someText(value.synonyms, isSame)) return true;
+  // The column is a switch, so `firewall=yes` finds a firewall that is on.
   const isSwitchAsWanted = value.isOn !== undefined && booleanToDigit(wanted) === String(Number(value.isOn));
   if (isSwitchAsWanted && !isProxmoxWord(wanted, column)) return true;
+  // The value has a test of its own, as an address has for the subnet that it lies in.
   if (value.matches !== undefined) return value.matches(wanted);
   return isRedacted(value) ? undefined : falseOrUnknown(value.whyUnknown);
 }
 
 /**
- * A line has its options in any order, and may have others between them: `bridge=vmbr0,firewall=1,tag=20`.
+ * Decides `~`. In a line such as `bridge=vmbr0,firewall=1,tag=20`, the wanted options may be in any order, and have others
+ * between them.
  *
  * Limit: only the options that are written in the line are found, and not a default such as `backup=1`.
  */
@@ -79,7 +104,7 @@ function containsText(text: string, wanted: string, { name }: ComparedColumn): b
   return withCommas.every((option) => includesOutsideSecrets(line, option));
 }
 
-/** The marker of a secret is no part of the value, so `notes~red` doesn't find it. */
+/** Skips the marker `[redacted]`, which stands for a secret, so that `notes~red` doesn't find it. */
 function includesOutsideSecrets(text: string, wanted: string): boolean {
   return text.split(REDACTED).some((piece) => piece.includes(wanted));
 }
@@ -121,6 +146,7 @@ function isRedacted({ items, lines }: GuestValue): boolean {
   return someText(items, hasMarker) || someText(lines, hasMarker);
 }
 
+/** The verdict if nothing has matched: false, unless a part of the value is unknown. */
 function falseOrUnknown(whyUnknown: string | undefined): Verdict {
   return whyUnknown === undefined ? false : undefined;
 }

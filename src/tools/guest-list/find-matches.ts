@@ -1,4 +1,14 @@
-/** Finds the guests that a call's filters and conditions select, for a list or for groups. */
+/**
+ * Finds the guests that meet the conditions of `list_guests where=`. A guest can end up in one of three ways. For `bios=ovmf`:
+ *
+ *     guest                      its bios   result
+ *     101                        ovmf       a *match*
+ *     100                        seabios    *ruled out*
+ *     130, on an offline node    unknown    *undecided*
+ *
+ * `applyConditions` reads the values. It returns all guests as `examined`, and those that aren't ruled out as `remaining`. This
+ * file divides the latter into matches and undecided guests, and collects the *gaps*, which say what couldn't be read.
+ */
 
 import { ApiError } from '../../api/errors.ts';
 import { unreadGaps } from '../../api/make-gaps.ts';
@@ -16,7 +26,7 @@ import type { Filters } from './guest-filters.ts';
 import type { Listed, Sort } from './guest-order.ts';
 import { findUndecided, type UnknownValue } from './unknown-values.ts';
 
-/** The guests that the filters select. */
+/** The guests to choose from: those that pass the simple filters, such as `node=`. */
 export interface Population {
   readonly inventory: Inventory;
   /** Whether the token sees all guests. */
@@ -37,12 +47,16 @@ export interface Outcome extends Search {
   readonly nodes: ReadonlySet<string>;
 }
 
-/** The columns that don't depend on a node's reports. A node that is down doesn't matter if they rule out all its guests. */
+/** The columns that are known even for the guests of a node that is down. */
 const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['vmid', 'node', 'type', 'pool', 'tags']);
 
 const EXAMPLE_CHARS = 40;
 
-/** @param furtherNames the columns that are wanted of all matching guests */
+/**
+ * Returns the conditions together with the columns to read, each column once.
+ *
+ * @param furtherNames the columns that are wanted of all matching guests, as for totals
+ */
 export function askFor(conditions: readonly Condition[], furtherNames: readonly string[]): Question {
   const columns = [...conditions.map(({ column }) => column), ...furtherNames.map((name) => compareColumn(name, 'by'))];
   // If two conditions need different data for one column, the more thorough read serves both.
@@ -51,6 +65,7 @@ export function askFor(conditions: readonly Condition[], furtherNames: readonly 
   return { conditions, columns: [...costliestByName.values()] };
 }
 
+/** @param listed the guests to compare, in their order */
 export async function findMatches(
   call: Call,
   { inventory, coverage, membershipGaps }: Population,
@@ -58,6 +73,7 @@ export async function findMatches(
   question: Question,
 ): Promise<Outcome> {
   const { conditions, columns } = question;
+  // A guest that is listed without a pool may be in one that the token can't see.
   const needsPools = columns.some(({ name }) => name === 'pool');
   const poolGaps = needsPools ? await poolCoverage(call) : NO_GAPS;
   const search = await applyConditions(call, { inventory, seesAllPools: poolGaps.coverage === 'complete' }, listed, question);
@@ -87,8 +103,11 @@ function findNodesInScope(examined: readonly Examined[], conditions: readonly Co
 }
 
 /**
- * Whether a condition that is unknown for some guests has ruled out another by its value. Guests that it doesn't apply to, or
- * that other conditions rule out, don't count: a running guest says nothing about `stopped_since`.
+ * Whether a condition that is unknown for some guests is known to fail for another. The answer can then say "0 of 35 guests
+ * match" instead of "Can't tell which guests match".
+ *
+ * That other guest must have a value, and not be ruled out by the other conditions: a running guest says nothing about
+ * `stopped_since`.
  */
 function hasKnownMismatch(
   examined: readonly Examined[],
@@ -104,6 +123,7 @@ function hasKnownMismatch(
   );
 }
 
+/** Returns the outages to mention in the headline, such as "pve3 is offline". */
 export function outagesOf({ inventory }: Population, { problems }: Gaps): readonly Outage[] {
   return [...membershipOutages(inventory), ...outagesBehind(problems)];
 }
@@ -112,7 +132,7 @@ export function unknownValueGaps(unknownValues: readonly UnknownValue[]): Gaps {
   return unreadGaps(unknownValues.length > 0, 'the guests under "unknown" are missing from a count or a total');
 }
 
-/** Refuses `<` or `>` on a setting that turned out to hold text, since no guest could ever match. */
+/** Refuses `<` or `>` on a setting that turned out to hold text, such as `bios>1`, since no guest could ever match. */
 function requireNumbers(conditions: readonly Condition[], examined: readonly Examined[]): void {
   for (const condition of conditions) {
     const { column, limit, text } = condition;

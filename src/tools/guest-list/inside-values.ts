@@ -1,4 +1,14 @@
-/** The values that a running guest reports about itself. If it doesn't, its configuration may give a part of them. */
+/**
+ * Fills the columns of `list_guests` that show what is inside a guest: `ip`, `os`, `kernel`, `hostname` and `agent`. What a
+ * running guest *reports* (`selfReport`) comes first. Otherwise its configuration may give a part of the answer:
+ *
+ *     guest                  ip                              os
+ *     100, with an agent     192.0.2.10/24 (reported), ...   Debian GNU/Linux 13 (trixie) (reported)
+ *     101, without one       unknown (no agent)              Linux (configured)
+ *
+ * Each value has the `cell` that is shown, and the `items` that a condition of `where=` compares. `whyUnknown` is set if there
+ * may be more to it. `matches` decides about a text that is none of the items, and returns undefined if it can't tell.
+ */
 
 import { isIP } from 'node:net';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
@@ -14,7 +24,7 @@ import {
 import { type Family, isWithin, withoutPrefixLength } from '../../pve/inventory/ip-ranges.ts';
 import { type GuestFacts, type GuestValue, known, NOT_SET, UNKNOWN, UNSET, unknown, unread } from './guest-value.ts';
 
-/** The value of a guest that didn't report it. */
+/** The value of a guest that didn't report it: `unknown (stopped)`, or just `unknown` if no reason is known. */
 function unreported(facts: GuestFacts): GuestValue {
   const why = facts.selfReport?.why;
   if (why === undefined) return unread(facts);
@@ -35,22 +45,26 @@ export function addressCellOf(facts: GuestFacts, nic?: GuestNic): readonly strin
     .filter((address) => nic === undefined || address.nic === nic.key)
     .map(({ address, source, nic: key, interface: name }) => {
       if (source === 'config') return `${address} (configured)`;
+      // The address is on none of the configured cards: `172.17.0.1/16 (reported on docker0)`.
       const isCreatedInGuest = nicsKnown && key === undefined;
       return isCreatedInGuest ? `${address} (reported on ${name})` : `${address} (reported)`;
     });
   if (nic === undefined && hasOnlyInternalAddresses(network)) return ['none on its cards (reported)', ...labelledAddresses];
   const hasGuestAnswered = selfReport?.live !== undefined;
   if (hasGuestAnswered) return labelledAddresses.length > 0 ? labelledAddresses : ['none (reported)'];
+  // The guest has reported nothing, so only its configuration is left.
   const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
   if (usesDhcp) return [...labelledAddresses, 'dhcp (configured)'];
   if (labelledAddresses.length > 0) return labelledAddresses;
+  // An *isolated* guest has neither a card nor a host device, and so can't have an address.
   return [config !== undefined && isIsolated(config) ? NOT_SET : String(unreported(facts).cell)];
 }
 
 /**
- * A condition can name one of the guest's addresses, or a subnet.
+ * Returns the value of `ip`. A condition can name one of the guest's addresses, or a subnet. It can rule the guest out only if
+ * all its addresses are known.
  *
- * @param family only the addresses of this family
+ * @param family 4 or 6, for only the IPv4 or the IPv6 addresses
  */
 export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   const { config, selfReport } = facts;
@@ -69,6 +83,7 @@ export function addressesOf(facts: GuestFacts, family?: Family): GuestValue {
   return {
     cell: addressCellOf(facts),
     items: ips.length === 0 && areAllKnown ? UNSET.items : ips,
+    // `ip=dhcp` finds a card that uses DHCP, and `ip=none` a guest whose only addresses are on interfaces such as docker0.
     synonyms: [...automaticMethods, ...(hasOnlyInternalAddresses({ ...network, addresses }) ? UNSET.items : [])],
     whyUnknown: areAllKnown ? undefined : unreported(facts).whyUnknown,
     matches(wanted) {
@@ -86,7 +101,7 @@ function listAutomaticMethods(nics: readonly GuestNic[], family: Family | undefi
 }
 
 /**
- * A configured OS type, such as Linux, neither confirms nor rules out a distribution or a release.
+ * Returns the value of `os`. A configured OS type says little: `Linux` rules out `os~windows`, but leaves `os~centos` open.
  *
  * Limit: `os=unknown` therefore also finds the guests whose OS type is only configured.
  */
@@ -121,11 +136,13 @@ export function hostNameOf(config: GuestConfig, facts: GuestFacts): GuestValue {
   return config.type === 'lxc' ? known(config.values.get('hostname')) : agentValue(facts, facts.selfReport?.hostName);
 }
 
+/** Returns the value of `agent`. `isOn` is what `agent=yes` and `agent=no` compare. */
 export function agentOf({ values }: GuestConfig, facts: GuestFacts): GuestValue {
   const { guest, selfReport } = facts;
   if (!values.has('agent')) return { ...UNSET, isOn: false };
   if (!agentEnabled(values.get('agent'))) return { ...known('disabled'), isOn: false };
   if (selfReport?.responds !== undefined) return { ...known(selfReport.responds ? 'responding' : 'not responding'), isOn: true };
+  // The agent is enabled, but nothing shows whether it responds: `enabled (stopped)`.
   const enabled = { cell: `enabled (${selfReport?.why ?? 'state unknown'})`, items: ['enabled'], isOn: true };
   const mayRespond = guest.status === 'running' || guest.status === 'unknown';
   if (!mayRespond) return enabled;

@@ -1,4 +1,10 @@
-/** What the overview's structured output still carries for programs that were written against its first release. */
+/**
+ * Fills the keys that the structured output of `get_cluster_overview` still has for programs written against its first release:
+ * counts such as `guests.stopped`, the next free vmid, and the tables `storages` and `tasks`.
+ *
+ * They are made from the `examination`, which holds what the health checks have read (`facts`) and found (`verdict`). Only the
+ * next vmid takes a request of its own.
+ */
 
 import { bytes, deprecated, duration, extra, int, list, number, percent, table, text, time } from '../../answer/spec.ts';
 import { shareOf } from '../../answer/units.ts';
@@ -64,6 +70,7 @@ export function readNextVmid(call: Call): Promise<Reading<number | undefined>> {
 }
 
 export function guestTotals({ inventory: { guests }, base }: Examination) {
+  // The token sees no guests, but there may be some, so zeros would mislead.
   if (guests.length === 0 && base.guests.coverage !== 'complete') return undefined;
   const states = guests.filter((g) => !g.template).map(({ status }) => status);
   const count = (status: string): number => states.filter((state) => state === status).length;
@@ -84,7 +91,7 @@ function tally(words: readonly string[]): readonly string[] | undefined {
   return nonEmpty(counts);
 }
 
-/** Finds where writes to storages have stopped, using only what the checks have read already. */
+/** Finds the storages that take no more writes because of a finding, using only what the checks have read already. */
 function findWriteStops({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
   return inventory.nodes.flatMap(({ node }) => {
     const pools = {
@@ -117,6 +124,7 @@ function unreachableRows(storages: readonly Storage[]) {
     .slice(0, MAX_UNREACHABLE);
 }
 
+/** Returns the available storages that have the largest share in use. A stop of writes can change a row's `state` and `free`. */
 function fullestRows(storages: readonly Storage[], examination: Examination) {
   const writeStops = findWriteStops(examination);
   const rows = storages.flatMap((storage) => {

@@ -37,6 +37,7 @@ export function splitGroupsByRemark(groups: readonly FindingGroup[]): readonly F
   return groups.flatMap((group) => [...groupBy(group.members, remarkKey).values()].map((members) => ({ ...group, members })));
 }
 
+/** Whether the explanations differ, or the evidence is too long for one cell. */
 function needsRowEach({ check, members }: FindingGroup): boolean {
   if (members.length > MAX_INDIVIDUAL_OBJECTS) return false;
   const advice = members.map(({ finding }) => adviceFor(check, finding));
@@ -45,6 +46,7 @@ function needsRowEach({ check, members }: FindingGroup): boolean {
   const findings = members.map(({ finding }) => finding);
   const allEvidence = unique(findings.map(({ evidence }) => evidence)).join();
   if (allEvidence.length <= MAX_CELL_CHARS) return false;
+  // Long evidence can stay in one row only if merging makes it fit, and one command serves all the findings.
   return !fitsOnceMerged(findings) || countAdviceVariants(advice) > 1;
 }
 

@@ -1,4 +1,14 @@
-/** The findings one by one, for the page, the cards and the report, which have room for all that a text leaves out. */
+/**
+ * Lists a health check's findings one by one, for the web page, the chat cards and the report, which have room for all that the
+ * text leaves out. A failing disk that has degraded its ZFS pool is one *problem*, and gets these rows:
+ *
+ *     table      trouble            check     what                is_cause
+ *     troubles   PVE-D01 critical             Disk failing
+ *     details    PVE-D01 critical   PVE-D01   Disk failing        true
+ *     details    PVE-D01 critical   PVE-D03   ZFS pool degraded   false
+ *
+ * A *group* holds the problems of one check and severity. A *gap* is data that a check had to do without.
+ */
 
 import { bool, extra, int, list, table, text } from '../../answer/spec.ts';
 import { privilegesText } from '../../api/requirement.ts';
@@ -22,8 +32,9 @@ import { labelOf, type RowContext } from './finding-rows.ts';
 import { sparesGuests } from './gap-sentences.ts';
 
 /**
- * `troubles` lists the problems, each a cause with its consequences. `details` lists their findings, joined by the key
- * `trouble`. `unseen` lists the gaps. These names are published.
+ * `troubles` has a row for each group, and `details` for each of its findings, joined by the key `trouble`. `accepted` lists the
+ * findings that the administrator has accepted, and `unseen` the gaps. These names are published. `extra` hides a column by
+ * default.
  */
 export const viewTables = {
   troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
@@ -93,11 +104,13 @@ function problemKey({ check, severity }: FindingGroup): string {
   return `${check.id} ${severity}`;
 }
 
+/** Returns a row for each finding of each problem in the group. */
 function detailRows(group: FindingGroup<Problem>, context: RowContext) {
   const mainFindings = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
   const combinedEvidence = combineEvidence(mainFindings.map(({ finding }) => finding));
   return group.members.flatMap((problem) => {
     const { causes, related } = relationsOf(problem);
+    // A problem is headed by its most severe finding, which counts as the cause unless it follows from another.
     const cause = causes[0] ?? problem;
     const relatedFindings = new Set(related);
     return findingsOf(problem).map((result) => ({
@@ -110,7 +123,7 @@ function detailRows(group: FindingGroup<Problem>, context: RowContext) {
   });
 }
 
-/** For each object with several findings, maps the first of them to the evidence of them all. */
+/** For each object with several findings, such as a node with two failed services, maps the first to the evidence of them all. */
 function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
   const objectsWithSeveralFaults = [...groupBy(findings, ({ on }) => on.name).values()].filter(({ length }) => length > 1);
   return new Map(objectsWithSeveralFaults.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
@@ -152,7 +165,10 @@ function isNodeProblem(gap: CheckGap): boolean {
   return gap.isDown === true || (gap.nodes !== undefined && findErrorKind(gap) !== undefined);
 }
 
-/** Lists the data that the checks lacked, one row per cause. Failed nodes are left out: the answer reports them elsewhere. */
+/**
+ * Builds the rows of `unseen`, one for each reason or missing privilege. If the token lacks Sys.Audit on two paths, one row names
+ * both, and all the data that this hides. Failed nodes are left out: the answer reports them elsewhere.
+ */
 export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
@@ -176,6 +192,7 @@ export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
   });
 }
 
+/** Says what was left out, if all these gaps are only there to spare a large cluster. */
 function findSpared(gaps: readonly CheckGap[]): 'guests' | 'nodes' | undefined {
   if (!gaps.every(sparesLargeCluster)) return undefined;
   return gaps.every(sparesGuests) ? 'guests' : 'nodes';
