@@ -114,7 +114,7 @@ function isForAllTraffic(rule: FirewallRule): boolean {
   return isForAllPorts(rule) && rule.proto === undefined;
 }
 
-/** Whether `drop` covers the first port that `accept` names. If `accept` names no protocol or no port number, it is taken to. */
+/** Whether `drop` covers the first port that `accept` names. Also true if `accept` names no protocol or no port number. */
 function isForSameService(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
   const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
   const { proto, dport } = service ?? {};

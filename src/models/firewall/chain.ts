@@ -160,14 +160,14 @@ function resolvePartialMatch(evaluation: Evaluation, earlier: readonly Evaluatio
   if (part === undefined) return evaluation;
   const handledEarlier = earlier.flatMap((other) => certainRanges(other.part?.entries ?? []));
 
-  // The rule is for 10.1.2.0/24, but an earlier one has already dealt with all of 10.1.0.0/16.
+  // Say the rule is for 10.1.2.0/24, but an earlier one has already dealt with all of 10.1.0.0/16.
   const entriesInSource = part.entries.filter(({ range }) =>
     source.some((sourceRange) => relationOf(range, sourceRange) !== 'outside'),
   );
   const addsNothing = entriesInSource.every(({ range }) => relationToAny(range, handledEarlier) === 'inside');
   if (addsNothing) return { action, step: { ...step, result: 'no-match', why: 'an earlier rule takes these sources' } };
 
-  // The source is 10.0.0.0/8. An earlier rule dealt with 10.0.0.0/9, and this one is for the other half.
+  // Say the source is 10.0.0.0/8. An earlier rule dealt with 10.0.0.0/9, and this one is for the other half.
   const handledSoFar = [...handledEarlier, ...certainRanges(part.entries)];
   const coversTheRest = source.every((sourceRange) => relationToAny(sourceRange, handledSoFar) === 'inside');
   if (coversTheRest) return { action, step: { ...step, result: 'match', why: 'applies to all other sources' } };

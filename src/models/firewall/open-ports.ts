@@ -50,7 +50,7 @@ export interface Opening {
   readonly undoesLimit: boolean;
 }
 
-/** Returns an opening for each admin port that a rule opens by name, and a single one for a rule that names no ports. */
+/** Returns an opening for each admin port that a rule names and opens, and a single one for a rule that names no ports. */
 export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
   const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
   return inbound.flatMap((rule, index) => (rule.action === 'ACCEPT' ? openingsOfRule(rule, index, inbound, names) : []));
@@ -69,7 +69,7 @@ function openingsOfRule(
   for (const [what, services] of servicesByDescription) {
     const isForServices = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
     const earlierDrops = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && isForServices(other));
-    // `DROP SSH` stands above `ACCEPT SSH`. The first matching rule wins, so nothing is opened.
+    // If `DROP SSH` stands above `ACCEPT SSH`, nothing is opened, because the first matching rule wins.
     if (mayBlockEveryone(earlierDrops, services, names)) continue;
     const ports = [...new Set(services.map(({ port }) => port))];
     const undoesLimit = inbound.some((other) => other !== rule && opensPortsToSource(other) && isForServices(other));

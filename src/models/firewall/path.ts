@@ -173,7 +173,7 @@ function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
 }
 
-/** Goes through the settings of a guest's interface. The first that decides, or that can't be read, gives the result. */
+/** Applies the settings of a guest's interface one by one and, unless one of them gives the result, the guest's rules. */
 function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
   const level = `${side.label} ${side.nic} ${direction}bound`;
   if (side.nicFirewall === false)
@@ -189,7 +189,7 @@ function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: Pat
   if (side.nicFirewall === undefined)
     return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
 
-  // The firewall is on for this interface. DHCP comes first, then the prefilter, then the rules.
+  // The firewall is on for this interface. The `dhcp` option comes before the IP filter and the rules.
   if (isAllowedDhcp(options, direction, facts.packet))
     return singleStepResult(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
   const prefilter = direction === 'in' ? blacklist : applyIpFilter(level, side);
@@ -203,7 +203,7 @@ function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: Pat
 /**
  * Returns the result for a guest whose firewall is off. It is unknown if the blacklist may still drop the packet.
  *
- * @param blacklist undefined if the blacklist doesn't stop the packet
+ * @param blacklist the result of `applyBlacklist`; undefined for an outbound packet
  */
 function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResult | undefined): LevelResult {
   const unfiltered = singleStepResult(level, 'firewall option', 'unfiltered', "the guest's firewall is off");

@@ -120,7 +120,7 @@ function judgeGateway(
   // The guest is on this node, in a zone that the nodes route. The gateways of its VNet then count as the node's addresses.
   const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
   const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
-  // Such a zone shows no gateway, but its subnets may not have been read.
+  // No gateway was found for the VNet, but its subnets may not have been read.
   if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
 
   // A guest on another node reaches only the interfaces that lead out of this one.

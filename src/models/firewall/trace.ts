@@ -10,7 +10,7 @@
  *     net1   net0, net1   the sender has no interface on vmbr2, so it may use either
  *
  * That makes three traces. `firewalls` holds all the settings that were read for the path, and `family` is the IP version, 4 or
- * 6. Where an interface (`nic`) is undefined, it isn't known, or the source is an address range and has none.
+ * 6. In a pair, an interface (`nic`) is undefined if it isn't known, or if the source is an address range, which has none.
  */
 
 import { boolOf } from '../../api/lenient.ts';

@@ -11,8 +11,9 @@
  * a guest down and starts it again.
  *
  * A `LastChange` has the `event`, its `time`, who was behind it (`by`) and the `task`. If no task explains it, `circumstance`
- * says what may. `earlierStart` is set if the guest went down without a task, and is its last start before that. `isTaskType`
- * tests a task's action for VMs and containers alike, and `SYSTEM_USER` is root@pam. Times are in seconds since the epoch.
+ * says what may. `earlierStart` is only set if the guest went down without a task, and is its last start before that.
+ * `isTaskType` tests a task's action for VMs and containers alike, and `SYSTEM_USER` is root@pam. Times are in seconds since
+ * the epoch.
  */
 
 import type { GuestEnd } from '../../logs/digest.ts';
@@ -108,7 +109,7 @@ function startWithoutTask(time: number, runningOrSucceeded: readonly Task[], fac
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   if (backup !== undefined) {
-    // A backup of several guests may not include this one. It is taken to, if the guest was shut down while it ran.
+    // A backup of several guests needn't include this one, so it counts only if the guest was shut down while it ran.
     const isStopDuringBackup = (task: Task): boolean => isTaskType(task, 'stop', 'shutdown') && wasRunningAt(backup, task.start);
     const isBackupOfGuest = isForOneGuest(backup) || runningOrSucceeded.some(isStopDuringBackup);
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
@@ -147,12 +148,12 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   if (mayHaveRunOnOtherNode(lastPowerTask, laterTasks, facts)) return undefined;
   // The guest has been created or destroyed since, so the earlier tasks are those of another guest with this VMID.
   if (laterTasks.some((task) => isTaskType(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
-  // Its last such task started it, and yet it is stopped.
+  // The guest is stopped, although the last of these tasks started it.
   if (isTaskType(lastPowerTask, 'start')) return stopWithoutTask(lastPowerTask, laterTasks, facts);
   return stopByTask(lastPowerTask, facts);
 }
 
-/** Describes a stopped guest by the last task that took it down. */
+/** Describes a stopped guest by the task that left it off. */
 function stopByTask(task: Task, facts: PowerFacts): LastChange {
   const stop = { time: task.end ?? task.start, task };
   if (isTaskType(task, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(task, facts), circumstance: 'reboot' };
@@ -291,7 +292,7 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   if (change === undefined) return false;
   const { event, by, earlierStart, circumstance } = change;
   if (event === 'stopped') return by === undefined && circumstance !== 'failed shutdown' && circumstance !== 'running backup';
-  // The guest has been started again. That counts only if a boot did it, or HA did or may have, without a user's request.
+  // A guest that runs again counts only if a boot started it, or HA did or may have without a user's request.
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
 }

@@ -5,10 +5,9 @@
  *
  * There are three sources:
  * - The *list* is the API's list of interfaces. It follows the *file*, /etc/network/interfaces, and adds whether each interface
- * is
- *   switched on (`active`) and whether a NIC `exists`. `autostart` means that it should come up at boot.
- * - *Pending changes* are edits to that file that haven't been applied. The list already shows them, and `runningInterfaces`
- *   undoes them.
+ *   is switched on (`active`) and whether a NIC `exists`. `autostart` means that an interface should come up at boot.
+ * - *Pending changes* are edits to that file that haven't been applied. The list already shows them, whereas
+ *   `runningInterfaces` gives each interface the ports and VLANs that it has now.
  * - The *live ports* are those that the kernel has in each bridge. They aren't always read.
  */
 
@@ -149,7 +148,7 @@ export function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInt
   return ports.filter((port) => findInterface(port, interfaces)?.type !== 'OVSIntPort');
 }
 
-/** Returns a port's loss, if it is lost, going by the list and by the live ports, if they were read. */
+/** Returns what is wrong with a port, if anything. It goes by the list and, if they were read, by the live ports. */
 function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts?: readonly string[]): LostNic | undefined {
   const lossInList = findLostNic(name, interfaces);
   if (livePorts === undefined) return lossInList;

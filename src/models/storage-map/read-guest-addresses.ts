@@ -44,7 +44,7 @@ export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
 
 /**
  * Asks one guest after the other, those with the most disk space first, until the server of every storage in the map is known.
- * Sends no request if they are all known already, or if the settings forbid querying other guests' agents.
+ * Sends no request if all servers are known already, or if the settings forbid querying other guests' agents.
  *
  * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
  *
@@ -106,7 +106,8 @@ async function askGuest(call: Call, guest: Guest, config: GuestConfig): Promise<
 }
 
 /**
- * Returns the containers, and the VMs with an agent that can be queried, that may have further addresses. The largest come first.
+ * Returns the guests that may have further addresses, those with the most disk space first. A VM counts only if its agent can be
+ * queried.
  */
 async function listAskableGuests(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {
   const { held: hasAgentPrivilege } = await agentPrivilege(call);

@@ -5,7 +5,7 @@
  *
  * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
  * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row with three times `yes` only adds a note.
+ * has failed) work. A row whose verdicts are all `yes` only adds a note.
  *
  * The tests get the VM's parsed configuration (`parsed`), all that was read of the cluster (`parsed.model`) and the target
  * (`host`).
@@ -118,7 +118,7 @@ function fitsNamedType(onTarget: GuestOnTarget): boolean | undefined {
   // The target has the same model as the VM's own node, and the type isn't a pending change that has yet to be tried.
   const isProvenOnThisModel = source?.model === target.model && !onTarget.parsed.isNewCpuType;
   if (isProvenOnThisModel) return true;
-  // A level, such as `x86-64-v3`, shows in one flag, such as `avx2`. A processor without any flags can't be judged.
+  // A level, such as `x86-64-v3`, shows in one flag, such as `avx2`. If no flags are known, it can't be judged.
   const levelFlag = LEVEL_FLAGS.get(type);
   if (levelFlag !== undefined) return target.flags.size === 0 ? undefined : target.flags.has(levelFlag);
   if (AMD_TYPE.test(type) && /Intel/.test(target.model)) return false;

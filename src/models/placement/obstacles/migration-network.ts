@@ -1,13 +1,13 @@
 /**
  * Checks that the node to which a guest would move has an address in the datacenter's migration network. Every migration needs
- * one, even that of a stopped container.
+ * one, even that of a stopped container, while a recovery doesn't.
  *
  * Say the network is 10.20.0.0/24, and n1 and n2 have an address in it, but n3 has only 192.0.2.13. A migration to n3 is then
  * `unknown`: "n3 shows no address in the migration network 10.20.0.0/24; without one, a migration fails".
  *
  * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
  * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row with three times `yes` only adds a note.
+ * has failed) work. A row whose verdicts are all `yes` only adds a note.
  *
  * In the tests, `host` is the target node, and `model` holds all that was read of the cluster.
  */

@@ -89,7 +89,7 @@ function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | un
   return zone === undefined || isInZone(zone, host.node) ? undefined : `VNet ${name}: zone ${zone.id} is not on ${host.node}`;
 }
 
-/** Applies if the zone is on the target, but doesn't work there. A zone that isn't loaded yet has a row of its own. */
+/** Applies if the zone is on the target, but isn't known to work there. A zone that isn't loaded yet has a row of its own. */
 function brokenZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
   if (zone === undefined || !isInZone(zone, host.node)) return undefined;
   const status = host.zones.get(zone.id) ?? 'unknown';

@@ -7,10 +7,10 @@
  *
  * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
  * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row with three times `yes` only adds a note.
+ * has failed) work. A row whose verdicts are all `yes` only adds a note.
  *
- * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since. The
- * job then runs the other way, so its *first sync* overwrites the newer data on the failed node.
+ * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since. If
+ * the job's target is the node that failed, its *first sync* overwrites the newer data there.
  */
 
 import { formatBytes, formatDuration } from '../../../answer/units.ts';

@@ -5,7 +5,7 @@
  *
  * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
  * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row with three times `yes` only adds a note.
+ * has failed) work. A row whose verdicts are all `yes` only adds a note.
  *
  * `config.values` holds the guest's settings by key, and `config.rawLines` a container's `lxc.*` lines. `describeIfAny` and
  * `evidencePerItem` word the reason for a list of items, and return undefined if it is empty.
@@ -125,8 +125,8 @@ export function mappingEntriesOf({ model }: ParsedGuest, device: ClaimedDevice):
 }
 
 /**
- * Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one, and one that can't be read is let
- * pass.
+ * Finds the mapped devices that prevent a live migration. Only a PCI mapping can allow one. If such a mapping can't be
+ * read, its device isn't reported here.
  */
 function offlineOnlyMappedDevices(parsed: ParsedGuest): string | undefined {
   const offlineOnlyDevices = parsed.devices.filter((device) => {

@@ -105,8 +105,8 @@ function judgeWithoutKnownReceiver(
 }
 
 /**
- * Whether the storage is available, allows this content (such as `images`), and can create volumes, which one of whole LUNs
- * can't.
+ * Whether the storage is available, allows this content (such as `images`), and can create volumes. A storage whose volumes
+ * are whole LUNs, such as iSCSI, can't create any.
  */
 function canHold({ status, content, plugin }: StorageRow, neededContent: string): boolean {
   return status === 'available' && content.includes(neededContent) && !LUN_PLUGINS.has(plugin);
