@@ -136,6 +136,12 @@ describe('leaving the source guest', () => {
     ['incoming rules do not count', { rules: [rule({ action: 'DROP' })] }, 'allowed', 'policy_out'],
     ['the interface is not filtered', { nicFirewall: false }, 'allowed', 'guest 100 net0 inbound: rule 0'],
     ['the IP filter forbids its address', { ipfilter: 'no' }, 'blocked', 'IP filter'],
+    [
+      "the IP filter forbids its address, and the rules can't be read",
+      { ipfilter: 'no', rules: undefined },
+      'blocked',
+      'IP filter',
+    ],
     ['the IP filter allows its address', { ipfilter: 'yes' }, 'allowed', 'policy_out'],
     ['the IP filter is unknown', { ipfilter: 'unknown' }, 'unknown', 'IP filter'],
     [
