@@ -3,7 +3,7 @@ import { finds, verdictOn } from '../../test/support/findings.ts';
 import { guest } from '../../test/support/health-facts.ts';
 import type { HealthVerdict } from '../health/run/judge.ts';
 import { dataRows, rowContext, textRows } from '../tools/health/finding-rows.ts';
-import { causesAmong } from './causes.ts';
+import { causesAmong, problemsIn } from './causes.ts';
 import { onGuest, onObject, related, sameFault } from './finding.ts';
 import { groupsOf, problemGroups } from './groups.ts';
 import type { Severity } from './severity.ts';
@@ -68,6 +68,16 @@ test('findings that blame each other both stay', () => {
     finds('G02', 'guests', 'warning', on(100, 'G01')),
   ]);
   expect(text(verdict).map(([, id]) => id)).toEqual(['PVE-G01', 'PVE-G02']);
+});
+
+test('what follows from findings that blame each other is a problem of its own', () => {
+  const { findings } = verdictOn([
+    finds('G01', 'guests', 'warning', on(100, 'G02')),
+    finds('G02', 'guests', 'warning', on(100, 'G01')),
+    finds('B09', 'backups', 'warning', on(100, 'G01')),
+  ]);
+  const heads = problemsIn(findings).map(({ check }) => check.id);
+  expect(heads.sort()).toEqual(['PVE-B09', 'PVE-G01', 'PVE-G02']);
 });
 
 test('a consequence names its object if that is not the object of the cause', () => {

@@ -237,6 +237,16 @@ describe('a node that was just lost', () => {
     expect(summary).not.toMatch(/restart 100/);
   });
 
+  test("isn't also named for its missing heartbeat or its guest's state, while the restart is due", async () => {
+    const cluster = { ...lost, guests: { 100: { ha: 'fence' } } };
+    const faultsAfter = async (age: number) => {
+      const { summary } = await ask(cluster, 'get_ha_status', {}, silentFor(cluster, age));
+      return [summary.includes('no heartbeat'), summary.includes('fencing the node')];
+    };
+    expect(await faultsAfter(150)).toEqual([false, false]);
+    expect(await faultsAfter(3_600)).toEqual([true, true]);
+  });
+
   test('the note on a due restart is left out if no guest can start', async () => {
     const notesWith = async (responses) =>
       (await ask(lost, 'get_ha_status', {}, { ...silentFor(lost, 60), ...responses })).notes ?? [];
