@@ -1,12 +1,12 @@
 /**
  * Links findings to the findings that explain them, so that a cause and its effects form one *problem*, and take one row:
  *
- *     warning    guest 100 has a stale lock                        the problem's root `cause`
- *     critical   its backup job fails, because of the lock         its *head*, the most severe finding
- *     warning    its last backup is too old, because of the job    one of its `consequences`
+ *     warning    the storage nas is nearly full                       the problem's root `cause`
+ *     critical   a backup job keeps failing, for lack of that space   its *head*, the most severe finding
+ *     warning    a guest's last backup is too old, because of that    one of its `consequences`
  *
  * A check doesn't see the other checks' findings. So it puts *pointers* (`Cause`) into a finding's `causedBy`, such as
- * `{ check: 'PVE-G01', vmid: 100 }`, and this file resolves them. There are three kinds of link:
+ * `{ check: 'PVE-S03', storage: 'nas' }`, and this file resolves them. There are three kinds of link:
  *
  * | the other finding is | the pointer's flags | `explains` | `followsFrom` |
  * | --- | --- | --- | --- |

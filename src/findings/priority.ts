@@ -65,7 +65,7 @@ export function prioritiesAmong(
     // A check of the whole cluster reports one guest's part of the problem.
     if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;
     const reach = reachOf(result, brokenSafeguards, stoppedGuests);
-    // While a guest is down, a mere risk to data, such as a worn disk, drops to the rank of a missing copy, after that outage.
+    // During an outage, a critical finding that only puts data at risk, such as a worn disk, ranks like a missing copy.
     const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
     const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
     // The units stay free, because `runChecks` uses them to put a cause before its effects.

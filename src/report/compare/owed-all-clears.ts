@@ -122,7 +122,7 @@ function toOwed(old: OwedAllClear, { runs, statusOf }: Today): OwedAllClear {
 /** Corrects today's status by what was known on the day that the alarm went. */
 function statusOfOwed(old: OwedAllClear, statusOf: StatusLookup): FindingStatus {
   const status = statusOf(old);
-  // A state from the journal, such as a degraded RAID, was seen to end then. That line may by now be too old to be read.
+  // The journal showed on that day that a state, such as a degraded RAID, had ended. That line may by now be too old to be read.
   if (status.why === 'end not logged' && old.heldFor !== undefined) return RESOLVED;
   // An alarm about backups went on a day when backups vanished, and perhaps only for that reason.
   if (status.state === 'resolved' && old.heldFor === 'backups lost') return NO_LONGER_LISTED;
