@@ -3,7 +3,7 @@ import { guestOf } from '../../../test/support/guest-of.ts';
 import { modelFrom, type SmallCluster } from '../../../test/support/small-cluster.ts';
 import { parseBackupJobs } from '../../pve/backups/read-jobs.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
-import { parseHaRules, parseHaStatus } from '../../pve/ha/read-ha.ts';
+import { parseHaGroups, parseHaRules, parseHaStatus } from '../../pve/ha/read-ha.ts';
 import { parseReplicationRow } from '../../pve/ha/read-replication.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
@@ -183,6 +183,26 @@ describe('a node', () => {
         "zone z: its VNets exist only here",
       ]
     `);
+  });
+
+  test('lists the HA groups that include it', () => {
+    const groups = parseHaGroups([
+      { group: 'both', nodes: 'n1:2,n2:1' },
+      { group: 'elsewhere', nodes: 'n2' },
+      { group: 'pinned', nodes: 'n1', restricted: 1 },
+      { group: 'prefers', nodes: 'n1' },
+    ]);
+    const rows = dependentObjects(facts('node:n1', { storages: [], ha: { ...ha, rules: [], groups } }));
+    expect(rows.map(({ id, effect }) => [id, effect])).toEqual([
+      ['both', 'would lose one of its nodes, leaving n2'],
+      ['pinned', 'its resources would have no node to run on'],
+      ['prefers', 'would lose its preferred node'],
+    ]);
+  });
+
+  test("a single node's storages aren't listed as unique to it", () => {
+    const single = parseInventory([{ type: 'node', node: 'n1', status: 'online' }]);
+    expect(dependentObjects(facts('node:n1', { inventory: single }))).toEqual([]);
   });
 
   const notes = (nodes: NonNullable<SmallCluster['nodes']>) =>

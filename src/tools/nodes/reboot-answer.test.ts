@@ -112,3 +112,8 @@ test.each([
   expect(/Migrating (.* GiB) of local disks/.exec(text)?.[1]).toBe(copies);
   expect(Object.keys(patterns).filter((name) => patterns[name].test(text))).toEqual(remarks);
 });
+
+test.each(['/cluster/tasks', '/nodes/n1/tasks'])('a failed read of %s leaves the verdict open', async (path) => {
+  const plan = await planOf({ guests: { 100: STAYS } }, { [path]: new ApiError('upstream', 'broken') });
+  expect(plan.reboot.safe).toBe('unknown');
+});
