@@ -78,7 +78,7 @@ function describeDisk(disk: GuestDisk): string {
   return `${disk.key}${size}`;
 }
 
-/** Describes the worst consequence of losing these disks and *snippets*: files on a storage, such as a hook script. */
+/** Describes the effect of losing these disks and *snippets*: files on a storage, such as a hook script. */
 function effectWithoutStorage(
   guest: Guest,
   config: GuestConfig,
@@ -88,7 +88,7 @@ function effectWithoutStorage(
   const essentialDisks = disks.filter(isEssentialDiskOrBindMount);
   if (essentialDisks.length > 0) return effectWithoutDisks(guest, config, essentialDisks);
   if (disks.some((disk) => disk.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
-  // A CD-ROM image, a cloud-init drive or a snippet doesn't stop a running guest, but its next start needs it.
+  // A guest keeps running without a CD-ROM image, a cloud-init drive or a snippet, but its next start needs it.
   const drive = disks.find((disk) => disk.kind === 'cdrom' || disk.kind === 'cloud-init');
   if (drive === undefined && snippets.length === 0) return 'would only lose an unused volume';
   const fileWord = snippets.length === 1 ? 'file' : 'files';

@@ -41,7 +41,7 @@ export function describeRecovery(prediction: Recovery): string {
     return `${stopClause}; ${quorumClause}${describeRestart(recovery)}, but ${detailsOf(decisiveObstacles)}`;
   switch (outcomeOf(recovery)) {
     case 'stays down':
-      // The guest could start, but the other node's bridge doesn't carry its VLAN.
+      // The guest could start, but the other node's bridge lacks its VLAN, or has no port.
       if (decisiveObstacles.every(({ what }) => what === 'VLAN'))
         return `${stopClause}; elsewhere it would have no network ${why}`;
       return isHa ? `${stopClause}; HA can't start it elsewhere ${why}` : `${stopClause} until the node is back ${why}`;

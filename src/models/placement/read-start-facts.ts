@@ -7,7 +7,7 @@
  *     failure   the log of the last start                its last start failed 24 min ago: …
  *
  * A *volume* is a disk or an image on a storage. A *mapping* is a cluster-wide name for a host device, with an entry for each
- * node. Each reader returns its data with its *gaps*: what is missing, and why.
+ * node that has it. Each reader returns its data with its *gaps*: what is missing, and why.
  */
 
 import { shortList } from '../../answer/units.ts';
@@ -221,7 +221,7 @@ function addressesOf(
   entries: readonly MappingEntry[],
   pci: Parameters<typeof pciDevicesAt>[1],
 ): readonly string[] {
-  // A device without a mapping begins with its address, as in `01:00,pcie=1`.
+  // A device without a mapping is taken to begin with its address, as in `01:00,pcie=1`.
   const paths =
     mapping === undefined
       ? [device.split(',')[0] ?? '']

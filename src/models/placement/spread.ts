@@ -94,10 +94,9 @@ function placeHaGuests(
   const moves: Move[] = [];
   for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
     const constraints = ha.constraints?.get(resource.sid);
-    // A guest joins its *bundle*: the guests that a rule keeps it together with. Those that ran elsewhere before the loss narrow
-    // its options to their node.
+    // A guest's *bundle* is the guests that a rule keeps it together with. If some already run on an allowed node, it joins them.
     const options = narrowToBundleNode(constraints, allowedNodes(constraints, usableNodes, nodeNow), nodeBeforeLoss);
-    // If some have only just been placed, it follows them. But another day's load could send them all to another of the options.
+    // It also follows those that this loop has just placed. That doesn't narrow `options`, because their node depends on the load.
     const todaysOptions = narrowToBundleNode(constraints, options, nodeNow);
     // HA breaks a tie by comparing the names as text, so pve10 comes before pve2.
     const candidates = todaysOptions.toSorted(byText).map((node) => receivers.get(node));
