@@ -20,13 +20,14 @@ export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): bool
   const line = lines?.example;
   if (line === undefined || lines?.count !== 1) return false;
   if (level !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
-  return GUEST_STARTED.test(line) ? isDuringStartTask(event, tasks) : announcesTask(line, lines.first, tasks);
+  if (GUEST_STARTED.test(line)) return isDuringStartTask(event, tasks);
+  return announcesTask(line, lines.first, tasks);
 }
 
 /** Whether a line names a task, and was logged as that task began or ended. */
 function announcesTask(line: string, loggedAt: number, tasks: readonly Task[]): boolean {
   const task = tasks.find(({ upid }) => line.includes(upid));
-  return [task?.start, task?.end].some((time) => time !== undefined && Math.abs(time - loggedAt) <= SAME_MOMENT_SECONDS);
+  return [task?.start, task?.end].some((time) => time !== undefined && isSameMoment(time, loggedAt));
 }
 
 function isDuringStartTask({ node, vmid, time }: TimelineEvent, tasks: readonly Task[]): boolean {
@@ -36,7 +37,7 @@ function isDuringStartTask({ node, vmid, time }: TimelineEvent, tasks: readonly 
 
 function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string): boolean {
   if (task.state !== 'failed' || task.node !== node || task.end === undefined || !task.status) return false;
-  if (Math.abs(task.end - time) > SAME_MOMENT_SECONDS) return false;
+  if (!isSameMoment(task.end, time)) return false;
   return line.replace(/^Starting (?:VM|CT) \d+ failed: /, '') === quotablePartOf('proxmox', task.status);
 }
 
@@ -49,15 +50,19 @@ function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string)
 export function foldNodes(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
   const quoted = events.filter(({ lines }) => lines?.example !== undefined);
   const byText = groupBy(quoted, ({ what }) => what);
-  const folded = new Set<TimelineEvent>();
-  return events.flatMap((event) => {
-    if (folded.has(event)) return [];
-    const { lines, node, time, what } = event;
-    const duplicates = (byText.get(what) ?? []).filter(
-      (other) => other.node !== node && Math.abs(other.time - time) <= SAME_MOMENT_SECONDS,
-    );
-    if (lines === undefined || duplicates.length === 0) return [event];
-    for (const duplicate of duplicates) folded.add(duplicate);
-    return [{ ...event, what: `${what} (also on ${shortList(duplicates.flatMap((duplicate) => duplicate.node ?? []))})` }];
-  });
+  const mergedAway = new Set<TimelineEvent>();
+  const result: TimelineEvent[] = [];
+  for (const event of events) {
+    if (mergedAway.has(event)) continue;
+    const sameText = event.lines === undefined ? [] : (byText.get(event.what) ?? []);
+    const copies = sameText.filter((other) => other.node !== event.node && isSameMoment(other.time, event.time));
+    for (const copy of copies) mergedAway.add(copy);
+    const otherNodes = copies.flatMap(({ node }) => node ?? []);
+    result.push(copies.length === 0 ? event : { ...event, what: `${event.what} (also on ${shortList(otherNodes)})` });
+  }
+  return result;
+}
+
+function isSameMoment(a: number, b: number): boolean {
+  return Math.abs(a - b) <= SAME_MOMENT_SECONDS;
 }

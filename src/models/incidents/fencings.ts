@@ -49,19 +49,24 @@ export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly R
 
 /** Returns the evidence from the journals, and what the tasks add to it, oldest first. */
 function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Sign[] {
-  const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
-  const isLogged = ({ vmid, time }: Recovery): boolean =>
-    logged.some((entry) => entry.vmid === vmid && entry.time <= time + MINUTE && time - entry.time < MAX_FENCING_SECONDS);
-  // If several nodes were lost together, the tasks don't tell which of them a guest came from.
-  const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
-    takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
-  return [
-    ...digests.flatMap(({ cluster }) => cluster.fenced.map((entry) => ({ ...entry, isLogged: true, recoveries: [] }))),
-    ...logged.map((entry) => ({ node: entry.from, time: entry.time, isLogged: true, recoveries: [entry] })),
-    ...takeovers
-      .filter((entry) => !isLogged(entry) && !isAmbiguous(entry))
-      .map((entry) => ({ node: entry.from, time: entry.time, isLogged: false, recoveries: [entry] })),
-  ].sort((a, b) => a.time - b.time);
+  const loggedFencings = digests.flatMap(({ cluster }) => cluster.fenced);
+  const loggedMoves = digests.flatMap(({ cluster }) => cluster.recoveries);
+  const otherMoves = takeovers.filter((move) => !isInJournal(move, loggedMoves) && !hasUnclearOrigin(move, takeovers));
+  const signs = [
+    ...loggedFencings.map((entry) => ({ ...entry, isLogged: true, recoveries: [] })),
+    ...loggedMoves.map((move) => ({ node: move.from, time: move.time, isLogged: true, recoveries: [move] })),
+    ...otherMoves.map((move) => ({ node: move.from, time: move.time, isLogged: false, recoveries: [move] })),
+  ];
+  return signs.sort((a, b) => a.time - b.time);
+}
+
+function isInJournal({ vmid, time }: Recovery, loggedMoves: readonly Recovery[]): boolean {
+  return loggedMoves.some((move) => move.vmid === vmid && move.time <= time + MINUTE && time - move.time < MAX_FENCING_SECONDS);
+}
+
+/** If several nodes were lost together, the tasks don't tell which of them a guest came from. */
+function hasUnclearOrigin({ vmid, from, time }: Recovery, takeovers: readonly Recovery[]): boolean {
+  return takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
 }
 
 /** A guest's move joins a recent fencing of its node. Each time that HA declares a node fenced begins another. */
@@ -80,8 +85,8 @@ function groupByFencing(signs: readonly Sign[]): readonly [Sign, ...Sign[]][] {
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
   const leadUpStart = time - LEAD_UP_SECONDS;
   const logged = digest?.cluster.isolation.filter((entry) => leadUpStart <= entry.time && entry.time <= time) ?? [];
-  const reachesBack = digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= leadUpStart;
-  const isRead = logged.length > 0 || reachesBack;
+  const coversLeadUp = digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= leadUpStart;
+  const isRead = logged.length > 0 || coversLeadUp;
   const steps = ISOLATION.filter((step) => logged.some((entry) => entry.step === step));
   return { from: logged[0]?.time ?? leadUpStart, steps: isRead ? steps : undefined };
 }

@@ -32,6 +32,8 @@ interface EventSymptom extends Symptom {
   readonly event: TimelineEvent;
 }
 
+type SymptomGroup = Symptoms<EventSymptom>;
+
 /**
  * A problem that begins this shortly before a node goes down belongs to its boot. An `info` event this near to an incident
  * belongs to that.
@@ -73,8 +75,7 @@ function isBoot({ previousEnd }: TimelineEvent): boolean {
   return previousEnd !== undefined;
 }
 
-/** Whether an incident is a boot without a known cause. */
-function isBareBoot({ lead, boot }: Incident): boolean {
+function isBootWithoutCause({ lead, boot }: Incident): boolean {
   return lead === boot;
 }
 
@@ -86,13 +87,13 @@ function byRank(a: Incident, b: Incident): number {
  * Builds the incident of a fencing and its traces on the other nodes. The node's next boot is one of its parts, so that it
  * merges with that boot's incident.
  */
-function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
+function incidentOfFencing(event: TimelineEvent, effects: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
   const from = event.fencing?.from ?? event.time;
   const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
-  const events = [...new Set([event, ...traces])];
+  const events = [...new Set([event, ...effects])];
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
-  // A node that still logged after the fencing went down later, so that boot isn't part of it.
-  const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
+  const wentDownLater = (boot?.lastSeen ?? 0) > event.time;
+  const parts = boot === undefined || wentDownLater ? [] : [partOfBoot(boot)];
   return { ...span, level: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }
 
@@ -100,7 +101,7 @@ function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[
 function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident {
   if (incidents.length === 1) return incidents[0];
   const ranked = incidents.toSorted(byRank);
-  const { lead } = ranked.find((incident) => !isBareBoot(incident)) ?? incidents[0];
+  const { lead } = ranked.find((incident) => !isBootWithoutCause(incident)) ?? incidents[0];
   const boot = incidents.find((candidate) => candidate.boot !== undefined)?.boot;
   const span = spanOf(incidents);
   return {
@@ -127,17 +128,20 @@ function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
 
 /** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
-  const problems = incidents.filter(
-    (incident) => incident.level !== 'info' && (!isBareBoot(incident) || incident.boot?.previousEnd === 'abrupt'),
-  );
+  const problems = incidents.filter(isProblem);
   const [first] = problems;
   if (first === undefined || isSerious(first)) return first;
   return problems.find(({ level, events }) => level === 'error' && events.some(isOutage)) ?? first;
 }
 
+function isProblem(incident: Incident): boolean {
+  if (incident.level === 'info') return false;
+  return !isBootWithoutCause(incident) || incident.boot?.previousEnd === 'abrupt';
+}
+
 /** Returns the most important problem that isn't a boot. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
-  const problem = worstIncident(incidents.filter((incident) => !isBareBoot(incident)));
+  const problem = worstIncident(incidents.filter((incident) => !isBootWithoutCause(incident)));
   return problem && [problem.lead, ...problem.events].find(({ level }) => level !== 'info');
 }
 
@@ -145,14 +149,23 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   const boots = events.filter(isBoot);
   const notable = events.filter(({ level, outage }) => level !== 'info' || outage !== undefined);
   const symptoms = notable.filter((event) => !isBoot(event)).flatMap(symptomsOf);
-  // Symptoms are grouped only between two boots. The key `undefined` holds those since the last boot.
-  const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
-  const groupsByNextBoot = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
+  const groupsByNextBoot = groupBetweenBoots(symptoms, boots);
   const causes = boots.map((boot) => findCauseOfBoot(boot, groupsByNextBoot.get(boot) ?? []));
-  const others = [...groupsByNextBoot.values()].flat().filter((incident) => !causes.includes(incident));
+  const bootIncidents = boots.map((boot, index) => incidentOfBoot(boot, causes[index]));
+
+  const otherGroups = [...groupsByNextBoot.values()].flat().filter((group) => !causes.includes(group));
   // Groups that the same event leads are recurrences of one incident.
-  const recurrences = [...groupBy(others, ([lead]) => lead.event).values()];
-  return [...boots.map((boot, index) => incidentOfBoot(boot, causes[index])), ...recurrences.map(toIncident)];
+  const groupsByLead = groupBy(otherGroups, ([lead]) => lead.event);
+  return [...bootIncidents, ...[...groupsByLead.values()].map(toIncident)];
+}
+
+/** Symptoms are grouped only between two boots. The key `undefined` holds those since the last boot. */
+function groupBetweenBoots(
+  symptoms: readonly EventSymptom[],
+  boots: readonly TimelineEvent[],
+): ReadonlyMap<TimelineEvent | undefined, readonly SymptomGroup[]> {
+  const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
+  return new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
 }
 
 /** Returns a symptom for each time that an event came, because each can belong to another incident. */
@@ -164,7 +177,7 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
 }
 
 /** Returns the symptoms just before the node went down that can be the reason. */
-function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSymptom>[]): Symptoms<EventSymptom> | undefined {
+function findCauseOfBoot(boot: TimelineEvent, before: readonly SymptomGroup[]): SymptomGroup | undefined {
   const { previousEnd, wasQuiet, lastSeen } = boot;
   // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
   if (previousEnd === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
@@ -174,11 +187,11 @@ function findCauseOfBoot(boot: TimelineEvent, before: readonly Symptoms<EventSym
     const time = lines.fault === undefined ? from : to;
     return lastSeen - time <= NEAR_SECONDS;
   };
-  const candidates = before.filter((incident) => incident[0].lines !== undefined && incident.some(canBeCause));
+  const candidates = before.filter((group) => group[0].lines !== undefined && group.some(canBeCause));
   return candidates.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
 }
 
-function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | undefined): Incident {
+function incidentOfBoot(boot: TimelineEvent, cause: SymptomGroup | undefined): Incident {
   const causeIncident = cause === undefined ? undefined : toIncident([cause]);
   const from = causeIncident?.from ?? boot.time;
   const rank = causeIncident?.rank ?? LAST_RANK;
@@ -196,13 +209,12 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<EventSymptom> | und
 }
 
 /** @param occurrences the symptoms of each time that the same incident came, oldest first */
-function toIncident(occurrences: readonly [Symptoms<EventSymptom>, ...Symptoms<EventSymptom>[]]): Incident {
+function toIncident(occurrences: readonly [SymptomGroup, ...SymptomGroup[]]): Incident {
   const events = [...new Set(occurrences.flat().map(({ event }) => event))];
-  const onsets = events.flatMap(({ failingSince }) =>
-    failingSince === undefined ? [] : [{ from: failingSince, to: failingSince }],
-  );
   const spans = occurrences.map(spanOf);
-  const episodes = [...onsets.filter(({ from }) => from < spanOf(spans).from), ...spans];
+  const firstSymptomAt = spanOf(spans).from;
+  const earlierOnsets = events.flatMap(({ failingSince }) => failingSince ?? []).filter((time) => time < firstSymptomAt);
+  const episodes = [...earlierOnsets.map((time) => ({ from: time, to: time })), ...spans];
   return {
     ...spanOf(episodes),
     level: worstOf(events.map(({ level }) => level)),

@@ -65,15 +65,18 @@ function levelText(name: string, level: number): string {
 
 /** An observation without its time, such as `IO delay peaked at 52% for 1.3 h (usually 1%), with IO pressure at 90%`. */
 export function observationText(observation: Observation): string {
-  if (!('series' in observation)) {
-    if (observation.kind === 'end') return 'nothing has been recorded since then';
-    if (observation.isFirst && observation.isOngoing) return 'the history has no measurements';
-    // The node or guest may not have existed yet.
-    if (observation.isFirst) return `the history has no measurements before ${isoMinute(observation.to)}`;
-    return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
-  }
+  const isChange = 'series' in observation;
+  if (!isChange) return gapText(observation);
   const along = observation.along.slice(0, MAX_OTHER_SERIES).map(otherSeriesText);
   return `${seriesLabel(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
+}
+
+function gapText(gap: Observation): string {
+  if (gap.kind === 'end') return 'nothing has been recorded since then';
+  if (gap.isFirst && gap.isOngoing) return 'the history has no measurements';
+  // The node or guest may not have existed yet.
+  if (gap.isFirst) return `the history has no measurements before ${isoMinute(gap.to)}`;
+  return `nothing was recorded for ${formatDuration(lengthOf(gap))}`;
 }
 
 /** Such as `IO delay peaked`. */

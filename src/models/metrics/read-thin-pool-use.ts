@@ -40,12 +40,12 @@ export async function readThinPoolUse(
     under: '/vms',
     what: 'provisioned size of guest disks in thin pools',
   });
-  const seesDisks = diskAccess.coverage === 'complete';
+  const canSeeAllDisks = diskAccess.coverage === 'complete';
   const pools = await eachNode(call, nodes, readThinPools);
   const nodePools = pools.results.flatMap(({ item: node, data }) =>
     data.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
   );
-  const volumeLists = seesDisks ? await readVolumeLists(call, nodePools) : undefined;
+  const volumeLists = canSeeAllDisks ? await readVolumeLists(call, nodePools) : undefined;
   const volumesOn = (node: string, storage: string): readonly Volume[] | undefined =>
     volumeLists?.results.find(({ item }) => item.node === node && item.storage === storage)?.data;
   const data = nodePools.map(({ node, pool, storages }): ThinPoolUse => {
@@ -54,7 +54,7 @@ export async function readThinPoolUse(
     return { ...pool, node, storages, provisioned: areAllRead ? provisionedSize(lists.flat()) : undefined };
   });
   // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
-  const hiddenDisks: Gaps = seesDisks ? NO_GAPS : { ...NO_GAPS, hidden: diskAccess.hidden };
+  const hiddenDisks: Gaps = canSeeAllDisks ? NO_GAPS : { ...NO_GAPS, hidden: diskAccess.hidden };
   return { data, ...mergeGaps(pools.gaps, volumeLists?.gaps ?? NO_GAPS, hiddenDisks) };
 }
 

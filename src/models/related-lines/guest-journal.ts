@@ -47,8 +47,9 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
-  const coincidingLines = findCoincidingLines(lines.ofNode, allProblemTimes(digest, guestComplaints, past), past);
-  const bootLines = boot === undefined ? [] : linesOfBlockingBoot(digest, boot.time, past);
+  const problemTimes = allProblemTimes(digest, guestComplaints, past);
+  const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
+  const bootLines = boot === undefined ? [] : bootProblemsIfNotStarted(digest, boot.time, past);
   const nodeLines = withoutRepeats([...bootLines, ...coincidingLines], [...guestComplaints, ...dependencyComplaints]);
   return {
     /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
@@ -96,7 +97,8 @@ function findCoincidingLines(
  * nor does an everyday warning.
  */
 export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
-  return !isOfTask && (isOld === true ? level === 'error' : level !== 'info');
+  if (isOfTask) return false;
+  return isOld === true ? level === 'error' : level !== 'info';
 }
 
 function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
@@ -104,7 +106,7 @@ function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: Gue
 }
 
 /** Returns the problems of the node's boot if the guest should have started since, and hasn't. */
-function linesOfBlockingBoot(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
+function bootProblemsIfNotStarted(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
   if (guest.status !== 'stopped') return [];
   const failedStarts = failedStartsSince(boot, tasks);
   const hasStartedSince = failedStarts === undefined;

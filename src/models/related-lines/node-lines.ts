@@ -17,7 +17,7 @@ import { lengthOf, type Period, widened } from '../../util/time/period.ts';
  */
 const FAULT_MARGIN_SECONDS = 10 * MINUTE;
 /** Other problems count only in periods up to this long. In a longer one, a node always complains of something. */
-const MAX_MOMENT_SECONDS = 5 * MINUTE;
+const MAX_SHORT_PERIOD_SECONDS = 5 * MINUTE;
 export const BOOT_SECONDS = 5 * MINUTE;
 /** Enough of a task's status to recognise it in a line that was shortened. */
 const STATUS_PREFIX_CHARS = 40;
@@ -29,15 +29,16 @@ const STATUS_PREFIX_CHARS = 40;
 export function wasLoggedIn(group: LineGroup, period: Period): boolean {
   if (beginsOrEndsIn(group, period)) return true;
   const spansIt = group.first < period.from && period.to < group.last;
-  return spansIt && (group.last - group.first) / group.count <= lengthOf(period);
+  const secondsPerLine = (group.last - group.first) / group.count;
+  return spansIt && secondsPerLine <= lengthOf(period);
 }
 
 /** Returns the unmistakable faults around these times, and then the other problems that began or ended within a short one. */
 export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
   const widenedTimes = times.map((time) => widened(time, FAULT_MARGIN_SECONDS));
-  const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT_SECONDS);
+  const shortTimes = times.filter((time) => lengthOf(time) <= MAX_SHORT_PERIOD_SECONDS);
   const faults = nodeLines.filter((group) => isSeriousFault(group) && widenedTimes.some((time) => wasLoggedIn(group, time)));
-  const others = problemLinesIn(nodeLines).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
+  const others = problemLinesIn(nodeLines).filter((group) => shortTimes.some((time) => beginsOrEndsIn(group, time)));
   return [...new Set([...faults, ...others])];
 }
 
@@ -77,11 +78,11 @@ export function failedStartsSince(boot: number, tasks: readonly Task[]): readonl
 /** Returns what went wrong in a boot. Lines about the systemd units that the failed starts' errors mention come first. */
 export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[]): readonly LineGroup[] {
   const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
-  const isNamed = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
+  const namesUnitInError = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
   const isOfBoot = (group: LineGroup): boolean =>
     group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !repeatsTaskStatus(group, starts);
-  const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
-  const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
+  const named = digest.linesAbout((group) => isOfBoot(group) && namesUnitInError(group));
+  const others = digest.linesAbout((group) => isOfBoot(group) && !namesUnitInError(group));
   return problemLinesIn([...named.unusual, ...others.unusual]);
 }
 
