@@ -2,7 +2,7 @@ import { isoTime } from '../../answer/units.ts';
 import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode, readByNode } from '../../api/fan-out.ts';
 import { capGaps, deniedAsHidden, hiddenAs } from '../../api/make-gaps.ts';
-import { gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { type BackupEvents, NO_BACKUP_EVENTS, readBackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { isGap, observe } from '../../models/metrics/observe.ts';
@@ -86,82 +86,122 @@ export async function readTimelineSources(
   inventory: Inventory,
   query: TimelineQuery,
 ): Promise<Reading<TimelineSources>> {
-  const { from, guest } = query;
-  const online = onlineNodes(inventory);
-  const onlyNode = query.node ?? guest?.node;
-  const nodes = online.filter((node) => onlyNode === undefined || node === onlyNode);
-  const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
+  const first = await readFirstStage(call, inventory, query);
+  const second = await readSecondStage(call, inventory, query, first);
+  const third = await readThirdStage(call, inventory, query, first.tasks, second);
 
-  // First, the sources that depend on no other.
-  const readsClusterLog = guest === undefined && call.journal !== 'needs-logs';
+  const { guest } = query;
+  const { crashes, shutdowns, ha, replication, metrics, updates } = first.nodeSources.data;
+  const { evidence, backups, log, origins, whereabouts, hangs } = second.details.data;
+  const sources: TimelineSources = {
+    tasks: first.taskList.data?.tasks,
+    moreTasks: first.taskList.data?.mayHaveOlder ?? false,
+    causes: evidence.causes,
+    excerpt: evidence.excerpt,
+    backups,
+    log,
+    digests: third.digests,
+    hosts: whereabouts.hosts,
+    wasOn: whereabouts.wasOn,
+    fencings: whereabouts.fencings,
+    origins,
+    crashes,
+    shutdowns,
+    ha,
+    replication: replication?.jobs.filter(({ job }) => guest === undefined || job.vmid === guest.vmid),
+    metrics,
+    deaths: third.deaths,
+    hangs,
+    updates: [...updates.values()].flat(),
+  };
+  // The configuration serves only to interpret journals, so its gaps count only if one was read.
+  const configGaps = whereabouts.digests.length > 0 ? second.config : NO_GAPS;
+  return withGaps(sources, second.details, configGaps, ...third.gaps, first.nodeSources);
+}
+
+type FirstStage = Awaited<ReturnType<typeof readFirstStage>>;
+type SecondStage = Awaited<ReturnType<typeof readSecondStage>>;
+
+/** Reads the sources that depend on no other. */
+async function readFirstStage(call: Call, inventory: Inventory, query: TimelineQuery) {
+  const readsClusterLog = query.guest === undefined && call.journal !== 'needs-logs';
   const [taskList, log, nodeSources] = await Promise.all([
     readPeriodTasks(call, inventory, query),
-    readsClusterLog ? readLog(call, from) : NOT_ASKED,
-    readNodeSources(call, inventory, query, nodes),
+    readsClusterLog ? readLog(call, query.from) : NOT_ASKED,
+    readNodeSources(call, inventory, query),
   ]);
-  const { crashes, shutdowns, ha, replication, metrics, updates } = nodeSources.data;
-  const tasks = taskList.data?.tasks ?? [];
+  return { taskList, tasks: taskList.data?.tasks ?? [], log, nodeSources };
+}
 
-  // Then those that need the tasks. `whereabouts` has the journals. `taskList` and `log` are passed along to merge their gaps.
-  const guestsOnNodes = guests.filter(({ node }) => nodes.includes(node));
-  const [{ data: details, ...detailGaps }, config] = await Promise.all([
+/** Reads the sources that need the tasks. */
+async function readSecondStage(call: Call, inventory: Inventory, query: TimelineQuery, first: FirstStage) {
+  const { from, guest } = query;
+  const { tasks } = first;
+  const { ha, crashes } = first.nodeSources.data;
+  const nodes = nodesInScope(inventory, query);
+  const guestsOnNodes = guestsInScope(inventory, query).filter(({ node }) => nodes.includes(node));
+  const [details, config] = await Promise.all([
     gather({
-      tasks: taskList,
+      taskList: first.taskList,
       evidence: readTaskLogs(call, inventory, query, tasks),
       backups:
         guest === undefined
           ? withGaps(NO_BACKUP_EVENTS)
           : readBackupEvents(call, inventory, { ...query, vmid: guest.vmid, wantsAll: true }),
-      log,
+      log: first.log,
       origins: readTaskOrigins(call, inventory, tasks, query),
       whereabouts: readWhereabouts(call, inventory, query, { tasks, ha, crashes }),
       hangs: readHangs(call, inventory, guestsOnNodes, from),
     }),
-    guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
+    guest === undefined ? NOT_ASKED : readConfig(call, guest, onlineNodes(inventory)),
   ]);
-  const { evidence, whereabouts, ...otherSources } = details;
-  const { digests, hosts, fencings, wasOn } = whereabouts;
+  return { details, config };
+}
 
-  // Last, what depends on the journals.
+interface ThirdStage extends Pick<TimelineSources, 'digests' | 'deaths'> {
+  readonly gaps: readonly Gaps[];
+}
+
+/** Reads what depends on the journals. */
+async function readThirdStage(
+  call: Call,
+  inventory: Inventory,
+  query: TimelineQuery,
+  tasks: readonly Task[],
+  { details, config }: SecondStage,
+): Promise<ThirdStage> {
+  const { guest } = query;
+  const { digests, hosts, wasOn } = details.data.whereabouts;
+  const guests = guestsInScope(inventory, query);
+  const deathScope = { ...query, guests, tasks: [...tasks, ...backupJobTasks(details.data.backups)] };
+  if (guest === undefined) {
+    const deaths = await readDeaths(call, inventory, deathScope, digests);
+    return { digests, deaths: deaths.data, gaps: [deaths] };
+  }
+
   const hostDigests = digests.filter(({ node }) => hosts.includes(node));
-  const guestIdentifiersByNode =
-    guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
-  const deathScope = { ...query, guests, tasks: [...tasks, ...backupJobTasks(details.backups)] };
-  const deaths = await readDeaths(call, inventory, deathScope, guest === undefined ? digests : hostDigests);
-  const focusedDigests = digests.map((digest) => {
-    if (guest === undefined) return digest;
-    return narrowDigestToGuest(digest, {
+  const identifiersByNode = await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
+  const deaths = await readDeaths(call, inventory, deathScope, hostDigests);
+  const narrowed = digests.map((digest) =>
+    narrowDigestToGuest(digest, {
       guest,
-      subject: guestIdentifiersByNode.data?.get(digest.node) ?? { vmid: guest.vmid },
+      subject: identifiersByNode.data?.get(digest.node) ?? { vmid: guest.vmid },
       tasks: tasks.filter(({ node }) => node === digest.node),
       isDueAtBoot: digest.node === guest.node && startsByItself(config.data, guest),
       wasThere: (time) => wasOn(digest.node, time),
-    });
-  });
+    }),
+  );
+  return { digests: narrowed, deaths: deaths.data, gaps: [identifiersByNode, deaths] };
+}
 
-  // The configuration serves only to interpret journals, so its gaps count only if one was read.
-  const configGaps = digests.length > 0 ? config : NO_GAPS;
-  return {
-    data: {
-      ...otherSources,
-      tasks: taskList.data?.tasks,
-      moreTasks: taskList.data?.mayHaveOlder ?? false,
-      causes: evidence.causes,
-      excerpt: evidence.excerpt,
-      digests: focusedDigests,
-      hosts,
-      wasOn,
-      fencings,
-      crashes,
-      shutdowns,
-      ha,
-      replication: replication?.jobs.filter(({ job }) => guest === undefined || job.vmid === guest.vmid),
-      metrics,
-      deaths: deaths.data,
-      updates: [...updates.values()].flat(),
-    },
-    ...mergeGaps(detailGaps, configGaps, guestIdentifiersByNode, deaths, nodeSources),
-  };
+/** Returns the online nodes that the timeline covers. */
+function nodesInScope(inventory: Inventory, query: TimelineQuery): readonly string[] {
+  const onlyNode = query.node ?? query.guest?.node;
+  return onlineNodes(inventory).filter((node) => onlyNode === undefined || node === onlyNode);
+}
+
+function guestsInScope(inventory: Inventory, { guest }: TimelineQuery): readonly Guest[] {
+  return (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
 }
 
 function readPeriodTasks(call: Call, inventory: Inventory, { node, guest, from, to }: TimelineQuery) {
@@ -171,9 +211,9 @@ function readPeriodTasks(call: Call, inventory: Inventory, { node, guest, from, 
   );
 }
 
-/** @param nodes the online nodes that the timeline covers */
-function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery, nodes: readonly string[]) {
+function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery) {
   const { from, guest } = query;
+  const nodes = nodesInScope(inventory, query);
   const bootedNodes = inventory.nodes
     .filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from)
     .map(({ node }) => node);
