@@ -1,4 +1,6 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { giveJournal } from 'fake-proxmox/world/journal.ts';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { repeated } from '../../../test/support/digest.ts';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 
 /** The log's lines, without the fence markers around them. */
@@ -161,6 +163,19 @@ describe('without Sys.Syslog', () => {
     expect(isError).toBe(false);
     expect(text).toContain("Hidden: other users' cluster log entries: needs Sys.Syslog on /");
   });
+});
+
+test('a search that stops with enough matches says so', async () => {
+  const h = await openHarness({ role: 'logs' });
+  onTestFinished(() => h.close());
+  giveJournal(
+    h.demo.world,
+    'pve1',
+    repeated(2_100, 3_000, 1, () => 'kernel: widget: read failed'),
+  );
+  const { text } = await h.call('get_node_log', { node: 'pve1', grep: 'widget', lines: 1 });
+  expect(text).toContain('stopped after 2000 matches');
+  expect(text).not.toContain('were not searched');
 });
 
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {
