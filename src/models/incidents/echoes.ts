@@ -1,4 +1,12 @@
-/** Keeps a timeline from saying the same thing twice. */
+/**
+ * Keeps a timeline from saying the same thing twice. There are two cases:
+ *
+ * - A journal line only repeats a task, which has its own row. `pvedaemon: start VM 140: UPID:…` is such an *echo*.
+ * - Several nodes log the same line at once. They get one row: `corosync-qdevice: Connect timeout (also on hv01)`.
+ *
+ * An event from the journal has `lines`: a group of similar lines, with their `count` and one `example`. The example is
+ * undefined if the text is withheld, and `fault` is set for an unmistakable error, such as a disk error.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { quotablePartOf } from '../../logs/quoted-programs.ts';
@@ -18,8 +26,11 @@ const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started wi
 export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
   const { level, lines } = event;
   const line = lines?.example;
+  // The event isn't a quoted journal line, or the line was logged more than once.
   if (line === undefined || lines?.count !== 1) return false;
+  // An error or warning may repeat a task's error. An unmistakable fault always keeps its row.
   if (level !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
+  // A line such as `Started 140.scope` names no task, so it is matched by its guest and time.
   if (GUEST_STARTED.test(line)) return isDuringStartTask(event, tasks);
   return announcesTask(line, lines.first, tasks);
 }
@@ -35,9 +46,11 @@ function isDuringStartTask({ node, vmid, time }: TimelineEvent, tasks: readonly 
   return starts.map(timeOfTask).some(({ from, to }) => from <= time && time <= to);
 }
 
+/** Whether the task failed on this node just then, and the line says the same as its `status` (its error message). */
 function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string): boolean {
   if (task.state !== 'failed' || task.node !== node || task.end === undefined || !task.status) return false;
   if (!isSameMoment(task.end, time)) return false;
+  // The line has already lost what can't be quoted, so the status is cut in the same way.
   return line.replace(/^Starting (?:VM|CT) \d+ failed: /, '') === quotablePartOf('proxmox', task.status);
 }
 

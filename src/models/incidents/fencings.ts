@@ -1,4 +1,14 @@
-/** A fencing as one event, put together from the journals of HA's master and the fenced node, or else from the tasks. */
+/**
+ * Pieces together each fencing: HA gives up on a lost node, and moves that node's guests to others. For example:
+ *
+ *     Node hv3 was fenced at 09:11Z, after it lost corosync links and quorum, and its watchdog expired.
+ *     HA moved 101, 102, 105 to hv2.
+ *
+ * The time and the moves come from the journal of HA's master, and the reasons from the journal of hv3 itself. If the master's
+ * journal wasn't read, the tasks can still show the moves, and the node "was probably fenced".
+ *
+ * A *digest* is the summary of one node's journal. A `Recovery` is the move of one guest `from` the lost node `to` another.
+ */
 
 import { shortList } from '../../answer/units.ts';
 import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
@@ -9,13 +19,13 @@ import { MINUTE } from '../../util/time/durations.ts';
 
 export interface Fencing {
   readonly node: string;
-  /** When the node first showed a problem. */
+  /** When the node first logged a problem or, if it logged none, four minutes before `time`. */
   readonly from: number;
   /** When HA declared it fenced or, if that wasn't read, the first sign of that. */
   readonly time: number;
   /** False if only the tasks show it. */
   readonly isLogged: boolean;
-  /** What the node itself logged just before. Undefined if its journal of that time wasn't read. */
+  /** What the node itself logged just before, such as `['links', 'quorum']`. Undefined if that time's journal wasn't read. */
   readonly steps: readonly IsolationStep[] | undefined;
   /** The guests that HA moved to other nodes. */
   readonly recoveries: readonly Recovery[];
@@ -60,16 +70,20 @@ function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recove
   return signs.sort((a, b) => a.time - b.time);
 }
 
+/** Whether HA logged this move too: up to ten minutes before the tasks show it, or up to a minute after. */
 function isInJournal({ vmid, time }: Recovery, loggedMoves: readonly Recovery[]): boolean {
   return loggedMoves.some((move) => move.vmid === vmid && move.time <= time + MINUTE && time - move.time < MAX_FENCING_SECONDS);
 }
 
-/** If several nodes were lost together, the tasks don't tell which of them a guest came from. */
+/** Whether the same move is listed from several nodes. If they were lost together, the tasks don't show which had the guest. */
 function hasUnclearOrigin({ vmid, from, time }: Recovery, takeovers: readonly Recovery[]): boolean {
   return takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
 }
 
-/** A guest's move joins a recent fencing of its node. Each time that HA declares a node fenced begins another. */
+/**
+ * Groups the signs into fencings. A guest's move joins a fencing of its node from the last ten minutes, if there is one. Any
+ * other sign begins a new fencing.
+ */
 function groupByFencing(signs: readonly Sign[]): readonly [Sign, ...Sign[]][] {
   const groups: [Sign, ...Sign[]][] = [];
   for (const sign of signs) {
@@ -85,13 +99,18 @@ function groupByFencing(signs: readonly Sign[]): readonly [Sign, ...Sign[]][] {
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
   const leadUpStart = time - LEAD_UP_SECONDS;
   const logged = digest?.cluster.isolation.filter((entry) => leadUpStart <= entry.time && entry.time <= time) ?? [];
+  // Finding nothing counts only if those minutes were read: the journal reaches back to them, and none were skipped.
   const coversLeadUp = digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= leadUpStart;
   const isRead = logged.length > 0 || coversLeadUp;
   const steps = ISOLATION.filter((step) => logged.some((entry) => entry.step === step));
   return { from: logged[0]?.time ?? leadUpStart, steps: isRead ? steps : undefined };
 }
 
-/** @param when such as `5 min ago` */
+/**
+ * For example, `node hv3 was fenced 21 min ago, after it lost corosync links and quorum, and its watchdog expired`.
+ *
+ * @param when such as `21 min ago`
+ */
 export function fencingText({ node, isLogged, steps }: Fencing, when: string): string {
   const fenced = isLogged ? `node ${node} was fenced ${when}` : `node ${node} was probably fenced ${when}, going by the tasks`;
   if (steps === undefined) return `${fenced} (its journal of that time wasn't read)`;
@@ -105,7 +124,7 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
   return `${fenced}, after ${causes.filter(Boolean).join(', and ')}`;
 }
 
-/** Like {@link fencingText}, and where each guest went. */
+/** Returns {@link fencingText} and, if HA moved guests, a second sentence: `HA moved 101, 102, 105 to hv2`. */
 export function fencingStory(fencing: Fencing, when: string): readonly string[] {
   const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(([target, recoveries]) => {
     const vmids = recoveries.map(({ vmid }) => vmid).sort((a, b) => a - b);

@@ -1,6 +1,18 @@
 /**
- * Groups a timeline's events into incidents: first on each node, and then across nodes where they concern the same part,
- * such as a storage.
+ * Groups a timeline's events into *incidents*, so that one cause is reported once. These four events make two incidents:
+ *
+ *     10:00:00  n1  kernel: I/O error, dev sda, sector 8    incident 1, and its *lead* (the most informative event)
+ *     10:00:10  n1  a task of guest 140 fails               incident 1
+ *     10:00:20  n1  a task of guest 141 fails               incident 1
+ *     10:13:30  n1  another task of guest 140 fails         incident 2, because it comes too late to be an effect
+ *
+ * There are three steps:
+ * 1. Each fencing (HA giving up on a lost node) takes the events that it caused.
+ * 2. The other events are grouped on each node. Each boot is an incident too, together with what brought the node down.
+ * 3. Incidents are merged if they concern the same *part* at the same time, such as a storage that fails on two nodes.
+ *
+ * Only a boot has `previousEnd`, which says how the node had gone down; its `lastSeen` is the time of the last line before it.
+ * Only a journal event has `lines`, where `fault` marks an unmistakable error. `outage` marks a guest that went down or hangs.
  */
 
 import { LEVELS, type Level } from '../../logs/digest.ts';
@@ -12,7 +24,7 @@ import { isTraceOf } from './fencing-events.ts';
 import { groupBySharedPart, type PartInUse, partOfBoot, partsOf, withoutOverlaps } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 
-/** The events that have one cause, on any node. Its period ends with the last time that it came back. */
+/** Events that have one cause, on any node. The period runs from its first occurrence to the end of its last. */
 export interface Incident extends Period {
   readonly level: Level;
   /** Its most informative event. For a boot, that is the problem just before the node went down, or else the boot itself. */
@@ -20,7 +32,7 @@ export interface Incident extends Period {
   readonly boot: TimelineEvent | undefined;
   /** Its errors, its warnings and its boot, the most informative first. */
   readonly events: readonly TimelineEvent[];
-  /** Each time that it came, oldest first. */
+  /** The periods in which it occurred, oldest first. An incident that came back has several. */
   readonly episodes: readonly Period[];
   /** What it concerns, and when: storages, guests, OSDs and so on. */
   readonly parts: readonly PartInUse[];
@@ -28,10 +40,12 @@ export interface Incident extends Period {
   readonly rank: number;
 }
 
+/** One occurrence of an event. A line that was logged in the morning and again at night gives two symptoms. */
 interface EventSymptom extends Symptom {
   readonly event: TimelineEvent;
 }
 
+/** Symptoms of one node that belong together, the lead first. */
 type SymptomGroup = Symptoms<EventSymptom>;
 
 /**
@@ -41,8 +55,12 @@ type SymptomGroup = Symptoms<EventSymptom>;
 const NEAR_SECONDS = 15 * MINUTE;
 
 /**
- * Higher than any `rankOfIncident`, and the rank of a boot without a known cause. Subtracting it moves fencings and abrupt
- * boots ahead of all other incidents.
+ * A rank that is worse than any from `rankOfIncident`. It divides the incidents into bands, the most important first:
+ *
+ *     from -200   an abrupt boot with a known cause
+ *     -100        a fencing, or an abrupt boot without a known cause
+ *     from 0      other incidents
+ *     100         any other boot without a known cause
  */
 const LAST_RANK = 100;
 
@@ -62,6 +80,7 @@ export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident
     .sort(byRank);
 }
 
+/** Returns the fencing that caused an error or warning, such as corosync's complaints on the other nodes. */
 function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEvent[]): TimelineEvent | undefined {
   if (event.level === 'info' || isBoot(event)) return undefined;
   return fencings.findLast(({ node, fencing }) => {
@@ -84,20 +103,21 @@ function byRank(a: Incident, b: Incident): number {
 }
 
 /**
- * Builds the incident of a fencing and its traces on the other nodes. The node's next boot is one of its parts, so that it
- * merges with that boot's incident.
+ * Builds the incident of a fencing and its effects. The node's next boot is listed as one of its parts, so that the two
+ * incidents are merged in step 3.
  */
 function incidentOfFencing(event: TimelineEvent, effects: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
   const from = event.fencing?.from ?? event.time;
   const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
   const events = [...new Set([event, ...effects])];
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
+  // If the node still logged after the fencing, its next boot has another reason.
   const wentDownLater = (boot?.lastSeen ?? 0) > event.time;
   const parts = boot === undefined || wentDownLater ? [] : [partOfBoot(boot)];
   return { ...span, level: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }
 
-/** Merges the incidents of one cause. The best-ranked one that is more than a bare boot provides the lead. */
+/** Merges the incidents of one cause. The best-ranked one that is more than an unexplained boot provides the lead. */
 function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident {
   if (incidents.length === 1) return incidents[0];
   const ranked = incidents.toSorted(byRank);
@@ -126,7 +146,10 @@ function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
   return previousEnd === 'abrupt' || source === 'ha' || outage !== undefined;
 }
 
-/** Returns the incident for the headline: the first problem, unless that isn't serious and another took something down. */
+/**
+ * Returns the incident for the headline, which is normally the highest-ranked problem. If that one isn't serious, an error
+ * that took a node or guest down goes ahead of it.
+ */
 export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
   const problems = incidents.filter(isProblem);
   const [first] = problems;
@@ -139,7 +162,7 @@ function isProblem(incident: Incident): boolean {
   return !isBootWithoutCause(incident) || incident.boot?.previousEnd === 'abrupt';
 }
 
-/** Returns the most important problem that isn't a boot. */
+/** Returns the leading error or warning of the worst incident. Boots without a known cause are passed over. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
   const problem = worstIncident(incidents.filter((incident) => !isBootWithoutCause(incident)));
   return problem && [problem.lead, ...problem.events].find(({ level }) => level !== 'info');
@@ -159,7 +182,10 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
   return [...bootIncidents, ...[...groupsByLead.values()].map(toIncident)];
 }
 
-/** Symptoms are grouped only between two boots. The key `undefined` holds those since the last boot. */
+/**
+ * Groups the symptoms so that no group spans a boot. Returns the groups under the boot that followed them; the key
+ * `undefined` holds those since the last boot.
+ */
 function groupBetweenBoots(
   symptoms: readonly EventSymptom[],
   boots: readonly TimelineEvent[],
@@ -168,7 +194,7 @@ function groupBetweenBoots(
   return new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
 }
 
-/** Returns a symptom for each time that an event came, because each can belong to another incident. */
+/** Returns a symptom for each occurrence of an event, because each can belong to a different incident. */
 function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   const { time, level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
@@ -176,10 +202,11 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
 }
 
-/** Returns the symptoms just before the node went down that can be the reason. */
+/** Returns the group that may have brought the node down, such as an out-of-memory kill just before its last line. */
 function findCauseOfBoot(boot: TimelineEvent, before: readonly SymptomGroup[]): SymptomGroup | undefined {
   const { previousEnd, wasQuiet, lastSeen } = boot;
-  // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
+  // No cause is sought after a clean shutdown (the boot's own row says what asked for it), after last minutes with only
+  // the usual lines, or if the journal doesn't show when the node went down.
   if (previousEnd === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
   const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
     if (lines === undefined || !canEndNode(lines)) return false;
@@ -187,6 +214,7 @@ function findCauseOfBoot(boot: TimelineEvent, before: readonly SymptomGroup[]): 
     const time = lines.fault === undefined ? from : to;
     return lastSeen - time <= NEAR_SECONDS;
   };
+  // The group must be led by a journal line.
   const candidates = before.filter((group) => group[0].lines !== undefined && group.some(canBeCause));
   return candidates.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
 }
@@ -208,11 +236,12 @@ function incidentOfBoot(boot: TimelineEvent, cause: SymptomGroup | undefined): I
   };
 }
 
-/** @param occurrences the symptoms of each time that the same incident came, oldest first */
+/** Makes one incident of the groups that one event leads: one group for each time that it occurred, oldest first. */
 function toIncident(occurrences: readonly [SymptomGroup, ...SymptomGroup[]]): Incident {
   const events = [...new Set(occurrences.flat().map(({ event }) => event))];
   const spans = occurrences.map(spanOf);
   const firstSymptomAt = spanOf(spans).from;
+  // A replication job's event is its last failed run, but the job may have been failing since long before (`failingSince`).
   const earlierOnsets = events.flatMap(({ failingSince }) => failingSince ?? []).filter((time) => time < firstSymptomAt);
   const episodes = [...earlierOnsets.map((time) => ({ from: time, to: time })), ...spans];
   return {
@@ -242,12 +271,13 @@ export function incidentByEvent(
   incidents: readonly Incident[],
 ): ReadonlyMap<TimelineEvent, Incident> {
   const byEvent = new Map<TimelineEvent, Incident>();
+  // First the `info` events, which join an incident that they are close to. Everyday ones join none.
   for (const event of events) {
     if (event.level !== 'info' || event.isRoutine) continue;
     const incident = incidents.find((candidate) => isContextOf(event, candidate));
     if (incident !== undefined) byEvent.set(event, incident);
   }
-  // Later entries replace earlier ones.
+  // Then each incident's own events, and last the leads. A later entry replaces an earlier one.
   const leastImportantFirst = incidents.toReversed();
   for (const incident of leastImportantFirst) {
     for (const event of incident.events) byEvent.set(event, incident);
@@ -257,8 +287,8 @@ export function incidentByEvent(
 }
 
 /**
- * Whether an `info` event happened close to an incident. A cause needn't sound like a problem, and what people did just then
- * matters too.
+ * Whether an `info` event happened on an incident's node, close to its start or its boot. Such an event is worth showing: a
+ * cause needn't sound like a problem, and what people did just then matters too.
  */
 function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes }: Incident): boolean {
   const starts = episodes.map(({ from }) => from);

@@ -1,8 +1,17 @@
 /**
- * Puts observations into words: the peaks, steps, plateaus, rhythms, climbs and gaps that observe.ts finds in metrics.
+ * Puts into words an *observation*: something that stood out in the metrics of a node, guest or storage.
  *
- * Only a gap has no `series`. A plateau is stuck at a limit (its `ceiling`), or else has dropped to almost nothing.
- * `isFirst` means that the observation was already under way when the history begins.
+ *     peak      IO delay peaked at 50% for 1 h (usually 1%), with load per CPU at 4.8
+ *     step      CPU rose from 10% to 97%
+ *     rhythm    IO delay peaks at about 45% daily between 12:00Z and 13:00Z, 7 days running (otherwise 1%)
+ *     climb     memory climbed steadily from 21% to 95% in 2.1 d
+ *     plateau   disk writes stayed at the limit of scsi0 (mbps_wr=8) for 1 h so far
+ *     gap       nothing was recorded for 30 min
+ *     end       nothing has been recorded since then
+ *
+ * All but a gap and an end are *changes*. A change has a `series`, such as CPU, and `along` lists the other series that changed
+ * with it. A plateau is stuck at a limit (its `ceiling`), or else has dropped to almost nothing. `isFirst` and `isOngoing` mean
+ * that an observation touches the start or the end of the history, and `interval` is the time between the history's points.
  */
 
 import {
@@ -63,7 +72,7 @@ function levelText(name: string, level: number): string {
   return name === 'loadavg' ? formatNumber(Number(level.toFixed(1))) : wholePercent(level);
 }
 
-/** An observation without its time, such as `IO delay peaked at 52% for 1.3 h (usually 1%), with IO pressure at 90%`. */
+/** Words an observation without its time, as in the table above. */
 export function observationText(observation: Observation): string {
   const isChange = 'series' in observation;
   if (!isChange) return gapText(observation);
@@ -91,6 +100,7 @@ function verbOf(change: Change): string {
   return { peak: 'peaked', rhythm: 'peaked regularly', climb: 'climbed steadily' }[change.kind];
 }
 
+/** Names the series or, for a limit on the sum of several (such as reads and writes), all of them. */
 function seriesLabel(change: Change): string {
   const { series, isLessCache } = change;
   if (change.kind === 'plateau' && change.ceiling !== undefined) return inSentence(change.ceiling.of.map(seriesWords));
@@ -118,9 +128,10 @@ type LevelText = (value: number) => string;
 
 function peakText(peak: Extract<Observation, { kind: 'peak' }>, level: LevelText): string {
   const otherPeaks = peak.alike === 0 ? '' : `; ${counted(peak.alike, 'more peak')} like it`;
+  // `was at about 50% for 7 h (usually 10%; at most 98%)`
   if (hasSpikeOnTop(peak))
     return `was at about ${level(peak.held)} ${lengthText(peak)} (usually ${level(peak.usual)}; at most ${level(peak.top)}${otherPeaks})`;
-  // What is still filling up has no peak yet.
+  // Memory or a disk (a series that `fills`) may rise further while the peak goes on, so it hasn't "peaked" yet.
   const verb = peak.isOngoing && peak.series.fills ? 'has been at up to' : 'peaked at';
   return `${verb} ${level(peak.top)} ${lengthText(peak)} (usually ${level(peak.usual)}${otherPeaks})`;
 }
@@ -132,6 +143,7 @@ function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, level: 
   return `${verb} ${plateauLevelText(plateau)} for ${atLeast}${formatDuration(lengthOf(plateau))} so far${usually}`;
 }
 
+/** `rose from 10% to 97%`. A gradual step (`isRamp`) also says how long it took. */
 function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText): string {
   const change = `${verbOf(step)} from ${level(step.before)} to ${level(step.after)}`;
   if (step.isRamp !== true) return change;
@@ -139,6 +151,7 @@ function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText
   return `${change} in ${formatDuration(lengthOf(step))}${end}`;
 }
 
+/** After the climb itself come its `resets`: `it fell back 3 times, last at 2026-11-28T16:00Z, and is climbing again`. */
 function climbText({ low, top, highest, resets, isOngoing }: Extract<Observation, { kind: 'climb' }>, level: LevelText): string {
   const climb = `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}`;
   const lastReset = resets.at(-1);
@@ -157,11 +170,13 @@ function plateauLevelText(plateau: Change & Plateau): string {
   if (ceiling === undefined) return lowText(plateau);
   const level = levelText(series.name, held);
   const { setting } = ceiling;
+  // A ceiling without a setting is one core, which is all that a single thread can use.
   return setting === undefined ? `one full core (${level})` : `the limit of ${setting.key} (${setting.value})`;
 }
 
 function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
   const length = formatDuration(lengthOf(peak));
+  // The peak shows only in the maximums of a coarse history, so it filled a small part of its period.
   if (peak.isBrief) return `briefly, at some point in the next ${length}`;
   if (peak.isOngoing) return `for ${length} so far`;
   if (peak.isFirst) return `for at least ${length}`;
@@ -169,6 +184,7 @@ function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
   return lengthOf(peak) <= 2 * peak.interval ? `for up to ${length}` : `for ${length}`;
 }
 
+/** Words a series that changed along with the main one, such as `load per CPU at 4.8`. */
 function otherSeriesText(change: Change): string {
   const level = (value: number): string => levelText(change.series.name, value);
   if (change.kind === 'step') return `${seriesLabel(change)} from ${level(change.before)} to ${level(change.after)}`;
@@ -177,16 +193,17 @@ function otherSeriesText(change: Change): string {
 }
 
 /**
- * Whether to report a peak by the level that it held, and not by its top. For a fill level, the top counts, however short it
- * was.
+ * Whether a long peak had a short spike on it, so that the level that it `held` describes it better than its `top`. For memory
+ * or a disk, the top counts, however short it was.
  */
 function hasSpikeOnTop({ hasSpike, series }: Change & Peak): boolean {
   return hasSpike && series.fills !== true;
 }
 
+/** Such as `daily between 12:00Z and 13:00Z, 7 days running`, or `every 15 min, 96 times`. */
 function rhythmText({ every, times, from, to }: Rhythm): string {
   if (every !== DAY) return `every ${formatDuration(every)}, ${times.length} times`;
-  // The history's ends may cut the first and the last time short.
+  // The middle peak gives the time of day, because the history's ends may cut the first and the last short.
   const typical = times[Math.floor(times.length / 2)] ?? { from, to };
   const days = Math.round((to - from) / DAY) + 1;
   const frequency = times.length >= days ? `${times.length} days running` : `on ${times.length} of ${days} days`;
@@ -219,7 +236,10 @@ export function busyGuestsText(risen: readonly BusyGuest[], compared: number): s
   return texts.join('; ');
 }
 
-/** An observation without its time, with how it recurs and how its node was. */
+/**
+ * Adds to an observation the rhythm that it is part of (`recurs`) and, for a gap, the state of its node (`host`):
+ * `nothing has been recorded since then; node hv3 recorded nothing then either`.
+ */
 function explainedText({ observation, target, recurs, host }: Explained): string {
   const parts = [observationText(observation)];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
@@ -231,7 +251,10 @@ function explainedText({ observation, target, recurs, host }: Explained): string
   return parts.join('; ');
 }
 
-/** Like {@link explainedText}, with the boot or start at which the observation began. */
+/**
+ * Like {@link explainedText}, plus a boot or start at that time:
+ * `CPU rose from 9% to 30%; the node last booted within 3 h of that`.
+ */
 export function circumstancesText(circumstances: Circumstances): string {
   return circumstances.beganAtStart
     ? `${explainedText(circumstances)}; ${startText(circumstances)}`
@@ -249,7 +272,7 @@ export function tasksThenText(observation: Observation, tasks: readonly Task[]):
   return [...byTime].map(([when, sameTime]) => `${when}: ${sameTime.map(taskText).join('; ')}`).join('; ');
 }
 
-/** Like {@link tasksThenText} for one task, under a heading that says "then". */
+/** Words one task for the column `tasks_then`, such as `startall by root@pam (within 3 h of that)`. */
 export function taskThenText(observation: Observation, task: Task): string {
   return overlapsForSure(task, observation) ? taskText(task) : `${taskText(task)} (${withinText(observation)})`;
 }
@@ -258,7 +281,12 @@ function withinText({ interval }: Observation): string {
   return `within ${formatDuration(interval)} of that`;
 }
 
-/** Returns the clauses for the headline of get_metrics. They leave out the other series that changed. */
+/**
+ * Returns the clauses for the headline of get_metrics, without the other series that changed. For example:
+ * - `at 2026-11-27T18:00Z, CPU rose from 9% to 30%`
+ * - `the node last booted within 3 h of that`
+ * - `none of the 4 guests compared rose with it`
+ */
 export function leadClauses(circumstances: Circumstances): readonly string[] {
   const { observation, guests, beganAtStart, target, recurs } = circumstances;
   const task = leadingTask(circumstances);
@@ -288,7 +316,7 @@ function risenGuestNames({ risen, compared }: Compared): string {
   return risen.length === 0 ? busyGuestsText(risen, compared) : inSentence(risen.map(({ guest }) => labelInSentence(guest)));
 }
 
-/** One line of recent history, with its time. A rhythm has its times in its words. */
+/** Such as `2026-12-22T15:00Z, 3.2 d ago: CPU rose from 5% to 99%`. A rhythm gets no time in front, as its text has the times. */
 export function historyLine(explained: Explained, nowMs: number): string {
   const { kind, from } = explained.observation;
   return kind === 'rhythm' ? historyText(explained) : `${formatTime(from, nowMs)}: ${historyText(explained)}`;
@@ -298,9 +326,10 @@ export function historyLine(explained: Explained, nowMs: number): string {
 export function historyText(explained: Explained): string {
   const { observation, target, tasks, host, isOfHost } = explained;
   const line = `${isOfHost ? `on its node ${target.node}, ` : ''}${explainedText(explained)}`;
+  // The tasks of that time aren't known, so nothing is said about them.
   if (tasks === undefined) return line;
   const parts = [line];
-  // If its node recorded nothing either, the guest may well have been running.
+  // A guest's gap is reported as unexplained, unless its node recorded nothing either: then it may well have been running.
   if (target.kind === 'guest' && isGap(observation) && host?.wasSilent !== true)
     parts.push(observation.kind === 'end' ? 'no task stopped it' : 'no task explains the gap');
   if (tasks.length > 0) parts.push(tasksThenText(observation, tasks));

@@ -1,6 +1,12 @@
 /**
- * For get_metrics: reads the journal around the onset (the beginning) of a peak, gap or other observation that needs
- * explaining.
+ * For get_metrics: reads the journal around the *onset* (the beginning) of something unexplained in the metrics.
+ *
+ * Say IO delay on pve1 peaked from 12:00 to 13:00, in a history with a point every 30 minutes. The journal is then read from
+ * 11:15 to 13:01, and the answer quotes what is unusual there, such as `kernel: nfs: server nas not responding` at 11:59.
+ *
+ * An *observation* is such a peak, or a step, a gap or the like; its `interval` is the time between the history's points.
+ * `Circumstances` adds the `target` (the node, guest or storage) and the tasks and busy guests of that time. A *digest* is the
+ * summary of a node's journal, with its `unusual` and its everyday (`chronic`) lines.
  */
 
 import { isoMinute } from '../../answer/units.ts';
@@ -42,7 +48,7 @@ export interface OnsetJournal {
 /** A cause can be logged this long before its effect shows. */
 const LEAD_SECONDS = 15 * MINUTE;
 
-/** Whether the journal could add something. A mild peak of a guest's own, or one that a task or guest accounts for, is just work. */
+/** Whether it is worth reading the journal for an observation. `isAccountedFor` means that a task is its likely reason. */
 export function needsExplaining(circumstances: Circumstances): boolean {
   const { observation, target, guests } = circumstances;
   if (target.kind === 'storage') return false;
@@ -51,6 +57,7 @@ export function needsExplaining(circumstances: Circumstances): boolean {
   // The journal can't help with these: a slow climb has no clear beginning, and what is logged daily doesn't stand out.
   if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
   if (observation.isSevere) return true;
+  // A mild change is ordinary work, unless the node's load rose and neither a guest nor a task explains it.
   const didNoGuestRise = guests?.risen.length === 0;
   return isLoad(observation) && didNoGuestRise && !isAccountedFor(circumstances);
 }
@@ -61,6 +68,7 @@ export function onsetOf(observation: Observation, now: number): Period {
   return { from, to: Math.min(endOfOnset(observation), Math.floor(now)) };
 }
 
+/** Reading ends after the observation's first hour, or with a peak that is shorter. A gap is read to its end, for up to a day. */
 function endOfOnset({ from, to, interval, kind }: Observation): number {
   if (kind === 'gap') return Math.min(to + BOOT_TO_METRICS_SECONDS, from + DAY);
   const endOfFirstHour = from + interval + HOUR;
@@ -68,7 +76,7 @@ function endOfOnset({ from, to, interval, kind }: Observation): number {
   return isShortPeak ? to + MINUTE : endOfFirstHour;
 }
 
-/** Undefined if the journal wasn't read. */
+/** Reads the journal of the node on which the target was at the time. The data is undefined if it wasn't read. */
 export async function readOnsetJournal(
   call: Call,
   inventory: Inventory,
@@ -82,7 +90,7 @@ export async function readOnsetJournal(
   if (!isOnline(inventory.nodes, node)) return withGaps(undefined, location);
   const digests = await readShortDigest(call, node, period);
   const [digest] = digests.data;
-  // Without a journal, it doesn't matter where the guest was, so those gaps are dropped.
+  // The journal couldn't be read. Any failure to locate the guest no longer matters, so it isn't reported.
   if (digest === undefined) return withGaps(undefined, digests);
   const isWhole = digest.isWhole && digest.from <= period.from;
   const lines = await readLines(call, inventory, digest, circumstances);
@@ -114,6 +122,7 @@ async function readLines(
   if (target.kind !== 'guest') return withGaps({ lines: digest.unusual, chronic: problemLinesIn(digest.chronic) });
   const { node, vmid } = target;
   const guest = inventory.guests.find((candidate) => candidate.vmid === vmid);
+  // A line names some storage, and only the guest's configuration shows whether it uses that one.
   const needsConfig = guest !== undefined && digest.unusual.some(namesStorage);
   const configReading = needsConfig
     ? await attempt({ node, vmid }, () => readGuestConfig(call, guest, { current: true }))
@@ -138,6 +147,7 @@ export function onsetJournalText({ lines, boots, chronic }: OnsetJournal, nowMs:
   return nonEmpty(texts)?.join('\n');
 }
 
+/** Notes that the journal is another node's, or that it has nothing unusual. The latter needs the whole period to be read. */
 export function onsetJournalNotes(
   { node, period, isWhole, lines, boots }: OnsetJournal,
   target: MetricsTarget,

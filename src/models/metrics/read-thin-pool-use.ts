@@ -1,3 +1,11 @@
+/**
+ * Reads each node's LVM thin pools, with the storages that use them and how much space their volumes have been promised.
+ *
+ * The storage `local-lvm` may keep its volumes in the pool `pve/data`. With two disks of 32 GiB, 64 GiB of that pool are
+ * *provisioned*, however little the guests have written. That figure needs a token that can see every guest's disks, and is
+ * left out otherwise.
+ */
+
 import { eachNode, fanOut } from '../../api/fan-out.ts';
 import { hiddenGaps } from '../../api/make-gaps.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
@@ -45,6 +53,7 @@ export async function readThinPoolUse(
   const nodePools = pools.results.flatMap(({ item: node, data }) =>
     data.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
   );
+  // A list without some guests' disks would give too low a total, so none is read then.
   const volumeLists = canSeeAllDisks ? await readVolumeLists(call, nodePools) : undefined;
   const volumesOn = (node: string, storage: string): readonly Volume[] | undefined =>
     volumeLists?.results.find(({ item }) => item.node === node && item.storage === storage)?.data;

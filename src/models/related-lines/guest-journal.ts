@@ -1,4 +1,15 @@
-/** What the last day of its node's journal says about one guest. */
+/**
+ * Selects what to show about one guest from its node's journal, and sorts it into lists. For VM 140, for example:
+ *
+ *     own      qm: VM 140 qmp command failed                                  it is about the VM
+ *     below    kernel: igc eno7: NIC Link is Down                             the VM's network depends on eno7
+ *     nearby   kernel: INFO: task sync:9 blocked for more than 122 seconds.   it came ten seconds before the VM's error
+ *     ofBoot   systemd: a.target: Found ordering cycle on gizmo.socket/start  every start has failed since that boot
+ *
+ * A `Digest` is the summary of the node's journal, and a `LineGroup` a set of similar lines, logged from `first` to `last`.
+ * `GuestLines` has them divided already: those about the guest (`own`), what it depends on (`below`), and the node (`ofNode`).
+ * A *complaint* is an error or a warning, or a problem that was logged only because a client asked.
+ */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { complaintsIn } from '../../logs/digest-lines.ts';
@@ -23,6 +34,7 @@ const BEFORE_STOP_SECONDS = 30;
 /** Each list has its most important line first. */
 export type GuestJournal = Readonly<ReturnType<typeof guestJournalIn>>;
 
+/** What is known about the guest from outside the journal. */
 export interface GuestPast {
   readonly guest: Pick<Guest, 'vmid' | 'type' | 'status'>;
   /** Lines with its VMID from before this time are about an earlier guest. */
@@ -40,29 +52,30 @@ export interface GuestPast {
 export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPast) {
   const { guest, since, tasks } = past;
   const guestComplaints = complaintsIn(lines.own).filter(({ last }) => last > since);
-  // Everyday complaints about its dependencies concern a guest only if it has a problem.
+  // A daily (`chronic`) complaint about a disk or link is shown only if the guest is known to have had a problem.
   const dependencyComplaints = complaintsIn(lines.below).filter(
     ({ whyShown }) => whyShown !== 'chronic' || past.problemTimes.length > 0,
   );
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
+  // Lines that don't name the guest are shown only for their timing.
   const problemTimes = allProblemTimes(digest, guestComplaints, past);
   const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
   const bootLines = boot === undefined ? [] : bootProblemsIfNotStarted(digest, boot.time, past);
   const nodeLines = withoutRepeats([...bootLines, ...coincidingLines], [...guestComplaints, ...dependencyComplaints]);
   return {
-    /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
+    /** Complaints about the guest, its storages and its passed-through devices, unless they only repeat a task's error. */
     own: guestComplaints.filter((group) => !repeatsTaskStatus(group, tasks)),
-    /** The complaints about the pools, disks and links under those. */
+    /** Complaints about the pools, disks and links that those depend on. */
     below: dependencyComplaints,
-    /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
+    /** What went wrong in the node's last boot, if the guest should have started since and hasn't. */
     ofBoot: nodeLines.filter((group) => bootLines.includes(group)),
-    /** What its node logged while the guest had a problem. These lines name nothing of the guest, and needn't be the cause. */
+    /** What else the node logged while the guest had a problem. It needn't be the cause. */
     nearby: nodeLines.filter((group) => !bootLines.includes(group)),
     /** The complaints that ordinary days have too. */
     chronic: lines.chronic.filter(({ last }) => last > since),
-    /** The last line that itself says that the guest was killed or crashed. */
+    /** The last line that says that the guest was killed or crashed. */
     end: guestComplaints.filter((group) => showsGuestDied(group, guest)).toSorted((a, b) => b.last - a.last)[0],
     settingChange: change !== undefined && change.time > since ? change : undefined,
     /** Its node's last boot, if no shutdown came before it. */
@@ -76,7 +89,7 @@ function allProblemTimes(digest: Digest, complaints: readonly LineGroup[], past:
   return [...past.problemTimes, ...unexpectedStopPeriods(digest.guestStops.get(past.guest.vmid), past), ...errorOnsets];
 }
 
-/** Drops the lines that repeat each other, or one that is listed already. */
+/** Drops the lines that repeat each other, or that are in `listed` already. */
 function withoutRepeats(lines: readonly LineGroup[], listed: readonly LineGroup[]): readonly LineGroup[] {
   return distinctLines([...listed, ...lines]).filter((group) => !listed.includes(group));
 }
@@ -93,14 +106,15 @@ function findCoincidingLines(
 }
 
 /**
- * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome says that better, and
- * nor does an everyday warning.
+ * Whether a line shows that the guest has a problem. A task's lines don't, because the task may still have succeeded. An
+ * everyday line (`isOld`) does only if it is an error.
  */
 export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
   if (isOfTask) return false;
   return isOld === true ? level === 'error' : level !== 'info';
 }
 
+/** Returns the 30 seconds before the guest's last stop, if no task stopped it. */
 function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
   return isUnasked && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
 }
@@ -111,6 +125,7 @@ function bootProblemsIfNotStarted(digest: Digest, boot: number, { guest, tasks, 
   const failedStarts = failedStartsSince(boot, tasks);
   const hasStartedSince = failedStarts === undefined;
   if (hasStartedSince) return [];
+  // Every start has failed, or none was tried although the guest starts at boot.
   return failedStarts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, failedStarts) : [];
 }
 

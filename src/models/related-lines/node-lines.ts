@@ -1,6 +1,11 @@
 /**
- * Finds the lines of a node's journal that name nothing of a guest, but came when it had a problem. They needn't be the
- * cause.
+ * Finds the lines of a node's journal that don't name a guest, but were logged when it had a problem. They needn't be the cause.
+ *
+ * If the start of VM 140 fails, `kernel: page allocation failure` from a second into that task is shown with it. An ordinary
+ * error from three minutes later is not, but an unmistakable *fault*, such as a hung task, would be.
+ *
+ * A `Digest` is the summary of the node's journal. A `LineGroup` is a set of similar lines in it: `count` of them, logged from
+ * `first` to `last`, with one `example`, and the `vmids` of the guests that they concern.
  */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
@@ -16,8 +21,9 @@ import { lengthOf, type Period, widened } from '../../util/time/period.ts';
  * time to feel a fault.
  */
 const FAULT_MARGIN_SECONDS = 10 * MINUTE;
-/** Other problems count only in periods up to this long. In a longer one, a node always complains of something. */
+/** Errors and warnings that aren't faults count only in periods up to this long. In a longer one, a node always logs some. */
 const MAX_SHORT_PERIOD_SECONDS = 5 * MINUTE;
+/** Lines from this long after a boot count as part of it. */
 export const BOOT_SECONDS = 5 * MINUTE;
 /** Enough of a task's status to recognise it in a line that was shortened. */
 const STATUS_PREFIX_CHARS = 40;
@@ -28,12 +34,18 @@ const STATUS_PREFIX_CHARS = 40;
  */
 export function wasLoggedIn(group: LineGroup, period: Period): boolean {
   if (beginsOrEndsIn(group, period)) return true;
+  // The lines began before the period and ended after it. One fell within it if they came often enough.
   const spansIt = group.first < period.from && period.to < group.last;
   const secondsPerLine = (group.last - group.first) / group.count;
   return spansIt && secondsPerLine <= lengthOf(period);
 }
 
-/** Returns the unmistakable faults around these times, and then the other problems that began or ended within a short one. */
+/**
+ * Returns the faults within ten minutes of the guest's problems, and then the other errors and warnings that began or ended
+ * during a short one.
+ *
+ * @param times when the guest had problems
+ */
 export function linesAtTheTime(nodeLines: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
   const widenedTimes = times.map((time) => widened(time, FAULT_MARGIN_SECONDS));
   const shortTimes = times.filter((time) => lengthOf(time) <= MAX_SHORT_PERIOD_SECONDS);
@@ -47,16 +59,15 @@ function isSeriousFault({ fault, level }: LineGroup): boolean {
 }
 
 /**
- * Whether a line is about a VM that can't be identified. The kernel names a virtual CPU by its thread, and the API doesn't
- * tell whose thread that is.
+ * Whether a line is about a VM that can't be identified, as in `CPU 1/KVM/6044 took a split_lock trap`. The kernel names the
+ * virtual CPU by its thread, and the API doesn't show whose thread that is.
  */
 export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): boolean {
   return program === 'kernel' && vmids.length === 0 && /\bCPU \d+\/KVM\b/.test(example);
 }
 
 /**
- * Whether a line only repeats the status of one of these tasks. The worker of a task that fails writes its status to the
- * journal too.
+ * Whether a line only repeats the `status` (the error message) of one of these tasks. A failed task logs it in the journal too.
  */
 export function repeatsTaskStatus({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
   return (
@@ -66,16 +77,22 @@ export function repeatsTaskStatus({ example }: LineGroup, tasks: readonly Pick<T
 }
 
 /**
- * A guest's starts since its node's boot. Undefined if one of them didn't fail.
+ * Returns a guest's start tasks since its node's boot, if all of them failed. An empty list means that none was tried, and
+ * undefined that one didn't fail.
  *
- * @param tasks the guest's on that node
+ * @param tasks the guest's tasks on that node
  */
 export function failedStartsSince(boot: number, tasks: readonly Task[]): readonly Task[] | undefined {
   const starts = tasks.filter((task) => isTaskType(task, 'start') && (task.start ?? 0) >= boot);
   return starts.every(({ state }) => state === 'failed') ? starts : undefined;
 }
 
-/** Returns what went wrong in a boot. Lines about the systemd units that the failed starts' errors mention come first. */
+/**
+ * Returns the errors and warnings of a boot, likeliest cause first. If a start failed with `cannot reach the gizmo socket`,
+ * a line about `gizmo.socket` goes ahead of the others.
+ *
+ * @param starts the guest's failed starts since that boot
+ */
 export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[]): readonly LineGroup[] {
   const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
   const namesUnitInError = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
