@@ -1,3 +1,18 @@
+/**
+ * Reads all that a timeline is made from, for the whole cluster, one node or one guest. Some reads need the results of others,
+ * so there are three stages:
+ *
+ * 1. the tasks, the cluster log, and the nodes' crashes, shutdowns, HA status, replication, metrics and package updates;
+ * 2. what needs those: the logs of failed tasks, the journals, the guests that hang, and a guest's backups and configuration;
+ * 3. what needs the journals: the guests that went down without a task, and which lines concern the guest that was asked about.
+ *
+ * For a guest that migrated from hv1 to hv2 in the period, stage 1 finds the migration, stage 2 reads the journals of both nodes,
+ * and stage 3 narrows each to the guest.
+ *
+ * A *digest* is the summary of one node's journal. A `Reading` is data together with its *gaps*, which say what couldn't be read.
+ * `gather` awaits several readings and merges their gaps, and `NOT_ASKED` stands in for a read that isn't needed.
+ */
+
 import { isoTime } from '../../answer/units.ts';
 import { attempt, attemptReading } from '../../api/attempt.ts';
 import { eachOnItsNode, readByNode } from '../../api/fan-out.ts';
@@ -76,7 +91,7 @@ export interface TimelineSources {
 }
 
 /**
- * Reads all event sources for a time range. The journals come last: they page back for as long as there is time.
+ * Reads all sources for a period. The journals wait for the first stage, because they page back for as long as there is time.
  *
  * Source: GET /nodes/{node}/tasks, /cluster/log, /cluster/ha/status/current, /cluster/replication, /nodes/{node}/replication,
  * /nodes/{node}/apt/history, /nodes/{node}/rrddata or the guest's rrddata.
@@ -122,8 +137,8 @@ export async function readTimelineSources(
 type FirstStage = Awaited<ReturnType<typeof readFirstStage>>;
 type SecondStage = Awaited<ReturnType<typeof readSecondStage>>;
 
-/** Reads the sources that depend on no other. */
 async function readFirstStage(call: Call, inventory: Inventory, query: TimelineQuery) {
+  // The cluster log is skipped for a single guest, and for a caller who is limited to toolsets without `logs`.
   const readsClusterLog = query.guest === undefined && call.journal !== 'needs-logs';
   const [taskList, log, nodeSources] = await Promise.all([
     readPeriodTasks(call, inventory, query),
@@ -133,13 +148,13 @@ async function readFirstStage(call: Call, inventory: Inventory, query: TimelineQ
   return { taskList, tasks: taskList.data?.tasks ?? [], log, nodeSources };
 }
 
-/** Reads the sources that need the tasks. */
 async function readSecondStage(call: Call, inventory: Inventory, query: TimelineQuery, first: FirstStage) {
   const { from, guest } = query;
   const { tasks } = first;
   const { ha, crashes } = first.nodeSources.data;
   const nodes = nodesInScope(inventory, query);
   const guestsOnNodes = guestsInScope(inventory, query).filter(({ node }) => nodes.includes(node));
+  // `taskList` and `log` have been read already, and are passed in so that their gaps are merged too.
   const [details, config] = await Promise.all([
     gather({
       taskList: first.taskList,
@@ -150,6 +165,7 @@ async function readSecondStage(call: Call, inventory: Inventory, query: Timeline
           : readBackupEvents(call, inventory, { ...query, vmid: guest.vmid, wantsAll: true }),
       log: first.log,
       origins: readTaskOrigins(call, inventory, tasks, query),
+      // This has the journals, the fencings, and the nodes that the guest was on.
       whereabouts: readWhereabouts(call, inventory, query, { tasks, ha, crashes }),
       hangs: readHangs(call, inventory, guestsOnNodes, from),
     }),
@@ -162,7 +178,6 @@ interface ThirdStage extends Pick<TimelineSources, 'digests' | 'deaths'> {
   readonly gaps: readonly Gaps[];
 }
 
-/** Reads what depends on the journals. */
 async function readThirdStage(
   call: Call,
   inventory: Inventory,
@@ -179,7 +194,9 @@ async function readThirdStage(
     return { digests, deaths: deaths.data, gaps: [deaths] };
   }
 
+  // Another node's journal may have been read too, such as that of HA's master. The guest wasn't there.
   const hostDigests = digests.filter(({ node }) => hosts.includes(node));
+  // These are the names by which each node's journal may refer to the guest, such as its volumes and devices.
   const identifiersByNode = await readGuestInFocus(call, inventory, guest, config.data, hostDigests);
   const deaths = await readDeaths(call, inventory, deathScope, hostDigests);
   const narrowed = digests.map((digest) =>
@@ -214,6 +231,7 @@ function readPeriodTasks(call: Call, inventory: Inventory, { node, guest, from, 
 function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery) {
   const { from, guest } = query;
   const nodes = nodesInScope(inventory, query);
+  // Crashes are looked for only on the nodes that have booted since the period began.
   const bootedNodes = inventory.nodes
     .filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from)
     .map(({ node }) => node);
@@ -235,6 +253,7 @@ function readNodeSources(call: Call, inventory: Inventory, query: TimelineQuery)
 
 /** Reads why the earliest failed tasks failed and, for a guest, an excerpt from its newest task that had a problem. */
 function readTaskLogs(call: Call, inventory: Inventory, { from, to, guest }: TimelineQuery, tasks: readonly Task[]) {
+  // `foldRoutine` groups the repeated runs of a task. Only the last run of each group is explained.
   const oldestFirst = foldRoutine(tasks, to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   return readEvidence(call, inventory.guests, {
     explain: oldestFirst.map(({ lastTask }) => lastTask),
@@ -247,6 +266,7 @@ function backupJobTasks({ running, runs }: BackupEvents): readonly Task[] {
   return [running, ...runs.map(({ task }) => task)].filter((task) => task !== undefined);
 }
 
+/** Reads the cluster log, and reports a gap if its newest 1,000 entries don't reach back to `from`. */
 async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {
   const { data, ...gaps } = await gather({
     log: attempt({}, async () => parseClusterLog((await call.get('/cluster/log', {}, { max: LOG_ENTRIES })).data)),
