@@ -62,9 +62,7 @@ export class WouldHang extends ApiError {
 }
 
 export function createHangGate({ ledger, now, readInBackground }: GateContext): Gate['check'] {
-  /**
-   * When this token last retried each lost request. A retry can prove nothing, as when it is denied, and isn't repeated at once.
-   */
+  /** When this token last retried each lost request, so that a retry which was merely denied isn't repeated at once. */
   const retriedAt = new Map<string, number>();
   /** The latest run of `recordOutageOfLoss` for each node. Requests that can hang for ever wait until it has ended. */
   const outageRecordings = new Map<string, Promise<unknown>>();
@@ -123,7 +121,7 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     if (dueRetry === undefined) return undefined;
     const wasJustRetried = now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS;
     if (wasJustRetried) return undefined;
-    // A timed-out request is retried only once that matters: before a request with the same cause, or before a large listing. A
+    // A timed-out request is retried only when that matters: before a request with the same cause, or before a large listing. A
     // listing that times out every day would otherwise always take the slot that the retry needs.
     if (dueRetry.status !== 'timed out' || isLargeListing(request, evidence)) return dueRetry;
     return (await hasSameCause(request, evidence, dueRetry)) ? dueRetry : undefined;
@@ -153,7 +151,7 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     const evidence = await readEvidence(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
     const dueRetry = await findDueRetry(request, evidence);
     const postpone = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
-    // A retry is due, and if it is lost too, the node has no slot left. So the session's other reads go first.
+    // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
     if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
     if (dueRetry?.request !== undefined) {
       await throwIfDaemonSilent(evidence, UNCACHED);
@@ -285,9 +283,9 @@ function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
 }
 
 /**
- * Returns the parts that a lost request may be hanging on. If it asked for the state of all storages, those are ZFS and each
- * storage that is on neither LVM nor ZFS. LVM is ruled out, because pvestatd would be stuck on it too. ZFS isn't: pvestatd kills
- * its ZFS programs after a timeout, and goes on reporting.
+ * Returns the parts that a lost request may be hanging on. If it asked for the state of all storages, those include ZFS, if in
+ * use, and each storage that is on neither LVM nor ZFS. LVM is ruled out, because pvestatd would be stuck on it too. ZFS isn't:
+ * pvestatd kills its ZFS programs after a timeout, and goes on reporting.
  */
 async function partsThatMayHang(request: GateRequest, evidence: Evidence): Promise<readonly string[]> {
   const needed = await partsNeededBy(request, evidence);

@@ -2,8 +2,8 @@
  * Reads the warning signs that something hangs on a node, so that a request which would hang too can be held back.
  *
  * The main sign is that pvestatd, the daemon that polls the node's storages and guests, has stopped reporting to the cluster. Say
- * that pve1 gives its uptime as 1,000 s, and the cluster lists it with 910 s. pvestatd's last report is then 90 s old. Anything
- * over 30 s is overdue, so `isStatdSilent` is true.
+ * that pve1 gives its uptime as 1,000 s, and the cluster lists it with 910 s. pvestatd's last report is then 90 s old. Up to
+ * 30 s is normal, so `isStatdSilent` is true.
  *
  * `read(request, maxAgeMs)` sends a request, or reuses a response up to that age. pvedaemon is the node's API daemon, whose
  * workers a hanging request blocks. `derive` only caches a computation.
@@ -189,7 +189,10 @@ function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {
   return hours < 24 ? 'day' : 'week';
 }
 
-/** Returns undefined if the read fails. That is safe, because a node's slots are limited with or without the warning signs. */
+/**
+ * Returns undefined if the read fails. That is safe, because a node's slots are limited with or without the warning signs, and
+ * the readers of that data report the failure.
+ */
 export function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
   return reading.catch((thrown: unknown) => {
     if (toApiError(thrown).kind === 'cancelled') throw thrown;

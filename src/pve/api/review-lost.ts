@@ -12,9 +12,10 @@
  *     we stopped listening before the response   interrupted    a retry is due at once
  *
  * pvestatd is the daemon that polls a node's storages, so it tends to hang together with the request. A storage's listing that
- * timed out (`too slow`) and a request whose retry failed aren't retried. Besides its `status`, a lost request has a `state`,
- * which says how our wait ended: we stopped listening (`left`), or a proxy gave up (`failed`).
- * Its `detail` holds what was known when it was sent.
+ * timed out without an outage (`too slow`) isn't retried, and nor is a request whose retry failed.
+ *
+ * Besides its `status`, a lost request has a `state`, which says how our wait ended: we stopped listening (`left`), or a proxy gave
+ * up (`failed`). Its `detail` holds what was known when it was sent, and whether an outage came with it.
  */
 
 import { commaList, numberOf, textOf } from '../../api/lenient.ts';
@@ -83,7 +84,7 @@ export async function reviewLost(evidence: Evidence): Promise<UnboundedRequest |
   await removeEnded(evidence);
   for (const lost of lostRequestsOn(ledger, node)) await noteOutage(evidence, lost);
   for (const lost of lostRequestsOn(ledger, node)) {
-    // It is too early for a retry, or the cause may still be there.
+    // No retry is due, or the cause may still be there.
     if (!isRetryDue(evidence, lost) || !canSeeSigns(evidence, lost) || (await showsOutage(evidence, lost))) continue;
     if (lostRequestsOn(ledger, node).length < SLOTS) return lost;
     // No slot is free for a retry. If pvestatd shows that the outage is over, free this one, and review the other request.
@@ -156,7 +157,7 @@ function canSeeSigns(evidence: Evidence, lost: UnboundedRequest): boolean {
 /** Whether something that the lost request needs is down right now. */
 async function showsOutage(evidence: Evidence, lost: UnboundedRequest): Promise<boolean> {
   const { read, node, signs } = evidence;
-  // The request is for a node's services, and none of the signs says anything about those.
+  // The request waits for a system service, and none of the signs says anything about those.
   if (lost.resources.includes('service')) return false;
   const storages = storagesOf(evidence, lost);
   if (signs.isStatdSilent === true || storages.some(({ isInactive }) => isInactive)) return true;
