@@ -249,3 +249,15 @@ it("ends a merged page where one cluster's rows were cut, so that an export skip
     rowsAfter: 3,
   });
 });
+
+it('the headline names each failed cluster once, by why it failed', () => {
+  const { headline } = mergeAnswers(output, [
+    { cluster: 'alpha', answer: answerOf([], { headline: 'Fine.' }) },
+    { cluster: 'beta', answer: new ApiError('unreachable', 'No route.') },
+    { cluster: 'gamma', answer: new ApiError('bad-argument', 'Which node?') },
+    { cluster: 'delta', answer: new ApiError('not-found', 'No such guest.') },
+  ]);
+  expect(headline).toBe(
+    "2 of 4 clusters answered: alpha: Fine. Couldn't read beta. Other arguments are needed for gamma. Not found on delta.",
+  );
+});

@@ -31,6 +31,15 @@ describe('search_inventory', () => {
     expect(configReads(h)).toBe(before);
   });
 
+  test.each([
+    ['BC:24:11:20:01:12', ['112'], false],
+    ['BC:24:11:FF:FF:FF', [], true],
+  ])('a search for the MAC address %s suggests deep=true only if nothing matched', async (query, ids, suggestsDeep) => {
+    const { text } = await h.call('search_inventory', { query });
+    expect(tableOf(text).map((row) => row['id'])).toEqual(ids);
+    expect(/^Next: .*deep=true/m.test(text)).toBe(suggestsDeep);
+  });
+
   test('needs either query= or depends_on=, but not both', async () => {
     for (const args of [{}, { query: 'web', depends_on: 'node:pve1' }]) {
       const { isError, text } = await h.call('search_inventory', args);
