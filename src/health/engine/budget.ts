@@ -2,8 +2,9 @@
  * Decides for how many guests an ordinary (not deep) health check reads each kind of data, so that it doesn't flood a large
  * cluster with requests.
  *
- * The *budget* is the number of requests that all checks would take for 100 guests (`FULLY_CHECKED`). In a larger cluster, the
- * data that the most severe checks need is served first. With 500 guests and all checks, 700 requests go to:
+ * The *budget* is the number of requests that all checks would take for 100 guests (`FULLY_CHECKED`), so up to that size
+ * everything is read. In a larger cluster, the data that the most severe checks need comes first. With 500 guests and all
+ * checks, the budget of 700 requests goes to:
  *
  *     guest configurations            466 guests
  *     guest agents and file systems    78 guests, at 2 requests each

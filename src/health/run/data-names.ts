@@ -18,7 +18,7 @@ const MAX_NAMED = 3;
 /** The name for a gap without a `what`. Only the inventory has no name of its own. */
 export const INVENTORY = 'nodes, guests or storages';
 
-/** Lists the kinds of data for a `Hidden:` line, such as `disks, updates`. The line continues with the missing privilege. */
+/** Lists the kinds of data for a `Hidden:` line, such as `backup jobs, system services`. The privilege follows in that line. */
 export function hiddenDataText(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }

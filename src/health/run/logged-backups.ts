@@ -8,8 +8,8 @@
  *     listed   ['local']
  *     guests   [{ vmid: 110, isByLogs: true, hasVerdict: true, newest: [{ storage: 'nas', time }] }]
  *
- * It also says which checks this affects. A check can't run without the *facts* (kinds of data) in its `needs`, and only
- * describes or grades its findings with those in `uses`. A guest's *coverage* is the verdict on its backups.
+ * It also says which checks this affects. A check can't run without the *facts* (kinds of data) in its `needs`, but can
+ * without those in `uses`. A guest's *coverage* is the verdict on its backups.
  */
 
 import type { CheckContext } from '../../findings/check.ts';
