@@ -16,7 +16,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, unreadGaps } from '../../api/make-gaps.ts';
 import { gather, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
+import { type ClaimedDevice, claimedDevices, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
 import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -217,15 +217,13 @@ function isExclusive({ key, device }: ClaimedDevice): boolean {
 
 /** Returns the PCI addresses that a guest's device takes, directly or through a mapping. */
 function addressesOf(
-  { device, mapping }: ClaimedDevice,
+  claim: ClaimedDevice,
   entries: readonly MappingEntry[],
   pci: Parameters<typeof pciDevicesAt>[1],
 ): readonly string[] {
-  // A device without a mapping is taken to begin with its address, as in `01:00,pcie=1`.
+  const { mapping } = claim;
   const paths =
-    mapping === undefined
-      ? [device.split(',')[0] ?? '']
-      : entries.filter(({ id }) => id === mapping).flatMap(({ path }) => path ?? []);
+    mapping === undefined ? [hostAddressOf(claim)] : entries.filter(({ id }) => id === mapping).flatMap(({ path }) => path ?? []);
   // If a mapping lists several devices, the guest can use any free one, so no conflict is reported.
   return paths.length > 1
     ? []

@@ -1,4 +1,4 @@
-import { byText } from '../../api/lenient.ts';
+import { byText, propertiesOf } from '../../api/lenient.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
 /** A host device or directory that a guest uses. */
@@ -20,6 +20,11 @@ export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
     claims.push({ key, device: value, mapping: mappingOf(value, key) });
   }
   return claims.sort((a, b) => byText(a.key, b.key));
+}
+
+/** Returns the address of a PCI or USB device that has no mapping. `01:00,pcie=1` and `pcie=1,host=01:00` both give `01:00`. */
+export function hostAddressOf({ device }: ClaimedDevice): string {
+  return propertiesOf(device, 'host').get('host') ?? '';
 }
 
 /** The disks and folders of its node that a guest uses directly, not through a storage. */

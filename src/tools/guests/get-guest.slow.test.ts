@@ -78,6 +78,14 @@ describe('get_guest', () => {
     );
   });
 
+  test('recognises that device if its address follows host=', async () => {
+    const own = await openHarness();
+    Object.assign(worldOf(own.demo).guests.get(108).detail.config, { hostpci0: 'host=01:00,pcie=1' });
+    const { text } = await own.call('get_guest', { vmid: 108 });
+    await own.close();
+    expect(text.split('\n')[0]).toContain('hostpci0 (01:00) is in use by 101');
+  });
+
   test('shows web-01 correctly in every section', async () => {
     const world = worldOf(older.demo);
     const guest = world.guests.get(100);

@@ -1,4 +1,4 @@
-import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
+import { type ClaimedDevice, hostAddressOf } from '../../pve/guests/claimed-devices.ts';
 import { type PciDevice, pciDevicesAt, type UsbDevice } from '../../pve/hardware/read-hardware.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 
@@ -13,11 +13,10 @@ export interface KnownDevices {
  * Looks up a passed-through device by address, vendor/product id or mapping and returns its name, e.g. `NVIDIA Corporation AD102
  * [GeForce RTX 4090]`. Falls back to `not found on pve1`, the mapping's comment, or undefined.
  */
-export function deviceName({ key, device, mapping }: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
+export function deviceName(claim: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
+  const { key, mapping } = claim;
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);
-  // A setting's first part is the device: `0000:01:00.0,pcie=1`.
-  const addresses =
-    mapping === undefined ? [device.split(',')[0] ?? ''] : entries.flatMap((entry) => entry.path ?? entry.ids ?? []);
+  const addresses = mapping === undefined ? [hostAddressOf(claim)] : entries.flatMap((entry) => entry.path ?? entry.ids ?? []);
   const names = addresses.flatMap((address) => lookUpName(key, address, known) ?? []);
   if (names.length > 0) return [...new Set(names)].join(', ');
   const isRawPciAddress = key.startsWith('hostpci') && mapping === undefined;
@@ -31,8 +30,7 @@ function lookUpName(key: string, address: string, known: KnownDevices): string |
     return pci && joinKnownParts(pci.vendor, pci.device);
   }
   if (!key.startsWith('usb')) return undefined;
-  const portOrIds = address.replace(/^host=/, '');
-  const usb = known.usb.find(({ port, ids }) => port === portOrIds || ids === portOrIds);
+  const usb = known.usb.find(({ port, ids }) => port === address || ids === address);
   return usb && joinKnownParts(usb.vendor, usb.product);
 }
 
