@@ -8,6 +8,7 @@ import { generate } from 'selfsigned';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { askConnection, askHowToTrust } from './ask-connection.ts';
 import { Skipped } from './dialog.ts';
+import { renewTrust } from './renew-trust.ts';
 import { CLUSTER, SERVER } from './setup-targets.ts';
 
 test("the defaults lead past a proposed backup server that can't be reached", async () => {
@@ -50,8 +51,9 @@ test("asks for another URL if the user wants none of the certificate's names", a
   expect(labels).toEqual([]);
 });
 
-test('asks about several certificates in the plural, and one yes pins them all', async () => {
-  const urls = await Promise.all(
+/** Starts two nodes, each with a self-signed certificate, and returns their URLs. */
+function startTwoNodes(): Promise<string[]> {
+  return Promise.all(
     ['pve1', 'pve2'].map(async (value) => {
       const { cert, private: key } = await generate([{ name: 'commonName', value }], { keyType: 'ec', algorithm: 'sha256' });
       const server = createTlsServer({ cert, key }).listen(0, '127.0.0.1');
@@ -60,9 +62,25 @@ test('asks about several certificates in the plural, and one yes pins them all',
       return `https://127.0.0.1:${server.address().port}`;
     }),
   );
+}
+
+test('asks about several certificates in the plural, and one yes pins them all', async () => {
+  const urls = await startTwoNodes();
   const ui = { show: vi.fn(), choose: vi.fn(async () => 'pin'), confirm: vi.fn(async () => true) };
   const answers = await askHowToTrust(ui, CLUSTER, urls, undefined);
   expect(answers.TLS_FINGERPRINT.split(',')).toHaveLength(2);
   expect(ui.choose.mock.calls.map(([question]) => question)).toEqual(['How do you want to trust them?']);
   expect(ui.confirm.mock.calls.map(([question]) => question)).toEqual([expect.stringMatching(/^Do they all match\?/)]);
+});
+
+test.each([
+  ['has changed', 2, ['AA:'.repeat(32).slice(0, -1)], 'Do they all match?'],
+  ['is no longer trusted', 2, [], 'Trust them in another way?'],
+  ['is no longer trusted', 1, [], 'Trust it in another way?'],
+])('a renewal counts each certificate that %s once (%i in all)', async (_, count, fingerprints, question) => {
+  const [first, second] = await startTwoNodes();
+  const urls = [first, count === 1 ? `${first}/again` : second];
+  const ui = { show: vi.fn(), warn: vi.fn(), confirm: vi.fn(async () => false) };
+  expect(await renewTrust(ui, CLUSTER, { urls, tls: { verify: true, fingerprints } })).toBe('untrusted');
+  expect(ui.confirm.mock.calls).toEqual([[expect.stringContaining(question), false]]);
 });

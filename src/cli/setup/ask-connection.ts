@@ -219,7 +219,7 @@ async function askToPin(ui: Dialog, target: SetupTarget, nodes: readonly Inspect
 }
 
 /** Whether the user has been shown more than one untrusted certificate. Two URLs of one node have the same. */
-function hasSeveralNewCertificates(nodes: readonly InspectedNode[]): boolean {
+export function hasSeveralNewCertificates(nodes: readonly InspectedNode[]): boolean {
   const untrustedNodes = nodes.filter(({ tls }) => tls.state === 'untrusted');
   return new Set(untrustedNodes.map(({ tls }) => tls.leaf?.fingerprint)).size > 1;
 }
@@ -249,7 +249,7 @@ async function askForCaFile(ui: Dialog, target: SetupTarget, urls: readonly stri
   const unverifiedNode = nodes.find(({ tls }) => tls.state !== 'verified');
   const answers = { CA_FILE: absoluteForClient(path) };
   if (unverifiedNode === undefined) {
-    ui.success('The certificate is signed by this CA.');
+    ui.success(`${nodes.length > 1 ? 'Each' : 'The'} certificate is signed by this CA.`);
     return answers;
   }
   if (unverifiedNode.tls.why !== 'ERR_TLS_CERT_ALTNAME_INVALID') {

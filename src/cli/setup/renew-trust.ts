@@ -7,6 +7,7 @@ import {
   askHowToTrust,
   certificateLines,
   confirmFingerprints,
+  hasSeveralNewCertificates,
   type InspectedNode,
   inspectNodes,
   NO_TLS_ANSWERS,
@@ -34,7 +35,7 @@ export async function renewTrust(ui: Dialog, target: SetupTarget, connection: Co
   for (const node of untrustedNodes) showCertificate(ui, node, unmatchedPins);
   const respondingUrls = nodes.filter(({ tls }) => tls.state !== 'failed').map(({ url }) => url);
   const hasOnlyPinMismatches = untrustedNodes.every(({ tls }) => tls.why === 'pin');
-  if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls);
+  if (!hasOnlyPinMismatches) return chooseOtherTrust(ui, target, respondingUrls, hasSeveralNewCertificates(nodes));
   if (!(await confirmFingerprints(ui, target, nodes))) return 'untrusted';
 
   // Drop the pins that match no certificate only if every node responded, and a new fingerprint replaces each. Otherwise,
@@ -57,8 +58,16 @@ function showCertificate(ui: Dialog, { url, tls }: InspectedNode, oldPins: reado
 }
 
 /** Offers a pin or another CA for a certificate that the saved CA, or this machine, no longer vouches for. */
-async function chooseOtherTrust(ui: Dialog, target: SetupTarget, urls: readonly string[]): Promise<TrustOutcome> {
-  if (!(await ui.confirm('Trust it in another way? If it has only expired, answer no and renew it.', false))) return 'untrusted';
+async function chooseOtherTrust(
+  ui: Dialog,
+  target: SetupTarget,
+  urls: readonly string[],
+  areSeveral: boolean,
+): Promise<TrustOutcome> {
+  const question = areSeveral
+    ? 'Trust them in another way? If they have only expired, answer no and renew them.'
+    : 'Trust it in another way? If it has only expired, answer no and renew it.';
+  if (!(await ui.confirm(question, false))) return 'untrusted';
   const answers = await askHowToTrust(ui, target, urls, undefined);
   if (answers === 'url') return 'other address';
   if (answers === 'untested') return 'untrusted';
