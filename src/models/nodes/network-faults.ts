@@ -9,6 +9,8 @@
  * - *Pending changes* are edits to that file that haven't been applied. The list already shows them, whereas
  *   `runningInterfaces` gives each interface the ports and VLANs that it has now.
  * - The *live ports* are those that the kernel has in each bridge. They aren't always read.
+ *
+ * Limit: before Proxmox VE 9.1, a lost network port can still be reported after it has been repaired.
  */
 
 import { shortList } from '../../answer/units.ts';

@@ -10,6 +10,8 @@
  * has failed) work. A row whose verdicts are all `yes` only adds a note.
  *
  * In the tests, `host` is the target node, and `model` holds all that was read of the cluster.
+ *
+ * Limit: a node with two addresses in the migration network gets a `yes`, although Proxmox VE refuses to migrate to it.
  */
 
 import { isWithin } from '../../../pve/inventory/ip-ranges.ts';
