@@ -1,5 +1,5 @@
 /**
- * For get_metrics: reads the journal around the *onset* (the beginning) of something unexplained in the metrics.
+ * For get_metrics: reads the journal around the *onset* (the beginning) of something that stood out in the metrics.
  *
  * Say IO delay on pve1 peaked from 12:00 to 13:00, in a history with a point every 30 minutes. The journal is then read from
  * 11:15 to 13:01, and the answer quotes what is unusual there, such as `kernel: nfs: server nas not responding` at 11:59.
@@ -68,7 +68,7 @@ export function onsetOf(observation: Observation, now: number): Period {
   return { from, to: Math.min(endOfOnset(observation), Math.floor(now)) };
 }
 
-/** Reading ends after the observation's first hour, or with a peak that is shorter. A gap is read to its end, for up to a day. */
+/** Reading ends after the observation's first hour, or just after a shorter peak. A gap is read past its end, for up to a day. */
 function endOfOnset({ from, to, interval, kind }: Observation): number {
   if (kind === 'gap') return Math.min(to + BOOT_TO_METRICS_SECONDS, from + DAY);
   const endOfFirstHour = from + interval + HOUR;

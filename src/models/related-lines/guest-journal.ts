@@ -7,7 +7,7 @@
  *     ofBoot   systemd: a.target: Found ordering cycle on gizmo.socket/start  every start has failed since that boot
  *
  * A `Digest` is the summary of the node's journal, and a `LineGroup` a set of similar lines, logged from `first` to `last`.
- * `GuestLines` has them divided already: those about the guest (`own`), what it depends on (`below`), and the node (`ofNode`).
+ * `GuestLines` divides them into those about the guest (`own`), what it depends on (`below`), and the node (`ofNode`).
  * A *complaint* is an error or a warning, or a problem that was logged only because a client asked.
  */
 
@@ -59,7 +59,7 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
-  // Lines that don't name the guest are shown only for their timing.
+  // The node's other lines are shown only because of when they were logged.
   const problemTimes = allProblemTimes(digest, guestComplaints, past);
   const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
   const bootLines = boot === undefined ? [] : bootProblemsIfNotStarted(digest, boot.time, past);
@@ -106,8 +106,8 @@ function findCoincidingLines(
 }
 
 /**
- * Whether a line shows that the guest has a problem. A task's lines don't, because the task may still have succeeded. An
- * everyday line (`isOld`) does only if it is an error.
+ * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome shows that better. An
+ * everyday line (`isOld`) counts only if it is an error.
  */
 export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
   if (isOfTask) return false;

@@ -23,7 +23,7 @@ import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 const FAULT_MARGIN_SECONDS = 10 * MINUTE;
 /** Errors and warnings that aren't faults count only in periods up to this long. In a longer one, a node always logs some. */
 const MAX_SHORT_PERIOD_SECONDS = 5 * MINUTE;
-/** Lines from this long after a boot count as part of it. */
+/** Lines up to this long after a boot count as part of it. */
 export const BOOT_SECONDS = 5 * MINUTE;
 /** Enough of a task's status to recognise it in a line that was shortened. */
 const STATUS_PREFIX_CHARS = 40;

@@ -3,7 +3,7 @@
  * so there are three stages:
  *
  * 1. the tasks, the cluster log, and the nodes' crashes, shutdowns, HA status, replication, metrics and package updates;
- * 2. what needs those: the logs of failed tasks, the journals, the guests that hang, and a guest's backups and configuration;
+ * 2. the logs of failed tasks and the journals, which need stage 1; the guests that hang; a guest's backups and configuration;
  * 3. what needs the journals: the guests that went down without a task, and which lines concern the guest that was asked about.
  *
  * For a guest that migrated from hv1 to hv2 in the period, stage 1 finds the migration, stage 2 reads the journals of both nodes,
@@ -138,7 +138,7 @@ type FirstStage = Awaited<ReturnType<typeof readFirstStage>>;
 type SecondStage = Awaited<ReturnType<typeof readSecondStage>>;
 
 async function readFirstStage(call: Call, inventory: Inventory, query: TimelineQuery) {
-  // The cluster log is skipped for a single guest, and for a caller who is limited to toolsets without `logs`.
+  // The cluster log is skipped for a single guest, and if the caller or the cluster is limited to toolsets without `logs`.
   const readsClusterLog = query.guest === undefined && call.journal !== 'needs-logs';
   const [taskList, log, nodeSources] = await Promise.all([
     readPeriodTasks(call, inventory, query),
