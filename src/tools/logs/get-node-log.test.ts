@@ -178,6 +178,22 @@ test('a search that stops with enough matches says so', async () => {
   expect(text).not.toContain('were not searched');
 });
 
+test('a search that reaches the limit on lines says so, and its suggested call finds the older match', async () => {
+  const h = await openHarness({ role: 'logs' });
+  onTestFinished(() => h.close());
+  giveJournal(h.demo.world, 'pve1', [
+    [30_000, 'kernel: widget: read failed'],
+    ...repeated(20_100, 21_000, 1, () => 'kernel: gadget: ready'),
+  ]);
+  const search = { node: 'pve1', grep: 'widget' };
+  const { text } = await h.call('get_node_log', search);
+  expect(fenced(text)).toEqual([]);
+  expect(text).toContain('were not searched');
+  const until = /until=(\S+)/.exec(text)?.[1];
+  const older = await h.call('get_node_log', { ...search, until });
+  expect(fenced(older.text)).toEqual([expect.stringContaining('widget: read failed')]);
+});
+
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {
   const h = await openHarness({ release, role: 'logs' });
   for (const source of ['journal', 'syslog', 'firewall', 'cluster']) {
