@@ -7,7 +7,7 @@
  *     memory>=16G      has 64 GiB                          hasAmount       true
  *     bios=ovmf        has an unreadable configuration     hasText         undefined
  *
- * `wanted` is the text after the operator, in lower case. It is no regular expression. A guest's value has these parts:
+ * `wanted` is the text after the operator, in lower case. It isn't a regular expression. A guest's value has these parts:
  *
  * - `items`: what it consists of, such as each tag. An undefined item means "not set".
  * - `lines`: the full texts that the items shorten, such as a disk's line in the configuration
@@ -109,7 +109,7 @@ function includesOutsideSecrets(text: string, wanted: string): boolean {
   return text.split(REDACTED).some((piece) => piece.includes(wanted));
 }
 
-/** Decides `=`. Proxmox's settings, `disks` and `iso` hold lines of the configuration, and the other columns our own words. */
+/** Decides `=`. Proxmox's settings, `disks` and `iso` hold lines of the configuration, and the other columns plain text. */
 function isSameText(text: string, wanted: string, column: ComparedColumn): boolean {
   const { name, scale } = column;
   const isLine = scale === 'setting' || name === 'disks' || name === 'iso';

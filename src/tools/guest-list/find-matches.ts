@@ -47,7 +47,7 @@ export interface Outcome extends Search {
   readonly nodes: ReadonlySet<string>;
 }
 
-/** The columns that are known even for the guests of a node that is down. */
+/** These columns are known even for the guests of a node that is down. */
 const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['vmid', 'node', 'type', 'pool', 'tags']);
 
 const EXAMPLE_CHARS = 40;
@@ -123,7 +123,7 @@ function hasKnownMismatch(
   );
 }
 
-/** Returns the outages to mention in the headline, such as "pve3 is offline". */
+/** Returns the outages to mention in the headline, such as "pve3 is up, but not in the cluster". */
 export function outagesOf({ inventory }: Population, { problems }: Gaps): readonly Outage[] {
   return [...membershipOutages(inventory), ...outagesBehind(problems)];
 }

@@ -1,3 +1,13 @@
+/**
+ * Finds the guests that `list_guests` is asked for, and builds their table. For `where=bios=ovmf fields=vmid,bios,ip`:
+ *
+ * 1. The *search* reads each VM's `bios`, and keeps the VMs that match.
+ * 2. The table takes `bios` from the search, and reads `ip` for one page of those VMs.
+ *
+ * The `population` is the guests to choose from. The *inventory* is the cluster's list of all guests, whose columns need no
+ * further request. The *cursor*, `page.after`, is the sort key at which the previous page ended.
+ */
+
 import type { Row } from '../../answer/sections.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import { withTimeout } from '../../api/call.ts';
@@ -34,7 +44,7 @@ export interface MatchList {
   /** The guests that match. */
   readonly guests: readonly Guest[];
   readonly table: TableAnswer;
-  /** True if only the guests after the cursor were compared, so that paging gets on even if time runs out on every page. */
+  /** True if only the guests after the cursor were compared, so that paging advances even if time runs out on every page. */
   readonly skipsEarlierGuests: boolean;
 }
 

@@ -91,7 +91,7 @@ function tally(words: readonly string[]): readonly string[] | undefined {
   return nonEmpty(counts);
 }
 
-/** Finds the storages that take no more writes because of a finding, using only what the checks have read already. */
+/** Finds the storages on which a finding stops writes, or may stop them, using only what the checks have read already. */
 function findWriteStops({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
   return inventory.nodes.flatMap(({ node }) => {
     const pools = {
