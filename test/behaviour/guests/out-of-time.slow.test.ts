@@ -1,5 +1,5 @@
-import { expect, test } from 'vitest';
-import { openWorkers } from '../../support/node-workers.ts';
+import { describe, expect, test } from 'vitest';
+import { type Job, openWorkers } from '../../support/node-workers.ts';
 
 test.each([
   ['list_guests', { fields: ['vmid', 'onboot'] }, /\/(config|pending)$/],
@@ -22,4 +22,35 @@ test('a scan that runs out of time sends none of the requests that were still qu
   const { structured } = await lab.run(lab.start({ role: 'auditor' }).call('list_guests', { where: ['onboot=1'] }));
   expect(structured.cursor).toBeDefined();
   expect(lab.peak).toBe(3);
+});
+
+describe('list_guests with a slow backup server that is asked guest by guest', () => {
+  const isAboutOneGuest = ({ path, query }: Job) => path.endsWith('/prunebackups') && query.vmid !== undefined;
+
+  async function openLab(sort: string) {
+    const lab = await openWorkers({ nodes: 2, guests: 40, release: '9.2.11' });
+    const args = { sort, fields: ['vmid', 'last_backup', 'backup_state'] };
+    const ask = async (cursor?: string) =>
+      (await lab.run(lab.start({ role: 'auditor' }).call('list_guests', { ...args, cursor }))).structured;
+    return { lab, ask, allRows: (await ask()).guests };
+  }
+
+  test("ends the page before the first guest whose backups weren't read, and continues with that guest", async () => {
+    const { lab, ask, allRows } = await openLab('vmid');
+    lab.takes = (job) => (isAboutOneGuest(job) ? 700 : 0);
+    const { guests, cursor } = await ask();
+    expect(guests.length).toBeGreaterThan(1);
+    expect(guests.length).toBeLessThan(allRows.length);
+    lab.recover();
+    expect([...guests, ...(await ask(cursor)).guests]).toEqual(allRows);
+  });
+
+  test("keeps the page's first guest even if its backups weren't read, so that paging advances", async () => {
+    const { lab, ask, allRows } = await openLab('name');
+    lab.takes = (job) => (isAboutOneGuest(job) ? 6_000 : 0);
+    const { guests, cursor } = await ask();
+    expect(guests).toEqual([{ vmid: allRows[0].vmid, last_backup: 'unknown', backup_state: 'unknown' }]);
+    lab.recover();
+    expect((await ask(cursor)).guests).toEqual(allRows.slice(1));
+  });
 });
