@@ -3,9 +3,8 @@
  * with another model of processor. Live migration is then risky, while offline migration and recovery work. The reason reads
  * `different CPU (Intel Xeon E-2288G)`.
  *
- * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
- * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row whose verdicts are all `yes` only adds a note.
+ * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
+ * node after the guest's own has failed.
  *
  * The tests get the VM's parsed configuration (`parsed`), all that was read of the cluster (`parsed.model`) and the target
  * (`host`).
@@ -39,39 +38,37 @@ export function needsSpecificCpu({ config }: Pick<ParsedGuest, 'config'>): boole
 
 // For every VM: what a live migration needs.
 export const CPU_RULES: readonly Rule<GuestOnTarget>[] = [
-  [
-    'CPU type',
-    'risky',
-    'yes',
-    'yes',
-    (onTarget) => (fitsHostCpu(onTarget) === false ? `different CPU (${targetModel(onTarget)})` : undefined),
-  ],
-  [
-    'CPU type',
-    'unknown',
-    'yes',
-    'yes',
-    (onTarget) => (fitsHostCpu(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
-  ],
-  ['CPU type', 'yes', 'yes', 'yes', intelAmdChange],
+  {
+    topic: 'CPU type',
+    when: (onTarget) => (fitsHostCpu(onTarget) === false ? `different CPU (${targetModel(onTarget)})` : undefined),
+    liveMigration: 'risky',
+  },
+  {
+    topic: 'CPU type',
+    when: (onTarget) => (fitsHostCpu(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
+    liveMigration: 'unknown',
+  },
+  { topic: 'CPU type', note: intelAmdChange },
 ];
 
 /** For VMs whose CPU type names a model or a level, such as `EPYC` or `x86-64-v3`. */
 export const CPU_TYPE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['CPU type', 'no', 'no', 'no', (onTarget) => (fitsNamedType(onTarget) === false ? cannotRunText(onTarget) : undefined)],
-  [
-    'CPU type',
-    'unknown',
-    'unknown',
-    'unknown',
-    (onTarget) => (fitsNamedType(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
-  ],
+  {
+    topic: 'CPU type',
+    when: (onTarget) => (fitsNamedType(onTarget) === false ? cannotRunText(onTarget) : undefined),
+    anyMove: 'no',
+  },
+  {
+    topic: 'CPU type',
+    when: (onTarget) => (fitsNamedType(onTarget) === undefined ? unknownFitText(onTarget) : undefined),
+    anyMove: 'unknown',
+  },
 ];
 
 /** For VMs that need certain flags, such as `aes` for `x86-64-v2-AES`. Firmware can switch one off in any model. */
 export const CPU_FLAG_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['CPU type', 'no', 'no', 'no', missingFlags],
-  ['CPU type', 'unknown', 'unknown', 'unknown', unreadFlags],
+  { topic: 'CPU type', when: missingFlags, anyMove: 'no' },
+  { topic: 'CPU type', when: unreadFlags, anyMove: 'unknown' },
 ];
 
 function missingFlags(onTarget: GuestOnTarget): string | undefined {

@@ -10,16 +10,15 @@ import { mayBeDropped, mayBeTooNew, mayLagBehind, mayLagByRelease, mayOfferMore 
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test. See `Rule`.
 export const PINNED_MACHINE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['machine version', 'no', 'no', 'no', unsupportedPin],
-  ['machine version', 'unknown', 'unknown', 'unknown', uncheckedPin],
+  { topic: 'machine version', when: unsupportedPin, anyMove: 'no' },
+  { topic: 'machine version', when: uncheckedPin, anyMove: 'unknown' },
 ];
 
 /** A live migration keeps the version that a VM was started with, while a cold start takes what the node has. */
 export const RUNNING_MACHINE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['machine version', 'no', 'yes', 'yes', unsupportedRunningVersion],
-  ['machine version', 'unknown', 'yes', 'yes', uncheckedRunningVersion],
+  { topic: 'machine version', when: unsupportedRunningVersion, liveMigration: 'no' },
+  { topic: 'machine version', when: uncheckedRunningVersion, liveMigration: 'unknown' },
 ];
 
 function unsupportedPin(onTarget: GuestOnTarget): string | undefined {

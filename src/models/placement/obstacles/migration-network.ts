@@ -5,9 +5,8 @@
  * Say the network is 10.20.0.0/24, and n1 and n2 have an address in it, but n3 has only 192.0.2.13. A migration to n3 is then
  * `unknown`: "n3 shows no address in the migration network 10.20.0.0/24; without one, a migration fails".
  *
- * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
- * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row whose verdicts are all `yes` only adds a note.
+ * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
+ * node after the guest's own has failed.
  *
  * In the tests, `host` is the target node, and `model` holds all that was read of the cluster.
  *
@@ -21,8 +20,8 @@ import type { GuestOnTarget } from './parsed-guest.ts';
 
 // No row says `no`, because the API doesn't show an address from DHCP, a script or a file in `interfaces.d`.
 export const MIGRATION_NETWORK_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['migration network', 'unknown', 'unknown', 'yes', mayLackAddress],
-  ['migration network', 'yes', 'yes', 'yes', networkOnNoNode],
+  { topic: 'migration network', when: mayLackAddress, migration: 'unknown' },
+  { topic: 'migration network', note: networkOnNoNode },
 ];
 
 function mayLackAddress({ parsed: { model }, host }: GuestOnTarget): string | undefined {

@@ -3,9 +3,8 @@
  * since the API shows no switches. If a VM uses VLAN 40 on vmbr0, and that bridge on hv02 doesn't allow it, the VM can't move
  * there in any way: "vmbr0 on hv02 doesn't carry VLAN 40".
  *
- * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
- * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work.
+ * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
+ * node after the guest's own has failed.
  *
  * A *link* is one interface of the guest: the bridge or VNet that it names (`name`), the node's bridge that carries it (`bridge`)
  * and that bridge as it is on the guest's own node (`sourceBridge`). A VNet is a virtual network of SDN. It belongs to a *zone*,
@@ -43,17 +42,17 @@ function nameOf({ name, vlans }: Link): string {
 
 // Without its bridge a guest doesn't start. Without its VLAN it starts, but is cut off.
 export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['bridge', 'no', 'no', 'no', anyLink(missingBridge)],
-  ['bridge', 'unknown', 'unknown', 'unknown', anyLink(uncheckedBridge)],
-  ['bridge', 'risky', 'risky', 'risky', anyLink(bridgeDown)],
-  ['VLAN', 'no', 'no', 'no', anyLink(missingVlans)],
-  ['VLAN', 'no', 'no', 'no', anyLink(missingUplink)],
+  { topic: 'bridge', when: anyLink(missingBridge), anyMove: 'no' },
+  { topic: 'bridge', when: anyLink(uncheckedBridge), anyMove: 'unknown' },
+  { topic: 'bridge', when: anyLink(bridgeDown), anyMove: 'risky' },
+  { topic: 'VLAN', when: anyLink(missingVlans), anyMove: 'no' },
+  { topic: 'VLAN', when: anyLink(missingUplink), anyMove: 'no' },
 ];
 
 export const ZONE_RULES: readonly Rule<GuestOnTarget>[] = [
-  ['bridge', 'no', 'no', 'no', anyLink(outsideZone)],
-  ['bridge', 'risky', 'risky', 'risky', anyLink(brokenZone)],
-  ['SDN', 'risky', 'risky', 'risky', anyLink(unloadedZone)],
+  { topic: 'bridge', when: anyLink(outsideZone), anyMove: 'no' },
+  { topic: 'bridge', when: anyLink(brokenZone), anyMove: 'risky' },
+  { topic: 'SDN', when: anyLink(unloadedZone), anyMove: 'risky' },
 ];
 
 function isBridgeUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {

@@ -5,9 +5,8 @@
  *
  *     a migration first runs replication job 502-0, which fails: No common base snapshot
  *
- * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
- * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row whose verdicts are all `yes` only adds a note.
+ * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
+ * node after the guest's own has failed.
  *
  * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since. If
  * the job's target is the node that failed, its *first sync* overwrites the newer data there.
@@ -32,23 +31,23 @@ import { copiedVolumes, type GuestOnTarget, isReplicable, type ParsedGuest } fro
 import { hasSnapshots } from './volumes.ts';
 
 /** The row that holds for every target. */
-export const REPLICATION_RUN_RULES: readonly Rule<ParsedGuest>[] = [['replication', 'no', 'no', 'yes', longRun]];
+export const REPLICATION_RUN_RULES: readonly Rule<ParsedGuest>[] = [{ topic: 'replication', when: longRun, migration: 'no' }];
 
 /** The rows that depend on the target node. */
 export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
-  // The list at the end limits this row to moves by hand, because HA forces its migrations.
-  ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
-  ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
-  ['replication', 'no', 'no', 'yes', jobBeingRemoved],
-  ['replication', 'no', 'no', 'yes', (onTarget) => failingJob(onTarget, 'lasting')],
-  ['first sync', 'risky', 'risky', 'yes', newerDataOnTarget],
-  ['first sync', 'unknown', 'unknown', 'yes', (onTarget) => possiblyNewerData(onTarget, 'tasks unread')],
-  ['first sync', 'yes', 'yes', 'yes', (onTarget) => possiblyNewerData(onTarget, 'tasks read')],
-  ['replication', 'risky', 'risky', 'yes', (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget)],
-  ['replication', 'yes', 'yes', 'yes', replicaInSync],
-  ['local disks', 'yes', 'yes', 'no', noReplica],
-  ['replica', 'yes', 'yes', 'unknown', unknownReplica],
-  ['replica', 'yes', 'yes', 'risky', staleReplica],
+  // This holds only for moves by hand, because HA forces its migrations.
+  { topic: 'replication target', when: notReplicationTarget, liveMigration: 'no', onlyFor: ['migration', 'evacuation'] },
+  { topic: 'snapshots', when: snapshotsNeedReplica, liveMigration: 'no' },
+  { topic: 'replication', when: jobBeingRemoved, migration: 'no' },
+  { topic: 'replication', when: (onTarget) => failingJob(onTarget, 'lasting'), migration: 'no' },
+  { topic: 'first sync', when: newerDataOnTarget, migration: 'risky' },
+  { topic: 'first sync', when: (onTarget) => possiblyNewerData(onTarget, 'tasks unread'), migration: 'unknown' },
+  { topic: 'first sync', note: (onTarget) => possiblyNewerData(onTarget, 'tasks read') },
+  { topic: 'replication', when: (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget), migration: 'risky' },
+  { topic: 'replication', note: replicaInSync },
+  { topic: 'local disks', when: noReplica, recovery: 'no' },
+  { topic: 'replica', when: unknownReplica, recovery: 'unknown' },
+  { topic: 'replica', when: staleReplica, recovery: 'risky' },
 ];
 
 /** Applies while a job has been running for long. It holds the guest's migration lock, whichever node it copies to. */

@@ -3,9 +3,8 @@
  * example, can't move in any way: "usb0: passed through without a mapping". A *mapping* gives a device one name in the whole
  * cluster, and says which device that is on each node.
  *
- * Each row below has a topic, three verdicts and a test. The test returns the reason if the row applies, and otherwise undefined.
- * The verdicts then say whether live migration, offline migration and *recovery* (a start on another node after the guest's own
- * has failed) work. A row whose verdicts are all `yes` only adds a note.
+ * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
+ * node after the guest's own has failed.
  *
  * `config.values` holds the guest's settings by key, and `config.rawLines` a container's `lxc.*` lines. `describeIfAny` and
  * `evidencePerItem` word the reason for a list of items, and return undefined if it is empty.
@@ -42,31 +41,36 @@ function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGu
   };
 }
 
-// Topic, live migration, offline migration, recovery, test.
 export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
-  ['container', 'no', 'yes', 'yes', containerNotLive],
-  ['host devices', 'no', 'no', 'no', hostDevices],
-  ['devices', 'yes', 'risky', 'no', containerDevices],
-  ['devices', 'yes', 'unknown', 'unknown', rawMounts],
-  ['mapped devices', 'no', 'yes', 'yes', offlineOnlyMappedDevices],
-  ['encrypted memory', 'no', 'yes', 'yes', hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline')],
-  ['display', 'no', 'yes', 'yes', hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/)],
-  ['clipboard', 'no', 'yes', 'yes', vncClipboard('no')],
-  ['clipboard', 'unknown', 'yes', 'yes', vncClipboard('unknown')],
-  [
-    'args',
-    'unknown',
-    'unknown',
-    'unknown',
-    hasSetting(/^args$/, 'raw QEMU arguments may refer to files or devices of this node'),
-  ],
-  ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/)],
-  ['settings', 'unknown', 'unknown', 'unknown', hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/)],
-  ['settings', 'unknown', 'unknown', 'unknown', ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText)],
-  ['settings', 'unknown', 'unknown', 'unknown', customIdMap],
-  ['snippets', 'unknown', 'unknown', 'unknown', localSnippets],
-  ['hugepages', 'yes', 'yes', 'yes', hasSetting(/^hugepages$/, 'the target needs enough free hugepages')],
-  ['CPU type', 'yes', 'yes', 'yes', hostCpu],
+  { topic: 'container', when: containerNotLive, liveMigration: 'no' },
+  { topic: 'host devices', when: hostDevices, anyMove: 'no' },
+  { topic: 'devices', when: containerDevices, offlineMigration: 'risky', recovery: 'no' },
+  { topic: 'devices', when: rawMounts, offlineMigration: 'unknown', recovery: 'unknown' },
+  { topic: 'mapped devices', when: offlineOnlyMappedDevices, liveMigration: 'no' },
+  {
+    topic: 'encrypted memory',
+    when: hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline'),
+    liveMigration: 'no',
+  },
+  {
+    topic: 'display',
+    when: hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/),
+    liveMigration: 'no',
+  },
+  { topic: 'clipboard', when: vncClipboard('no'), liveMigration: 'no' },
+  { topic: 'clipboard', when: vncClipboard('unknown'), liveMigration: 'unknown' },
+  {
+    topic: 'args',
+    when: hasSetting(/^args$/, 'raw QEMU arguments may refer to files or devices of this node'),
+    anyMove: 'unknown',
+  },
+  { topic: 'settings', when: hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/), anyMove: 'unknown' },
+  { topic: 'settings', when: hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/), anyMove: 'unknown' },
+  { topic: 'settings', when: ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText), anyMove: 'unknown' },
+  { topic: 'settings', when: customIdMap, anyMove: 'unknown' },
+  { topic: 'snippets', when: localSnippets, anyMove: 'unknown' },
+  { topic: 'hugepages', note: hasSetting(/^hugepages$/, 'the target needs enough free hugepages') },
+  { topic: 'CPU type', note: hostCpu },
 ];
 
 function unknownSettingsText(keys: readonly string[]): string {

@@ -11,13 +11,11 @@ interface GuestAndLosses {
   readonly lostStorages: readonly ServedStorage[];
 }
 
-// Columns: topic; whether live migration, offline migration and recovery work if the row applies; test; and the purposes
-// that the row is limited to. See `Rule`.
 export const STORAGE_SERVER_RULES: readonly Rule<GuestAndLosses>[] = [
-  ['storage server', 'yes', 'yes', 'no', needsLostStorage(staysDown)],
-  ['storage server', 'yes', 'yes', 'unknown', needsLostStorage((served) => !staysDown(served))],
-  ['storage server', 'no', 'no', 'yes', needsLostStorage(({ isCertain }) => isCertain), EVACUATIONS],
-  ['storage server', 'unknown', 'unknown', 'yes', needsLostStorage(({ isCertain }) => !isCertain), EVACUATIONS],
+  { topic: 'storage server', when: needsLostStorage(staysDown), recovery: 'no' },
+  { topic: 'storage server', when: needsLostStorage((served) => !staysDown(served)), recovery: 'unknown' },
+  { topic: 'storage server', when: needsLostStorage(({ isCertain }) => isCertain), migration: 'no', onlyFor: EVACUATIONS },
+  { topic: 'storage server', when: needsLostStorage(({ isCertain }) => !isCertain), migration: 'unknown', onlyFor: EVACUATIONS },
 ];
 
 /**
