@@ -112,10 +112,11 @@ export function createGroupJudge(
 ): (group: ServerGroup, snapshots: readonly Snapshot[] | undefined) => GroupVerdict {
   const { now } = survey;
   const serverIndexes = new Map([...survey.servers].map(([name, server]) => [name, indexServer(server, now)]));
+  const hostNames = new Map([...survey.servers].map(([name, { node }]) => [name, node]));
   return (group, snapshots) => {
     const index = serverIndexes.get(group.server);
     if (index === undefined) throw new Error(`${group.server} was not surveyed`);
-    const { server } = index;
+    const { server, usesJobs } = index;
     const copies = copiesOf(group);
     const finished = snapshots?.filter((snapshot) => snapshot.finished);
     const { lastFinishedAt, interval, isOverdue } = judgeSchedule(group, finished, copies, server, now);
@@ -123,7 +124,8 @@ export function createGroupJudge(
     const tasks = index.backupTasks(group);
     const owners = index.currentOwners.get(placeText(group));
     const verifyJobs = server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
-    const location = locationOf(group, copies.origin?.place, (name) => survey.servers.get(name)?.node);
+    const location = locationOf(group, copies.origin?.place, hostNames);
+    const verifyFacts = { location, verifyJobs, usesJobs, doubtfulSnapshots };
     const verdict = {
       group,
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
@@ -133,9 +135,7 @@ export function createGroupJudge(
       damaged: snapshots?.filter((snapshot) => damageOf(snapshot) !== undefined) ?? [],
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtfulSnapshots,
-      verified: new Map(
-        finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, { location, verifyJobs, doubtfulSnapshots }, now)]),
-      ),
+      verified: new Map(finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, verifyFacts, now)])),
       writing: findSnapshotInProgress(survey, server, group, snapshots?.[0], tasks, now),
       isOverdue,
       interval,
@@ -242,7 +242,9 @@ function findSnapshotInProgress(
 
 /** What is needed to judge a server's groups. */
 function indexServer(server: ServerSurvey, now: number) {
-  return { server, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
+  const { verifyJobs = [], pruneJobs = [], syncJobs } = server;
+  const usesJobs = [...verifyJobs, ...pruneJobs, ...syncJobs].some(({ last }) => last !== undefined);
+  return { server, usesJobs, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
 }
 
 /** Returns who has backed up lately to each namespace, by a name such as `main/office`. */

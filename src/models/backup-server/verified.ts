@@ -12,7 +12,7 @@ import type { RouteEnd, ServerPlace } from './copy-routes.ts';
  * - `doubtful`: it passed, but may need a chunk that has been found bad since
  * - `elsewhere`: another copy passed, and nobody has verified this one
  * - `failed-elsewhere`: likewise, but the other copy failed
- * - `unclear`: it passed, but the result doesn't show whether this copy or the original was read
+ * - `unclear`: it passed, but it isn't known whether this copy or another was read
  * - `outdated`: older than its verify job allows
  * - `not-yet`: a scheduled job covers it, and hasn't run since it was made
  */
@@ -24,7 +24,11 @@ export interface Location {
   readonly datastore: string;
   /** The server's host name, if that is known. */
   readonly node: string | undefined;
-  /** True if it was synced from a datastore with the same name, on a host that may have the same name too. */
+  /** The host names of the other configured servers, as far as they are known. */
+  readonly otherNodes: readonly string[];
+  /** True if a known sync job has brought it here. */
+  readonly isSynced: boolean;
+  /** True if it was synced from another server, and may have come from a datastore and a host with the same names as here. */
   readonly hasSameNamedSource: boolean;
 }
 
@@ -32,17 +36,21 @@ export interface Location {
  * Describes where a group of snapshots lies, so that its own verifications can be told from those that a sync brought along.
  *
  * @param source the place that the group was synced from, if one is known
- * @param hostNameOf gives a configured server's host name, if that is known
+ * @param hostNames by configured server; undefined if one's name isn't known
  */
 export function locationOf(
   { server, datastore }: ServerPlace,
   source: RouteEnd | undefined,
-  hostNameOf: (server: string) => string | undefined,
+  hostNames: ReadonlyMap<string, string | undefined>,
 ): Location {
-  const node = hostNameOf(server);
-  const sourceNode = source?.server === undefined ? undefined : hostNameOf(source.server);
-  const isFromOtherServersNamesake = source?.datastore === datastore && source.server !== server;
-  return { datastore, node, hasSameNamedSource: isFromOtherServersNamesake && !areKnownToDiffer(node, sourceNode) };
+  const node = hostNames.get(server);
+  const otherNodes = [...hostNames].flatMap(([name, host]) => (name === server ? [] : (host ?? [])));
+  const sourceNode = source?.server === undefined ? undefined : hostNames.get(source.server);
+  const isFromSameNamedDatastore = source?.datastore === datastore && source.server !== server;
+  // The source may hold a copy too, from a third server that has this one's name.
+  const mayShareHostName = !areKnownToDiffer(node, sourceNode) || otherNodes.some((other) => other === node);
+  const hasSameNamedSource = isFromSameNamedDatastore && mayShareHostName;
+  return { datastore, node, otherNodes, isSynced: source !== undefined, hasSameNamedSource };
 }
 
 /**
@@ -51,24 +59,30 @@ export function locationOf(
  *
  *     the result names   verified here
  *     second on far      no
- *     main on pbs        no
+ *     main on pbs        no if the copy was synced or `pbs` is another server; else unknown, as `far` may have been renamed
  *     main on far        yes, or unknown if the copy was synced from a `main` whose host may be called `far` too
+ *
+ * If the server's own host name isn't known, a result that names `main` is unknown.
  */
-export function isVerifiedAt({ datastore, node, hasSameNamedSource }: Location, verification: Verification): boolean | undefined {
-  if (areKnownToDiffer(verification.datastore, datastore) || areKnownToDiffer(verification.node, node)) return false;
-  return verification.datastore === undefined || hasSameNamedSource ? undefined : true;
+export function isVerifiedAt(location: Location, { datastore, node }: Verification): boolean | undefined {
+  if (areKnownToDiffer(datastore, location.datastore)) return false;
+  if (datastore === undefined || node === undefined || location.node === undefined) return undefined;
+  if (node === location.node) return location.hasSameNamedSource ? undefined : true;
+  return location.isSynced || location.otherNodes.includes(node) ? false : undefined;
 }
 
 interface GroupFacts {
   readonly location: Location;
   /** The verify jobs that cover the group. */
   readonly verifyJobs: readonly VerifyJob[];
+  /** Whether any verify, prune or sync job of the server has run. */
+  readonly usesJobs: boolean;
   readonly doubtfulSnapshots: ReadonlySet<Snapshot>;
 }
 
 export function judgeVerification(
   snapshot: Snapshot,
-  { location, verifyJobs: jobs, doubtfulSnapshots }: GroupFacts,
+  { location, verifyJobs: jobs, usesJobs, doubtfulSnapshots }: GroupFacts,
   now: number,
 ): Verified {
   const { time, verification } = snapshot;
@@ -76,7 +90,10 @@ export function judgeVerification(
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';
   if (verification.state !== 'ok') return verification.state;
   const isVerifiedHere = isVerifiedAt(location, verification);
-  if (isVerifiedHere === false) return 'elsewhere';
+  // The result names an unknown host, and the server has jobs, but none that verifies this group. A push from a server that isn't
+  // configured is then likelier than a change of name.
+  const seemsPushed = usesJobs && jobs.length === 0 && areKnownToDiffer(verification.node, location.node);
+  if (isVerifiedHere === false || seemsPushed) return 'elsewhere';
   if (doubtfulSnapshots.has(snapshot)) return 'doubtful';
   if (isVerifiedHere === undefined) return 'unclear';
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';

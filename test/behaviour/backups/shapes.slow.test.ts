@@ -151,26 +151,106 @@ describe('both tools agree on whether this very copy was verified', () => {
   function setVerifiedBy(server: LocalBackupServer, upid: string): void {
     for (const { snapshots } of groupsOn(server)) for (const snapshot of snapshots) snapshot.verification = { state: 'ok', upid };
   }
-  const verificationOn = (host: string): string =>
-    serverTask('verificationjob', 'main:daily', Math.floor(h.demo.now() / 1000) - 60).upid.replace('UPID:pbs:', `UPID:${host}:`);
+  function runOn(host: string): ReturnType<typeof serverTask> {
+    const task = serverTask('verificationjob', 'main:daily', Math.floor(h.demo.now() / 1000) - 60);
+    return { ...task, upid: task.upid.replace('UPID:pbs:', `UPID:${host}:`) };
+  }
+  const verificationOn = (host: string): string => runOn(host).upid;
   const listedState = async (server: string) =>
     (await ask('list_backup_snapshots', { server, datastore: 'main', vmid: 120 })).snapshots[0].verified;
+  const statesOn = async (server: string) => [await listedState(server), (await coverageOf(120)).copy_verified];
+  function statesOnFar(): ReturnType<typeof statesOn> {
+    setStorage('pbs-main', { server: 'far.demo.example', fingerprint: undefined, username: 'root@pam' });
+    return statesOn('far');
+  }
 
   test.each([
     ['this host', () => verificationOn('pbs'), ['ok', 'yes']],
-    ['a host that no known job syncs from', () => verificationOn('other'), ['elsewhere', 'no']],
+    ['another host, as after a change of name', () => verificationOn('other'), ['unclear', 'unseen']],
     ['no task that can be read', () => 'UPID:odd', ['unclear', 'unseen']],
   ])('if its result names %s', async (_, upid, expected) => {
     main.world.jobs.length = 0;
     main.world.tasks.splice(0, main.world.tasks.length, serverTask('prune', 'main', Math.floor(h.demo.now() / 1000) - 60));
     setVerifiedBy(main, upid());
-    expect([await listedState('pbs'), (await coverageOf(120)).copy_verified]).toEqual(expected);
+    expect(await statesOn('pbs')).toEqual(expected);
   });
 
   test('if a second server has verified what it pulled into a datastore of the same name', async () => {
     setVerifiedBy(addOffsite(), verificationOn('far'));
-    setStorage('pbs-main', { server: 'far.demo.example', fingerprint: undefined, username: 'root@pam' });
-    expect([await listedState('far'), (await coverageOf(120)).copy_verified]).toEqual(['ok', 'yes']);
+    expect(await statesOnFar()).toEqual(['ok', 'yes']);
+  });
+
+  test('if the host has been renamed, and its verify job has run since', async () => {
+    for (const job of main.world.jobs) if (job.last !== undefined) job.last = runOn('renamed');
+    expect(await statesOn('pbs')).toEqual(['unclear', 'unseen']);
+  });
+
+  test('if the host has been renamed, and no job has run since', async () => {
+    main.world.tasks.unshift(runOn('renamed'));
+    expect(await statesOn('pbs')).toEqual(['ok', 'yes']);
+  });
+
+  test('if the result came with a pull from a server that is not configured', async () => {
+    addOffsite();
+    delete configured['pbs'];
+    expect(await statesOnFar()).toEqual(['elsewhere', 'no']);
+  });
+
+  test("if the token can't see the pull, but the result names the other server", async () => {
+    addOffsite();
+    Object.assign(configured['far'] ?? {}, { role: 'audit-only' });
+    expect(await statesOnFar()).toEqual(['elsewhere', 'no']);
+  });
+
+  test("if the token sees neither the pull nor the host's name", async () => {
+    addOffsite();
+    Object.assign(configured['far'] ?? {}, { role: 'namespace' });
+    expect(await statesOnFar()).toEqual(['unclear', 'unseen']);
+  });
+
+  test('if the token sees a verify job, but no task', async () => {
+    for (const entry of main.world.acl) if (entry.ugid.startsWith('team@pbs')) entry.path = '/datastore';
+    Object.assign(configured['pbs'] ?? {}, { role: 'namespace' });
+    expect(await statesOn('pbs')).toEqual(['ok', 'yes']);
+  });
+
+  test("if the result came with a pull from a host whose name isn't known, and may be this one's", async () => {
+    setVerifiedBy(addOffsite(), verificationOn('far'));
+    delete configured['pbs'];
+    expect(await statesOnFar()).toEqual(['unclear', 'unseen']);
+  });
+
+  test("if a third server has this host's name", async () => {
+    const offsite = addOffsite();
+    setVerifiedBy(offsite, verificationOn('far'));
+    const third = createLocalBackupServer(h.demo);
+    third.world.jobs.length = 0;
+    third.world.tasks.splice(0, third.world.tasks.length, runOn('far'));
+    configured['third'] = { server: third, url: 'https://third.demo.example:8007' };
+    expect(await statesOnFar()).toEqual(['unclear', 'unseen']);
+  });
+
+  test("an unknown host's result counts as pushed only where jobs run, but none verifies", async () => {
+    main.world.jobs.splice(0, main.world.jobs.length, ...main.world.jobs.filter(({ kind }) => kind === 'sync'));
+    setVerifiedBy(main, verificationOn('other'));
+    expect(await statesOn('pbs')).toEqual(['elsewhere', 'unseen']);
+  });
+
+  test("a list of tasks that has failed isn't asked for the host's name", async () => {
+    main.world.jobs.length = 0;
+    const { get } = main;
+    main.get = async (target, ...rest) => {
+      const answer = await get(target, ...rest);
+      return target.includes('/tasks?') && typeof answer === 'object' ? { ...answer, status: 500, body: 'failed' } : answer;
+    };
+    setVerifiedBy(main, verificationOn('pbs'));
+    expect(await listedState('pbs')).toBe('unclear');
+    expect(main.requests.filter(({ target }) => target.endsWith('/tasks?limit=1'))).toEqual([]);
+  });
+
+  test("the host's name costs no list of tasks once a verify job has run", async () => {
+    await coverageOf(120);
+    expect(main.requests.filter(({ target }) => target.endsWith('/tasks?limit=1'))).toEqual([]);
   });
 });
 
