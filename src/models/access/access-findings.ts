@@ -184,7 +184,7 @@ function separationFindings({ user, token, level, ability, onlyReads, isService 
   return [
     {
       ...aboutToken(user, token),
-      // It is only an info if the user was made for the token, because that limits it as well as separation would.
+      // An info is enough if the user was made for the token, because that limits it as well as separation would.
       severity: onlyReads || isService ? 'info' : 'warning',
       code: 'token-not-separated',
       what: `privilege separation is off: the token can do everything ${user.user} can (it ${ability})`,
@@ -196,7 +196,7 @@ function separationFindings({ user, token, level, ability, onlyReads, isService 
 function neverExpiresFindings(active: ActiveToken): readonly AccessFinding[] {
   const { user, token, level, privileges, ability, onlyReads, isService } = active;
   if (token.expires !== 'never' || onlyReads) return [];
-  // A service user's token needs to last, and often has a few privileges on nodes. That is routine, unless it can grant others.
+  // A service user's token needs to last, and often has a few privileges on nodes. That is routine, unless it can grant more.
   const isRoutine = isService && !privileges.includes('Permissions.Modify');
   return [
     {

@@ -10,8 +10,8 @@
  *     ct/200   an older one failed verification             older-failed
  *     vm/122   one every night, but none for 12 days        stale
  *
- * Snapshots share their data in *chunks*, so one bad chunk can put several in doubt. A snapshot's *manifest* is the file that is
- * written last. The *survey* holds all servers' jobs, tasks and groups, and its `routes` are the sync jobs.
+ * Snapshots share their data in *chunks*, so one bad chunk can put several in doubt. A snapshot's *manifest* is the file that
+ * marks it as finished. The *survey* holds all servers' jobs, tasks and groups, and its `routes` are the sync jobs.
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';

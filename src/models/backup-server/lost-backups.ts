@@ -7,7 +7,7 @@
  *
  *     It shows no backups, although its last garbage collection counted some: is it mounted?
  *
- * A datastore whose last run counted nothing is new, or was emptied on purpose. A *group* holds one guest's backups.
+ * If that run counted nothing, no loss is reported. A *group* holds one guest's backups.
  */
 
 import { shortList } from '../../answer/units.ts';

@@ -30,7 +30,7 @@ const TIME_SHARE = 1 / 4;
 
 const NOTHING_KNOWN: GroupSharing = { sharedWith: new Map(), undecided: new Set(), areAllRead: false };
 
-/** Stands in for the jobs and identity of a cluster that has no storage in the same places, which aren't read. */
+/** The jobs and identity aren't read of a cluster that has no storage in the same places. This stands in for them. */
 const NO_DETAILS = { jobs: undefined, identity: {}, members: [] } as const;
 
 /**
@@ -54,7 +54,7 @@ export async function readGroupSharing(call: Call, listing: ServerListing): Prom
     return joinedAddresses.has(addressOf(target.definition)) ? { ...target, isCertain: true } : target;
   }
 
-  /** Reads how a cluster writes to this cluster's places. Returns undefined if it can't be read in time. */
+  /** Reads how a cluster writes to this cluster's places. Returns undefined if it can't be read. */
   async function readWriter(cluster: Call): Promise<Writer | undefined> {
     const { data: claims } = await readClaimsOrGap(cluster, listing.identities, waitMs());
     if (claims === undefined) return undefined;

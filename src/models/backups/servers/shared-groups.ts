@@ -7,7 +7,7 @@
  *     if south instead has                         the group is
  *     a container 100, another token or no job     not shared
  *     jobs that its token can't see                undecided
- *     north's nodes, authority and guest name      not shared: it is one cluster, configured twice
+ *     north's nodes, guest name and root CA        not shared: it is one cluster, configured twice
  *
  * A cluster's `targets` are its storages on backup servers, and a `place` is a server, datastore and namespace.
  *
