@@ -72,5 +72,9 @@ export function listingOf(given: GivenListing, now: number): ServerListing {
   };
   const joined = [{ storage: 'store', username: 'pve@pbs', listed }];
   const backupTargets = [{ place: listed, listed, mirrors: mirror === undefined ? [] : [second] }];
-  return listingWith({ joined, backupTargets, unjoined: new Map(), seesCopyJobs: true, gaps: NO_GAPS, known }, snapshots);
+  const hostNames = new Map([['pbs', 'pbs']]);
+  return listingWith(
+    { joined, backupTargets, unjoined: new Map(), seesCopyJobs: true, gaps: NO_GAPS, known, hostNames },
+    snapshots,
+  );
 }
