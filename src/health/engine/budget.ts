@@ -14,8 +14,7 @@
  *
  * Each kind is read for the guests with the most to lose: see `byRisk`.
  *
- * A *fact* is one such kind of data. A check lists its facts in `needs`, `also` and `uses`. A fact's *sources* are the facts
- * that it depends on, and `withSources` returns those and the fact itself.
+ * A *fact* is one such kind of data, and its *sources* are the facts that it depends on.
  */
 
 import { bySeverity } from '../../findings/priority.ts';
@@ -36,11 +35,11 @@ export { FULLY_CHECKED };
 export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
 
 /** Returns those of the checks' facts that cost requests for each guest. */
-function guestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
+function perGuestFactsOf(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   return factsUsedBy(checks).filter((fact) => (fact.requestsPerGuest ?? 0) > 0);
 }
 
-/** Returns the definitions of all facts that these checks use, and of their sources. */
+/** Returns the facts that these checks require (`needs`) or can use (`also`, `uses`), and their sources. */
 function factsUsedBy(checks: readonly Check[]): readonly FactDefinition<unknown>[] {
   const facts = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(factDefinitionOf);
   return [...new Set(facts.flatMap(withSources))];
@@ -57,13 +56,13 @@ function nonCriticalNodeFacts(): readonly FactDefinition<unknown>[] {
 }
 
 /** Returns how many requests these facts take for one guest. */
-function costOf(facts: readonly FactDefinition<unknown>[]): number {
+function costPerGuest(facts: readonly FactDefinition<unknown>[]): number {
   return facts.reduce((sum, fact) => sum + (fact.requestsPerGuest ?? 0), 0);
 }
 
 /** Maximum number of requests per guest for these checks. */
 export function requestsPerGuest(checks: readonly Check[]): number {
-  return costOf(guestFactsOf(checks));
+  return costPerGuest(perGuestFactsOf(checks));
 }
 
 /** Facts that are read for the same number of guests. */
@@ -71,13 +70,13 @@ type Bundle = readonly FactDefinition<unknown>[];
 
 /** Decides for how many guests each fact is read, starting with the facts that the most severe checks need. */
 export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodeCount: number): Budget {
-  const bundles = bundleFacts(guestFactsOf([...checks].sort(bySeverity)));
-  const limits = shareOutRequests(bundles, guests.length);
+  const bundles = bundleFacts(perGuestFactsOf([...checks].sort(bySeverity)));
+  const guestCountByFact = shareOutRequests(bundles, guests.length);
   const isLarge = guests.length > FULLY_CHECKED && nodeCount > MAX_FULLY_CHECKED_NODES;
   // A caller who selects certain checks gets the node facts for them, however large the cluster is.
   const hasSelectedChecks = checks.length !== healthChecks.length;
-  const leftOut = isLarge && !hasSelectedChecks ? nonCriticalNodeFacts() : [];
-  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(leftOut) };
+  const unreadNodeFacts = isLarge && !hasSelectedChecks ? nonCriticalNodeFacts() : [];
+  return { guests: [...guests].sort(byRisk), limits: guestCountByFact, leftOut: new Set(unreadNodeFacts) };
 }
 
 /**
@@ -89,9 +88,9 @@ function bundleFacts(facts: readonly FactDefinition<unknown>[]): readonly Bundle
   const [first, ...others] = facts;
   if (first === undefined) return [];
   const disturbsGuest = first.disturbs !== undefined;
-  const dependants = disturbsGuest ? others.filter((other) => withSources(other).includes(first)) : [];
-  const unbundled = others.filter((other) => !dependants.includes(other));
-  return [[first, ...dependants], ...bundleFacts(unbundled)];
+  const builtOnFirst = disturbsGuest ? others.filter((other) => withSources(other).includes(first)) : [];
+  const remaining = others.filter((other) => !builtOnFirst.includes(other));
+  return [[first, ...builtOnFirst], ...bundleFacts(remaining)];
 }
 
 /** Shares the requests out among the bundles, in order. Returns for how many guests each fact is read. */
@@ -100,23 +99,23 @@ function shareOutRequests(bundles: readonly Bundle[], guestCount: number): Budge
   let requestsLeft = FULLY_CHECKED * requestsPerGuest(healthChecks);
   for (const [index, bundle] of bundles.entries()) {
     const isLast = index === bundles.length - 1;
-    const requestsStillWanted = costOf(bundles.slice(index).flat()) * guestCount;
+    const requestsStillWanted = costPerGuest(bundles.slice(index).flat()) * guestCount;
     // The requests don't suffice for this bundle and the later ones, so this one must leave some to those.
     const mustLeaveSome = !isLast && requestsStillWanted > requestsLeft;
     const allowance = mustLeaveSome ? requestsLeft * MAX_SHARE_PER_BUNDLE : requestsLeft;
-    const affordableGuests = Math.floor(allowance / costOf(bundle));
-    // A fact can't be read for more guests than its sources.
+    const affordableGuests = Math.floor(allowance / costPerGuest(bundle));
+    // A fact can't be read for more guests than its sources. Those in earlier bundles have their limits already.
     const sourceLimits = bundle.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
     const limit = Math.min(guestCount, affordableGuests, ...sourceLimits);
     for (const fact of bundle) limits.set(fact, limit);
-    requestsLeft -= limit * costOf(bundle);
+    requestsLeft -= limit * costPerGuest(bundle);
   }
   return limits;
 }
 
 /** Returns the budget of a scheduled report, which reads every fact for every guest. */
 export function wholeBudget(guests: readonly Guest[]): Budget {
-  const limits = new Map(guestFactsOf(healthChecks).map((fact) => [fact, guests.length]));
+  const limits = new Map(perGuestFactsOf(healthChecks).map((fact) => [fact, guests.length]));
   return { guests: guests.toSorted(byRisk), limits, leftOut: new Set() };
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { toFactGaps } from './define-fact.ts';
+import { toFactGaps } from './to-fact-gaps.ts';
 
 describe('toFactGaps', () => {
   test('reports missing privileges, failed nodes and unavailable storages', () => {

@@ -1,17 +1,18 @@
 /** Facts that confirm that every guest was read, for the checks that compare guests or conclude that none has something. */
 
 import { readableGuests } from '../../pve/guests/config-scan.ts';
-import { type Fact, type ReadContext, toFactGaps } from './define-fact.ts';
+import type { Fact, ReadContext } from './define-fact.ts';
 import { problemFactGaps } from './guest-fact.ts';
 import type { GuestFact } from './guest-reader.ts';
 import type { FactGap } from './missing-data.ts';
 import { guestsToScan, isInVmidRange, scanGuests } from './read-guests.ts';
+import { toFactGaps } from './to-fact-gaps.ts';
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */
 async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: string): Promise<FactGap | undefined> {
   const { stoppedAfter, read: readCount, resultOf } = await context.once(scanGuests);
-  const [unread] = resultOf(fact).unread;
-  if (unread !== undefined) return unread;
+  const [untriedGap] = resultOf(fact).untriedGaps;
+  if (untriedGap !== undefined) return untriedGap;
   const all = guestsToScan(context);
   const ranOutOfTime = stoppedAfter !== undefined;
   const isComplete = !ranOutOfTime && all.every((guest) => isInVmidRange(guest, context));

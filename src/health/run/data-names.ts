@@ -23,6 +23,9 @@ export function hiddenDataText(hidden: readonly CheckGap[]): string {
   return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
+/** The grouping key for all gaps in datastores. */
+const DATASTORES = Symbol('datastores');
+
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
 export function missingDataNames(checkGaps: readonly CheckGap[]): readonly string[] {
   // A backup server's datastore that can't be read lacks every kind of data, so the datastore is named instead.
@@ -32,9 +35,6 @@ export function missingDataNames(checkGaps: readonly CheckGap[]): readonly strin
     return what === DATASTORES ? datastoresText(gaps) : withPlaces(what, gaps);
   });
 }
-
-/** The grouping key for all gaps in datastores. */
-const DATASTORES = Symbol('datastores');
 
 function isInDatastores({ places }: CheckGap): boolean {
   return places?.every(({ datastore }) => datastore !== undefined) === true;
@@ -54,22 +54,26 @@ function datastoresText(gaps: readonly CheckGap[]): string {
 function withPlaces(what: string, gaps: readonly CheckGap[]): string {
   if (gaps.every(({ isUnread }) => isUnread)) return what;
   const places = gaps.map(placeNamesOf);
-  if (places.some(({ length }) => length === 0)) return namePartOf(what);
+  const isAnyPlaceUnknown = places.some((names) => names.length === 0);
+  if (isAnyPlaceUnknown) return namePartOf(what);
   return `${what} (${shortList(unique(places.flat()), MAX_NAMED)})`;
 }
 
-/** Names where a gap's data is missing. Empty if that is unknown. */
+/** Names where a gap's data is missing: by its `places`, else by the path of its missing privilege, else by its nodes. */
 function placeNamesOf(gap: CheckGap): readonly string[] {
   const { places, nodes = [] } = gap;
   const names = places?.flatMap(placeName) ?? [];
   if (names.length > 0) return names;
-  // The path of a missing privilege can name the place, as in `/vms/100`.
-  const deniedPlaces = listDeniedPaths(gap).flatMap((path) => {
-    const [, kind, id] = path.split('/');
-    if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return [];
-    return kind === 'vms' ? `guest ${id}` : id;
-  });
+  const deniedPlaces = listDeniedPaths(gap).flatMap((path) => placeInAclPath(path) ?? []);
   return deniedPlaces.length > 0 ? deniedPlaces : nodes;
+}
+
+/** Returns `guest 100` for `/vms/100`, `nas` for `/storage/nas` and `pve1` for `/nodes/pve1`. */
+function placeInAclPath(path: string): string | undefined {
+  const [, kind, id] = path.split('/');
+  if (id === undefined) return undefined;
+  if (kind === 'vms') return `guest ${id}`;
+  return kind === 'storage' || kind === 'nodes' ? id : undefined;
 }
 
 /**
@@ -95,14 +99,16 @@ const BACKUPS = 'backups on storages';
  * Names the data of a failed read by what its request asked for (`about`). A request to a storage is named by the gap's own
  * `what` instead, because a storage holds many kinds of data.
  */
-export function nameFailedRead({ about: [requested] = [], what = INVENTORY, storageProblem }: FactGap): string {
-  const name = storageProblem === undefined ? (requested ?? what) : what;
+export function nameFailedRead({ about: requestedData = [], what = INVENTORY, storageProblem }: FactGap): string {
+  const isStorageRequest = storageProblem !== undefined;
+  const name = isStorageRequest ? what : (requestedData[0] ?? what);
   return name === BACKUPS ? 'backups' : name;
 }
 
 /** Names data of which only a part is missing: `some certificates`, or `Ceph (in part)` where "some" doesn't fit. */
 export function namePartOf(what: string): string {
   if (what === BACKUPS) return 'some backups';
+  // "Some" fits before a plural, unless that begins with `the`, `whether` or a possessive.
   const isPlainPlural = what.endsWith('s') && !/^(?:the|whether|\w+'s) /.test(what);
   return isPlainPlural ? `some ${what}` : `${what} (in part)`;
 }

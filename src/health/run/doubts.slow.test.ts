@@ -6,7 +6,7 @@ import { currentFindingsOf } from '../../findings/current-findings.ts';
 import { CLUSTER } from '../../findings/finding.ts';
 import { createCall } from '../../pve/api/call.ts';
 import { FACT_NAMES } from '../all-facts.ts';
-import { readHealthBase } from '../engine/read-facts.ts';
+import { readHealthBase } from '../engine/read-base.ts';
 import { addDoubts } from './doubts.ts';
 import { examine } from './examine.ts';
 import { checkOf } from './select-checks.ts';

@@ -8,8 +8,7 @@
  *     listed   ['local']
  *     guests   [{ vmid: 110, isByLogs: true, hasVerdict: true, newest: [{ storage: 'nas', time }] }]
  *
- * It also says which checks this affects. A check can't run without the *facts* (kinds of data) in its `needs`, but can
- * without those in `uses`. A guest's *coverage* is the verdict on its backups.
+ * It also says which checks this affects.
  */
 
 import type { CheckContext } from '../../findings/check.ts';
@@ -36,39 +35,41 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, co
   const { data: backups } = facts.backups;
   if (backups === undefined) return undefined;
   const { data: guests = [] } = facts.guests;
-  const unlistedPlaces = findUnlistedPlaces(backups.places, guests);
-  const reliesOnLogs = unlistedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
-  const coverage = reliesOnLogs ? listCoverage(facts, context) : [];
-  const targets = coverage.flatMap(({ targets = [] }) => targets);
-  // A storage is in use if it holds backups, or is meant to get some (`targets`).
-  const storagesInUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
+  const refusedPlaces = findRefusedPlaces(backups.places, guests);
+  const reliesOnLogs = refusedPlaces.length > 0 || backups.places.some(({ standIn }) => standIn);
+  const guestVerdicts = reliesOnLogs ? listCoverage(facts, context) : [];
+  const jobTargets = guestVerdicts.flatMap(({ targets = [] }) => targets);
+  // A storage is in use if it holds backups, or is meant to get some.
+  const storagesInUse = new Set([...jobTargets, ...backups.backups].map(({ storage }) => storage));
   return {
-    places: unlistedPlaces.map(({ storage }) => ({ storage, isInUse: storagesInUse.has(storage) })),
-    listed: fullyListedStorages(backups.places, unlistedPlaces),
+    places: refusedPlaces.map(({ storage }) => ({ storage, isInUse: storagesInUse.has(storage) })),
+    listed: fullyListedStorages(backups.places, refusedPlaces),
     ...classifyChecks(checks),
-    guests: coverage.map(summariseGuest),
+    guests: guestVerdicts.map(summariseGuest),
   };
 }
 
 /** Returns the places where the token can't list the backups of at least one guest. */
-function findUnlistedPlaces(places: Places, guests: readonly Guest[]): Places {
+function findRefusedPlaces(places: Places, guests: readonly Guest[]): Places {
+  const hidesBackupsOf = (place: Places[number], guest: Guest): boolean =>
+    findUnlistedPlace([place], place.storage, guest) !== undefined;
   return places
     .filter(({ state }) => state === 'logs')
-    .filter((place) => guests.some((guest) => !guest.template && findUnlistedPlace([place], place.storage, guest)));
+    .filter((place) => guests.some((guest) => !guest.template && hidesBackupsOf(place, guest)));
 }
 
-function fullyListedStorages(places: Places, unlistedPlaces: Places): readonly string[] {
-  const isListed = (place: Places[number]): boolean =>
-    place.state !== 'unreachable' && place.standIn === undefined && !unlistedPlaces.includes(place);
+function fullyListedStorages(places: Places, refusedPlaces: Places): readonly string[] {
+  const lacksList = (place: Places[number]): boolean =>
+    place.state === 'unreachable' || place.standIn !== undefined || refusedPlaces.includes(place);
   return [...groupBy(places, ({ storage }) => storage)]
-    .filter(([, storagePlaces]) => storagePlaces.every(isListed))
+    .filter(([, storagePlaces]) => !storagePlaces.some(lacksList))
     .map(([storage]) => storage);
 }
 
 /**
- * Returns the ids of three kinds of check:
+ * Sorts the checks by the data that they require (`needs`) or can use (`uses`). Returns the ids of three kinds:
  * - `checksOfBackups` find faults in backups, such as one that is too old, and can go by logs
- * - `checksGradedByBackups` find other faults, which are worse if the guest has no backup
+ * - `checksGradedByBackups` find other faults in Proxmox VE, which are worse if the guest has no backup
  * - `needLists` judge sizes or verification, which logs don't show
  */
 function classifyChecks(
@@ -85,6 +86,7 @@ function classifyChecks(
   };
 }
 
+/** A guest's `coverage` is the verdict on its backups. Its state is `hidden` if the token can't see enough to judge them. */
 function summariseGuest(coverage: GuestCoverage): LoggedBackups['guests'][number] {
   const usableByStorage = groupBy(coverage.usableCopies, ({ storage }) => storage);
   const isJudgedByList = coverage.source !== undefined && !restsOnLogs(coverage);

@@ -4,9 +4,9 @@ import { createCall } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { dispatch } from '../../server/dispatch.ts';
 import { checkHealth } from '../../tools/health/check-health.ts';
-import { readHealthBase } from '../engine/read-facts.ts';
+import { readHealthBase } from '../engine/read-base.ts';
 import { examine } from './examine.ts';
-import { hideForeignEntries } from './read-accepted.ts';
+import { hideForeignEntries } from './hide-entries.ts';
 import { readClusterMarks } from './read-cluster-marks.ts';
 import { checkOf } from './select-checks.ts';
 

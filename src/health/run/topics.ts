@@ -20,7 +20,7 @@ import type { Check } from '../engine/define-check.ts';
 import type { FactDefinition } from '../engine/define-fact.ts';
 import { queriesAgent } from '../engine/read-guests.ts';
 import { backupDependencies } from '../subject/backup-dependencies.ts';
-import { isAbout } from '../subject/subject.ts';
+import { isAbout } from '../subject/match-dependency.ts';
 
 /** What the call has read. */
 interface TopicScope {
@@ -28,77 +28,78 @@ interface TopicScope {
   readonly inventory: Inventory;
 }
 
-type Filter = (result: CheckFinding, scope: TopicScope) => boolean;
+type FindingTest = (checkFinding: CheckFinding, scope: TopicScope) => boolean;
 
 interface Loan {
   /** What is borrowed: single checks, or all checks of an area. */
-  readonly from: readonly (CheckId | Area)[];
+  readonly checks: readonly (CheckId | Area)[];
   /** Picks the alarms that belong to the topic, if not all do. */
-  readonly only?: Filter;
+  readonly onlyIf?: FindingTest;
   /** Set if it applies only to a question about one guest. */
-  readonly needsGuest?: true;
+  readonly onlyForOneGuest?: true;
   /** Set if info findings belong to the topic too. */
   readonly includesInfo?: true;
 }
 
 const FAILED_TASK_CHECKS: readonly CheckId[] = [CHECK.taskFailed, CHECK.taskDied];
-const FULL_ROOT_FILE_SYSTEM: Loan = { from: [CHECK.rootFileSystemFull] };
-const LOGGED_DISK_FAULTS: Loan = { from: [CHECK.faultInJournal], only: isLoggedDiskFault };
-const HANGING_DISKS: Loan = { from: [CHECK.nodePartHangs], only: hasFault('storage', 'lvm', 'zfs', 'disk') };
+const FULL_ROOT_FILE_SYSTEM: Loan = { checks: [CHECK.rootFileSystemFull] };
+const LOGGED_DISK_FAULTS: Loan = { checks: [CHECK.faultInJournal], onlyIf: isLoggedDiskFault };
+const HANGING_DISKS: Loan = { checks: [CHECK.nodePartHangs], onlyIf: faultStartsWith('storage', 'lvm', 'zfs', 'disk') };
 
 /** What each topic borrows. dev/docs/write-health-checks.ts describes it for the manual. */
 const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
   storage: [
-    { from: ['disks', 'ceph'] },
-    { from: [CHECK.diskOnUnavailableStorage, CHECK.guestDiskMissing] },
-    { from: [CHECK.containerDiskFillingUp, CHECK.vmFileSystemFillingUp] },
+    { checks: ['disks', 'ceph'] },
+    { checks: [CHECK.diskOnUnavailableStorage, CHECK.guestDiskMissing] },
+    { checks: [CHECK.containerDiskFillingUp, CHECK.vmFileSystemFillingUp] },
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
   ],
   disks: [
-    { from: [CHECK.thinMetadataFull, CHECK.nonStorageThinPoolFull] },
-    { from: [CHECK.storageFull], only: isOnThinPool },
-    { from: [CHECK.storageNotMounted] },
-    { from: [CHECK.containerDiskFillingUp] },
-    { from: [CHECK.vmFileSystemFillingUp], needsGuest: true }, // It would ask every VM's agent, which no check of disks does
+    { checks: [CHECK.thinMetadataFull, CHECK.nonStorageThinPoolFull] },
+    { checks: [CHECK.storageFull], onlyIf: isOnThinPool },
+    { checks: [CHECK.storageNotMounted] },
+    { checks: [CHECK.containerDiskFillingUp] },
+    // For all guests, it would ask every VM's agent, which no check of disks does.
+    { checks: [CHECK.vmFileSystemFillingUp], onlyForOneGuest: true },
     FULL_ROOT_FILE_SYSTEM,
     LOGGED_DISK_FAULTS,
     HANGING_DISKS,
   ],
   backups: [
-    { from: [CHECK.storageFull, CHECK.storageSoonFull, CHECK.storageNotMounted], only: isOnBackupStorage },
-    { from: [CHECK.rootFileSystemFull, CHECK.faultInJournal], only: isUnderBackupTarget },
+    { checks: [CHECK.storageFull, CHECK.storageSoonFull, CHECK.storageNotMounted], onlyIf: isOnBackupStorage },
+    { checks: [CHECK.rootFileSystemFull, CHECK.faultInJournal], onlyIf: isUnderBackupTarget },
     {
-      from: [CHECK.zfsPoolUnhealthy, CHECK.zfsPoolFillingUp, CHECK.zfsDataErrors, CHECK.zfsDeviceFaults],
-      only: isUnderBackupTarget,
+      checks: [CHECK.zfsPoolUnhealthy, CHECK.zfsPoolFillingUp, CHECK.zfsDataErrors, CHECK.zfsDeviceFaults],
+      onlyIf: isUnderBackupTarget,
     },
-    { from: [CHECK.backupLoggedErrors, CHECK.guestOnFormerNode] },
-    { from: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], only: isBackupTask },
-    { from: [CHECK.staleLock], only: hasFault('backup') },
+    { checks: [CHECK.backupLoggedErrors, CHECK.guestOnFormerNode] },
+    { checks: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], onlyIf: isBackupTask },
+    { checks: [CHECK.staleLock], onlyIf: faultStartsWith('backup') },
     deadServices('pvescheduler'),
   ],
-  updates: [{ from: ['versions'] }, failedTasks('aptupdate')],
+  updates: [{ checks: ['versions'] }, failedTasks('aptupdate')],
   network: [
-    { from: [CHECK.nodeLacksClusterLink, CHECK.clusterLinkAddressMissing, CHECK.clusterLinkDown] },
-    { from: [CHECK.nodeNameResolvesWrongly, CHECK.noNameServer] },
-    { from: [CHECK.duplicateMacAddress, CHECK.duplicateIpAddress, CHECK.guestHasNodeAddress] },
-    { from: [CHECK.bridgeNotVlanAware, CHECK.guestBridgeNotStartedAtBoot] },
+    { checks: [CHECK.nodeLacksClusterLink, CHECK.clusterLinkAddressMissing, CHECK.clusterLinkDown] },
+    { checks: [CHECK.nodeNameResolvesWrongly, CHECK.noNameServer] },
+    { checks: [CHECK.duplicateMacAddress, CHECK.duplicateIpAddress, CHECK.guestHasNodeAddress] },
+    { checks: [CHECK.bridgeNotVlanAware, CHECK.guestBridgeNotStartedAtBoot] },
     // Each of these leaves a guest without its network, even where that is no alarm.
-    { from: [CHECK.guestBridgeMissing, CHECK.vlanNotAllowedOnBridge, CHECK.allNicsDisconnected], includesInfo: true },
-    { from: [CHECK.faultInJournal], only: (result) => loggedPartOf(result) === 'network' },
+    { checks: [CHECK.guestBridgeMissing, CHECK.vlanNotAllowedOnBridge, CHECK.allNicsDisconnected], includesInfo: true },
+    { checks: [CHECK.faultInJournal], onlyIf: (checkFinding) => loggedPartOf(checkFinding) === 'network' },
     failedTasks('srvreload networking', 'reloadnetworkall'),
   ],
   guests: [
-    { from: [CHECK.haResourceInError, CHECK.haResourceRecovering, CHECK.haResourceStopped] },
-    { from: [CHECK.faultInJournal], only: ({ finding }) => finding.on.vmid !== undefined }, // A guest crashed or was killed
-    { from: [CHECK.nodeOffline], only: isOnNodeWithGuests },
-    { from: [CHECK.guestOnFormerNode, CHECK.zfsDiskInVm] },
-    { from: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], only: isGuestTask },
+    { checks: [CHECK.haResourceInError, CHECK.haResourceRecovering, CHECK.haResourceStopped] },
+    { checks: [CHECK.faultInJournal], onlyIf: ({ finding }) => finding.on.vmid !== undefined }, // A guest crashed or was killed
+    { checks: [CHECK.nodeOffline], onlyIf: isOnNodeWithGuests },
+    { checks: [CHECK.guestOnFormerNode, CHECK.zfsDiskInVm] },
+    { checks: [CHECK.taskHangs, ...FAILED_TASK_CHECKS], onlyIf: isGuestTask },
   ],
-  nodes: [{ from: [CHECK.nodeOffline, CHECK.guestOnFormerNode] }],
-  cluster: [{ from: [CHECK.clocksOutOfSync] }, deadServices('corosync', 'pve-cluster')],
-  ha: [{ from: [CHECK.haGuestWithLocalHardware, CHECK.haGuestWithLocalDisks] }, deadServices('pve-ha-crm', 'pve-ha-lrm')],
+  nodes: [{ checks: [CHECK.nodeOffline, CHECK.guestOnFormerNode] }],
+  cluster: [{ checks: [CHECK.clocksOutOfSync] }, deadServices('corosync', 'pve-cluster')],
+  ha: [{ checks: [CHECK.haGuestWithLocalHardware, CHECK.haGuestWithLocalDisks] }, deadServices('pve-ha-crm', 'pve-ha-lrm')],
   replication: [deadServices('pvescheduler')],
   firewall: [deadServices('pve-firewall', 'proxmox-firewall')],
   certificates: [failedTasks('acmerenew')],
@@ -106,9 +107,10 @@ const BORROWED: Partial<Record<Area, readonly Loan[]>> = {
 };
 
 /** Whether a check is filed under one of these areas, or one of them borrows it. */
-export function runsForTopics(check: CheckInfo, areas: readonly Area[], vmid: number | undefined): boolean {
+export function runsForTopics(check: CheckInfo, areas: readonly Area[], vmid?: number): boolean {
   if (areas.includes(check.area)) return true;
-  return loansOf(check, check.severity, areas).some(({ needsGuest }) => !needsGuest || vmid !== undefined);
+  // A check's `severity` is the highest that it can report.
+  return loansOf(check, check.severity, areas).some(({ onlyForOneGuest }) => !onlyForOneGuest || vmid !== undefined);
 }
 
 /** Whether a selected check runs only because one of these areas borrows it. */
@@ -117,9 +119,9 @@ export function isBorrowed({ area }: CheckInfo, areas: readonly Area[] = []): bo
 }
 
 /** Whether a finding belongs in an answer about these areas. Of a borrowed check's findings, as a rule only alarms can. */
-export function isOnTopic(result: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
-  if (!isBorrowed(result.check, areas)) return true;
-  return loansOf(result.check, result.severity, areas).some(({ only }) => only?.(result, scope) ?? true);
+export function isOnTopic(checkFinding: CheckFinding, areas: readonly Area[], scope: TopicScope): boolean {
+  if (!isBorrowed(checkFinding.check, areas)) return true;
+  return loansOf(checkFinding.check, checkFinding.severity, areas).some(({ onlyIf }) => onlyIf?.(checkFinding, scope) ?? true);
 }
 
 /**
@@ -138,19 +140,18 @@ function loansOf({ id, area }: CheckInfo, severity: Severity, topics: readonly A
   const loans = topics
     .flatMap((topic) => BORROWED[topic] ?? [])
     .filter(({ includesInfo }) => severity !== 'info' || includesInfo);
-  return loans.filter(({ from }) => from.some((source) => source === id || source === area));
+  return loans.filter(({ checks }) => checks.some((idOrArea) => idOrArea === id || idOrArea === area));
 }
 
 function failedTasks(...types: readonly string[]): Loan {
-  return { from: FAILED_TASK_CHECKS, only: hasFault(...types) };
+  return { checks: FAILED_TASK_CHECKS, onlyIf: faultStartsWith(...types) };
 }
 
 function deadServices(...names: readonly string[]): Loan {
-  return { from: [CHECK.serviceFailed, CHECK.coreServiceStopped], only: hasFault(...names) };
+  return { checks: [CHECK.serviceFailed, CHECK.coreServiceStopped], onlyIf: faultStartsWith(...names) };
 }
 
-/** Picks the findings whose fault, such as `aptupdate`, begins with one of these names. */
-function hasFault(...names: readonly string[]): Filter {
+function faultStartsWith(...names: readonly string[]): FindingTest {
   return ({ finding: { fault = '' } }) => names.some((name) => fault.startsWith(name));
 }
 
@@ -159,18 +160,19 @@ function isBackupTask({ finding }: CheckFinding): boolean {
 }
 
 /** Whether the task concerns a guest. Backups don't count, because they are a topic of their own. */
-function isGuestTask(result: CheckFinding): boolean {
-  const { vmids = [] } = result.finding.task ?? {};
-  return vmids.length > 0 && !isBackupTask(result);
+function isGuestTask(checkFinding: CheckFinding): boolean {
+  const { vmids = [] } = checkFinding.finding.task ?? {};
+  return vmids.length > 0 && !isBackupTask(checkFinding);
 }
 
-/** Returns the part of the node that a fault from the journal concerns. */
+/** Returns the part of the node, such as `network`, that a fault from the journal concerns. `reason` is its kind of fault. */
 function loggedPartOf({ finding }: CheckFinding): string | undefined {
   return Object.entries(FAULTS).find(([kind]) => kind === finding.reason)?.[1].part;
 }
 
-function isLoggedDiskFault(result: CheckFinding): boolean {
-  return result.finding.stake === 'data' || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(result) ?? '');
+function isLoggedDiskFault(checkFinding: CheckFinding): boolean {
+  const putsDataAtRisk = checkFinding.finding.stake === 'data';
+  return putsDataAtRisk || ['disk', 'array', 'sectors', 'thin pool'].includes(loggedPartOf(checkFinding) ?? '');
 }
 
 function isOnThinPool({ finding: { on } }: CheckFinding, { inventory }: TopicScope): boolean {
@@ -187,8 +189,8 @@ function isOnBackupStorage({ finding: { on } }: CheckFinding, { inventory }: Top
 }
 
 /** Whether the finding is about a storage that its node's guests are backed up to, or about a pool under one. */
-function isUnderBackupTarget(result: CheckFinding, { facts, inventory }: TopicScope): boolean {
-  const { node = '' } = result.finding.on;
+function isUnderBackupTarget(checkFinding: CheckFinding, { facts, inventory }: TopicScope): boolean {
+  const { node = '' } = checkFinding.finding.on;
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  return backupDependencies(node, guests, { facts, inventory }).some((part) => isAbout(result, part));
+  return backupDependencies(node, guests, { facts, inventory }).some((part) => isAbout(checkFinding, part));
 }

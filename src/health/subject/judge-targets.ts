@@ -10,44 +10,57 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import { buildPlacementModel, configuredGuests, type Model } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
+import { mergeStorages, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { readWriteStops } from './examine-storages.ts';
 
-/** Checks the local storages that these guests would need on these nodes, and returns the model with their `writeStops`. */
+/** Examines the local storages that the guests would need on these nodes. Returns a new model, with their write stops. */
 export async function judgeTargets(
   call: Call,
   model: Model,
   guests: readonly Guest[],
   nodes: readonly string[],
-  isReplication = false,
 ): Promise<Reading<Model>> {
-  const { inventory, storages: definitions = [] } = model.facts;
-  const localStorages = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
-  const usedNames = storagesUsedBy(model, guests).filter((name) => model.storages.get(name)?.shared !== true);
-  const storages = nodes.flatMap((node) => {
-    const nodeStorages = storagesOf(node, localStorages);
-    const matching = nodeStorages.filter(({ storage }) => usedNames.includes(storage));
-    // Replication copies only the volumes on ZFS.
-    if (isReplication) return matching.filter(({ plugin }) => plugin === 'zfspool');
+  const neededNames = localStoragesUsedBy(model, guests);
+  const storages = availableLocalStorages(model, nodes).flatMap((ofOneNode) => {
+    const needed = ofOneNode.filter(({ storage }) => neededNames.includes(storage));
     // If the node lacks one of the guests' storages, their disks could go to any other, so check them all.
-    const lacksOne = matching.length < usedNames.length;
-    return lacksOne ? nodeStorages : matching;
+    const lacksOne = needed.length < neededNames.length;
+    return lacksOne ? ofOneNode : needed;
   });
-  const stops = await readWriteStops(call, inventory, { storages });
-  return withGaps(buildPlacementModel({ ...model.facts, writeStops: stops.data }), stops);
+  return addWriteStops(call, model, storages);
 }
 
 /**
  * Does the same for the nodes that the guests are replicated to. HA can't start a guest from a replica whose storage takes
  * no writes.
  */
-export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
+export async function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
   const replicated = guests.filter(({ vmid }) => model.replicas.has(vmid));
   const replicas = replicated.flatMap(({ vmid }) => model.replicas.get(vmid) ?? []);
   const targetNodes = unique(replicas.flatMap(({ job }) => job.target ?? []));
-  const isReplication = true;
-  return judgeTargets(call, model, replicated, targetNodes, isReplication);
+  const neededNames = localStoragesUsedBy(model, replicated);
+  const onTargets = availableLocalStorages(model, targetNodes).flat();
+  // Replication copies only the volumes on ZFS.
+  const storages = onTargets.filter(({ storage, plugin }) => neededNames.includes(storage) && plugin === 'zfspool');
+  return addWriteStops(call, model, storages);
+}
+
+/** Examines the storages, and rebuilds the model with the result. */
+async function addWriteStops(call: Call, model: Model, storages: readonly Storage[]): Promise<Reading<Model>> {
+  const stops = await readWriteStops(call, model.facts.inventory, { storages });
+  return withGaps(buildPlacementModel({ ...model.facts, writeStops: stops.data }), stops);
+}
+
+/** Returns one list for each of the nodes. */
+function availableLocalStorages(model: Model, nodes: readonly string[]): readonly (readonly Storage[])[] {
+  const { inventory, storages: definitions = [] } = model.facts;
+  const storages = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
+  return nodes.map((node) => storagesOf(node, storages));
+}
+
+function localStoragesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {
+  return storagesUsedBy(model, guests).filter((name) => model.storages.get(name)?.shared !== true);
 }
 
 /** Returns the storages that hold these guests' volumes, except for those in CD drives. */

@@ -1,0 +1,62 @@
+/**
+ * Converts what a reader couldn't get (`Gaps`) to the *gaps* of a health check's data (`FactGap`), each with a clause that says
+ * why, such as `needs Sys.Audit on /` or `not available in this release or cluster`.
+ */
+
+import { isNotApplicable } from '../../api/attempt.ts';
+import { type Gaps, isLimit, type ReadProblem } from '../../api/reading.ts';
+import { type Requirement, requirementText } from '../../api/requirement.ts';
+import { asClause, phrase } from '../../util/words/phrase.ts';
+import type { FactGap } from './missing-data.ts';
+
+/**
+ * Converts a reader's `Gaps` to fact gaps: one for each failed read, one for each missing privilege, and one for any other
+ * reasons.
+ */
+export function toFactGaps(gaps: Gaps): readonly FactGap[] {
+  const factGaps: FactGap[] = [
+    ...gaps.problems.map(toFactGap),
+    // An entry in `hidden` names the data (`what`), and the privilege and path that it needs.
+    ...gaps.hidden.map(({ what, ...missingPrivilege }) => ({
+      why: `reading ${what} needs ${requirementText(missingPrivilege)}`,
+      missingPrivilege,
+    })),
+  ];
+  if (gaps.coverage === 'complete') return factGaps;
+  // The data is incomplete. The gaps above account for that, unless there are none or the reader gave further reasons.
+  const isFullyExplained = factGaps.length > 0 && gaps.why === undefined;
+  return isFullyExplained ? factGaps : [...factGaps, gapForOtherReasons(gaps)];
+}
+
+/** Describes what is missing although no read failed or was denied, such as the end of a truncated list. */
+function gapForOtherReasons(gaps: Gaps): FactGap {
+  const why = gaps.why?.join('; ') ?? "this token can't see all of it";
+  // If every reason is one of this program's own limits, the data is missing by design.
+  const areAllOwnLimits = gaps.why?.every((clause) => isLimit(gaps, clause));
+  return { why, isByDesign: areAllOwnLimits ? true : undefined, isLate: gaps.isLate };
+}
+
+/** Converts one failed read to a gap. */
+export function toFactGap(problem: ReadProblem): FactGap {
+  const { node, storage } = problem.where;
+  const nodes = node === undefined ? undefined : [node];
+  if (problem.needs !== undefined) return denied(problem.needs, nodes);
+  // The release lacks the feature, or the cluster doesn't use it. That counts as skipped, and not as a failure.
+  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'not-applicable' };
+  const words = asClause(problem.message);
+  const factGap = {
+    why: words,
+    nodes,
+    places: [problem.where],
+    kind: problem.kind,
+    about: problem.about,
+    outage: problem.outage,
+  };
+  // A storage's gap keeps the problem, so that the answer blames the storage and not its node.
+  return storage === undefined ? factGap : { ...factGap, why: phrase`${storage}: ${words}`, storageProblem: problem };
+}
+
+/** Builds the gap for data that the token lacks a privilege for. */
+export function denied(missingPrivilege: Requirement, nodes?: readonly string[]): FactGap {
+  return { why: `needs ${requirementText(missingPrivilege)}`, missingPrivilege, nodes };
+}

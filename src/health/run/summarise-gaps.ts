@@ -1,0 +1,131 @@
+/**
+ * Converts the *gaps* of a health check into the notes and rows of an answer. A gap is a piece of data that one check had to do
+ * without, so one cause leaves many. If pve3 is offline, `uncheckedRows` sums those of the certificate checks up as:
+ *
+ *     checks    nodes   run      why
+ *     C01-C04   pve3    partly   pve3 is offline
+ *
+ * `gap.what` names the data, and `gap.kind` is the error if a request failed.
+ */
+
+import { compareNatural } from '../../answer/sort-key.ts';
+import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
+import { privilegesText, type Requirement, requirementText } from '../../api/requirement.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
+import type { CheckGap } from '../engine/missing-data.ts';
+import { missingDataNames } from './data-names.ts';
+import { idRanges } from './id-ranges.ts';
+
+/** Names the data that the same missing privileges hide. */
+type HiddenDataLabel = (hidden: readonly CheckGap[]) => string;
+
+/**
+ * Converts check gaps to an answer's gaps: missing privileges become `hidden`, and failed reads `problems`.
+ *
+ * @param alreadyReported the missing privileges that the answer names already
+ */
+export function summariseCheckGaps(
+  checkGaps: readonly CheckGap[],
+  label: HiddenDataLabel,
+  alreadyReported: readonly Hidden[] = [],
+): Gaps {
+  const problems = checkGaps.flatMap(toReadProblems);
+  const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
+  // Data that is missing on any day, or doesn't apply here, leaves the answer complete.
+  const isComplete = checkGaps.every(({ skipped }) => skipped === 'unobtainable' || skipped === 'not-applicable');
+  return { ...NO_GAPS, problems, hidden, coverage: isComplete ? 'complete' : 'partial' };
+}
+
+/** Returns the failed reads behind a gap, one for each node. */
+function toReadProblems(gap: CheckGap): ReadProblem[] {
+  const { missingPrivilege, kind, skipped, nodes, why, storageProblem } = gap;
+  const isFailedRead = kind !== undefined && missingPrivilege === undefined && skipped === undefined;
+  if (!isFailedRead) return [];
+  // A storage's failure is reported as its own, unless its whole node is unreachable.
+  if (storageProblem?.where.node !== undefined && kind !== 'node-unreachable') return [storageProblem];
+  const places = nodes?.map((node) => ({ node })) ?? [{}];
+  // `about` names the data that the request asked for.
+  const about = gap.about ?? nonEmpty(missingDataNames([gap]));
+  return places.map((where) => ({ where, kind, message: why, about }));
+}
+
+/**
+ * Returns the `hidden` entries for the missing privileges. Each kind of data is named once, together with those that need
+ * the same privileges.
+ */
+function groupByPrivileges(
+  checkGaps: readonly CheckGap[],
+  label: HiddenDataLabel,
+  alreadyReported: readonly Hidden[],
+): readonly Hidden[] {
+  const reportedPrivileges = new Set(alreadyReported.map(requirementText));
+  const denied = checkGaps.flatMap(({ missingPrivilege, ...gap }) =>
+    missingPrivilege === undefined ? [] : [{ ...gap, missingPrivilege }],
+  );
+  const unreported = denied.filter(({ missingPrivilege }) => !reportedPrivileges.has(requirementText(missingPrivilege)));
+  const gapsPerData = [...groupBy(unreported, ({ what }) => what).values()];
+  // If certificates and services both need only Sys.Audit, their gaps form one group with one label.
+  const groups = [...groupBy(gapsPerData, privilegesKey).values()].map((group) => group.flat());
+  return groups.flatMap((gaps) => {
+    const what = label(gaps);
+    return distinctRequirements(gaps).map((requirement) => ({ ...requirement, what }));
+  });
+}
+
+type DeniedGap = CheckGap & { readonly missingPrivilege: Requirement };
+
+/** Returns a key that is equal for lists of gaps that lack the same privileges, on whichever paths. */
+function privilegesKey(gaps: readonly DeniedGap[]): string {
+  const privileges = unique(gaps.map(({ missingPrivilege }) => privilegesText(missingPrivilege)));
+  return privileges.toSorted().join();
+}
+
+/** Returns each missing combination of privilege and path once. */
+function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[] {
+  const byRequirement = groupBy(gaps, ({ missingPrivilege }) => requirementText(missingPrivilege));
+  return [...byRequirement.values()].map(([first]) => first.missingPrivilege);
+}
+
+/**
+ * Adds `clause` as the reason for incomplete coverage, unless the gaps have a reason already. The clause is meant for the
+ * structured data: the answer's text names the missing data itself.
+ */
+export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
+  const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
+  return isExplained ? gaps : { ...gaps, why: [clause], expectedGaps: [...(gaps.expectedGaps ?? []), { why: clause }] };
+}
+
+/** Whether the answer's outages, problems or missing privileges already give the reason. */
+export function isReportedElsewhere({ missingPrivilege, kind, isDown }: CheckGap): boolean {
+  return isDown === true || missingPrivilege !== undefined || kind !== undefined;
+}
+
+/** Builds the table of checks that didn't run, or ran only in part, with one row for each reason and extent. */
+export function uncheckedRows(checkGaps: readonly CheckGap[]) {
+  const byRow = groupBy(checkGaps, (gap) => `${runColumnOf(gap)} ${reasonOf(gap)}`);
+  return nonEmpty([...byRow.values()].map(toUncheckedRow));
+}
+
+function runColumnOf({ preventsCheck }: CheckGap): string {
+  return preventsCheck ? 'no' : 'partly';
+}
+
+/** Returns a gap's reason. A privilege that is missing on nodes is given without its path, so that those nodes share a row. */
+function reasonOf({ missingPrivilege, nodes, why }: CheckGap): string {
+  return missingPrivilege !== undefined && nodes !== undefined ? `needs ${privilegesText(missingPrivilege)}` : String(why);
+}
+
+function toUncheckedRow(sameReason: readonly [CheckGap, ...CheckGap[]]) {
+  const [first] = sameReason;
+  const nodes = [...new Set(sameReason.flatMap(({ nodes = [] }) => nodes))].sort(compareNatural);
+  const paths = [...new Set(sameReason.flatMap(({ missingPrivilege }) => missingPrivilege?.path ?? []))];
+  const isDeniedOnSeveralNodes = nodes.length > 1 && paths.length > 1;
+  return {
+    checks: idRanges(sameReason.map(({ check }) => check)),
+    nodes: nonEmpty(nodes),
+    run: runColumnOf(first),
+    why: isDeniedOnSeveralNodes ? `${reasonOf(first)} on ${paths.join(', ')}` : String(first.why),
+  };
+}
