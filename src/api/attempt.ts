@@ -18,19 +18,20 @@ import { TransportError } from './transport-error.ts';
 /** Describes an error as an entry of `problems`. */
 export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
-  const { kind, words, reason, needs, hides, outage, about } = error;
+  const { kind, words: message, reason: apiReason, needs: missingPrivilege, hides: hiddenData, outage, about: dataName } = error;
   // A request to one node timed out. Report a timeout, whatever the error's kind: the cluster has answered other requests, so
   // this doesn't show that the node is unreachable.
   const isRequestTimeout = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
     where,
     kind: isRequestTimeout ? 'timeout' : kind,
-    message: words,
-    needs,
-    ...(reason === undefined ? {} : { reason }),
-    ...(hides === undefined ? {} : { hides }),
+    message,
+    needs: missingPrivilege,
+    ...(apiReason === undefined ? {} : { reason: apiReason }),
+    ...(hiddenData === undefined ? {} : { hides: hiddenData }),
     ...(outage === undefined ? {} : { outage }),
-    ...(about === undefined ? {} : { about: [about] }),
+    ...(dataName === undefined ? {} : { about: [dataName] }),
+    // The request wasn't sent, because something else on its node hangs.
     ...(error.isNodeBlocked && { isNodeBlocked: true }),
   };
 }
@@ -69,8 +70,8 @@ export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<
 
 /** Like {@link attempt}, but for a function that already returns a `Reading`. */
 export async function attemptReading<T>(read: () => Promise<Reading<T>>, where: Where = {}): Promise<Reading<T | undefined>> {
-  const outcome = await attempt(where, read);
-  return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
+  const { data: reading, ...gapsIfThrown } = await attempt(where, read);
+  return reading ?? { data: undefined, ...gapsIfThrown };
 }
 
 /**
@@ -83,8 +84,10 @@ export async function attemptPart<T>(
   read: Promise<Reading<T>>,
   where: Where = {},
 ): Promise<Reading<T | undefined>> {
-  const reading = await call.wait(attemptReading(() => read, where));
-  return reading ?? { data: undefined, ...gapFrom(lateError(capitalise(what), what), where) };
+  const readingInTime = await call.wait(attemptReading(() => read, where));
+  if (readingInTime !== undefined) return readingInTime;
+  const sentenceSubject = capitalise(what);
+  return { data: undefined, ...gapFrom(lateError(sentenceSubject, what), where) };
 }
 
 /** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */
@@ -104,7 +107,8 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  * @param what the data that could not be read, such as `HA status`
  */
 export function errorOf({ kind, message, needs }: ReadProblem, what?: string): ApiError {
-  // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
-  const why = needs === undefined ? phrase`: ${message}` : ' with this token.';
-  return new ApiError(kind, what === undefined ? message : phrase`${what} can't be read${why}`, { needs });
+  if (what === undefined) return new ApiError(kind, message, { needs });
+  // `needs`, the missing privilege, is shown on a separate line of the error, so the "not permitted" message would be redundant.
+  const ending = needs === undefined ? phrase`: ${message}` : ' with this token.';
+  return new ApiError(kind, phrase`${what} can't be read${ending}`, { needs });
 }

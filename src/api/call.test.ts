@@ -72,5 +72,9 @@ test.each([[STEPS], [STEPS.toReversed()]])('calls can be derived in any order (%
   const call = stubCall(() => []);
   const get = vi.spyOn(call.session, 'get');
   await steps.reduce((derived, step) => step(derived), call).get('/nodes/{node}/disks/zfs', pve1);
-  expect(get.mock.lastCall?.[3]).toMatchObject({ deadline: call.now() + 500, cachePolicy: { ms: 60_000 }, failsFast: true });
+  expect(get.mock.lastCall?.[3]).toMatchObject({
+    deadline: call.now() + 500,
+    cachePolicy: { ms: 60_000 },
+    hasShortTimeout: true,
+  });
 });

@@ -32,17 +32,17 @@ interface BlockingTimeouts {
  * | --- | --- | --- |
  * | in a chat | 14 s | 10 s |
  * | in a report, or the retry of a lost request | 77 s | 55 s |
- * | one that the answer can do without (`failsFast`) | 6 s | 6 s |
+ * | one that the answer can do without (`hasShortTimeout`) | 6 s | 6 s |
  */
 export function blockingTimeouts(
   { timeoutMs, isForReport }: TimeSettings,
-  { clearance, failsFast }: SlotOptions & { readonly clearance: Clearance | undefined },
+  { clearance, hasShortTimeout }: SlotOptions & { readonly clearance: Clearance | undefined },
   { timeouts: routeFactor = 1 }: Route,
 ): BlockingTimeouts {
   // Reports and retries must tell a hang from a slow disk, which only the request's end shows. So they wait longer than
   // `LIMIT_MS.listen` (45 s), by which time the node has answered, its proxy has given up, or the connection is dead.
   const waitsForTheEnd = isForReport || clearance?.isRetry;
   const responseMs = waitsForTheEnd ? LIMIT_MS.listen + timeoutMs : timeoutMs;
-  const overdueMs = failsFast ? LIMIT_MS.impatient : responseMs * QUEUE_TIMEOUT_FACTOR;
+  const overdueMs = hasShortTimeout ? LIMIT_MS.impatient : responseMs * QUEUE_TIMEOUT_FACTOR;
   return { overdueMs, waitMs: Math.min(responseMs * routeFactor, overdueMs) };
 }

@@ -31,12 +31,12 @@ const TIME_SLICE_MS = 4_000;
 
 /** What a caller can ask for if its request can block. */
 export interface SlotOptions {
-  /** Whether the answer can do without the request, which then gets less time. */
-  readonly failsFast?: boolean;
+  /** True if the answer can do without the request, which then gets less time. */
+  readonly hasShortTimeout?: boolean;
   /** Polled while the request is queued. If it returns true, the request is refused, so that the caller can ask another node. */
   readonly shouldLeaveQueue?: () => boolean;
-  /** Collects the caller's requests that use a node's second slot. */
-  readonly inSecondSlot?: Set<Promise<unknown>>;
+  /** Collects the caller's requests that use a node's second slot. The caller waits for them before it returns. */
+  readonly requestsToFinish?: Set<Promise<unknown>>;
 }
 
 /** A request's application for a slot. */

@@ -73,3 +73,9 @@ export function storagesBehind(request: GateRequest, storages: readonly ListedSt
     return listed.storage === request.params?.['storage'] || (backend !== undefined && resources.includes(backend));
   });
 }
+
+/** Whether the request lists backups or a shared storage, which can time out although the storage is healthy. */
+export function isLargeListing({ path, params, query }: GateRequest, storages: readonly ListedStorage[]): boolean {
+  if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
+  return storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
+}

@@ -16,31 +16,25 @@
  *
  * A *bounded* request is one that the node itself times out, so it can't be lost. A *clearance* is the gate's permission to send
  * a request. `Evidence` holds what the gate decides from: the ledger, and the node's warning `signs`.
- *
- * The gate itself is `check`, inside `createHangGate`.
  */
 
 import { isoTime } from '../../answer/units.ts';
-import { ApiError, toApiError } from '../../api/errors.ts';
+import { ApiError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { Blocking, Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
-import { blockingOf, resourcesOf, storageBackendOf, storagesBehind } from './blocking.ts';
+import { blockingOf, isLargeListing, resourcesOf, storagesBehind } from './blocking.ts';
+import { whyCephBlocks } from './ceph-signs.ts';
+import { createRetryFinder } from './due-retry.ts';
 import type { Resource } from './endpoints.ts';
+import { type Evidence, readEvidence } from './evidence.ts';
 import { HAD_OUTAGE, isSameRequest, isShutOut, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
-import {
-  ifReadable,
-  isStatdStopped,
-  MAX_SIGN_AGE_MS,
-  pingDaemon,
-  readEntryNode,
-  readNodeSigns,
-  readStorageDefinition,
-  whyCephBlocks,
-} from './node-signs.ts';
-import { type Evidence, fellSilentWith, isPbsListing, removeEnded, reviewLost } from './review-lost.ts';
+import { ifReadable, isStatdStopped, MAX_SIGN_AGE_MS, pingDaemon, readEntryNode } from './node-signs.ts';
+import { fellSilentWith } from './outage-of-loss.ts';
+import { isPbsListing, reviewLost } from './review-lost.ts';
+import { hasSameCause } from './same-cause.ts';
 
 /** The resources that pvestatd polls in each round. If it is stuck, any of them can be the cause. */
 const POLLED_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
@@ -61,30 +55,81 @@ export class WouldHang extends ApiError {
   }
 }
 
-export function createHangGate({ ledger, now, readInBackground }: GateContext): Gate['check'] {
-  /** When this token last retried each lost request, so that a retry which was merely denied isn't repeated at once. */
-  const retriedAt = new Map<string, number>();
-  /** The latest run of `recordOutageOfLoss` for each node. Requests that can hang for ever wait until it has ended. */
+export function createHangGate(context: GateContext): Gate['check'] {
+  const { ledger, now, readInBackground } = context;
+  const retries = createRetryFinder(now);
+  /** The latest run of `recordOutageOfLoss` for each node. */
   const outageRecordings = new Map<string, Promise<unknown>>();
   /** When a large listing last got each node's second slot. */
   const largeListingAt = new Map<string, number>();
 
-  /** Reads the node's warning signs, records its boot time, and returns all that the decisions need. */
-  async function readEvidence(read: GateReader, node: string, maxAgeMs: number): Promise<Evidence> {
-    const signs = await readNodeSigns(read, node, maxAgeMs);
-    if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
-    return { ledger, read: withCephFallback(node, read), node, signs, now: now() };
+  /**
+   * Throws if the request must not be sent, and otherwise returns its clearance. A request that can't block needs none.
+   *
+   * @param waitForOtherReads waits for the session's other reads; undefined in the second check, so that a request waits only once
+   */
+  async function check(
+    request: GateRequest,
+    read: GateReader,
+    waitForOtherReads?: () => Promise<unknown>,
+  ): Promise<Clearance | undefined> {
+    const blocking = blockingOf(request);
+    if (blocking === undefined) return undefined;
+    // A request that names no node runs on the one that we are connected to.
+    const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
+    // A request was recorded through another URL, so it may be for this node or for a namesake in another cluster. The boot
+    // time tells which, and `readEvidence` records it in the ledger.
+    if (ledger.needsBoot(node)) await readEvidence(context, read, node, MAX_SIGN_AGE_MS);
+    // A request may just have been lost. Wait until it is known whether an outage came with it.
+    if (!blocking.isBounded) await outageRecordings.get(node);
+    const lostBefore = lostRequestsOn(ledger, node);
+    // A bounded request passes, unless both slots are held by lost requests that weren't merely interrupted (`isShutOut`).
+    if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
+
+    const evidence = await readEvidence(context, read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
+    const dueRetry = await retries.findDue(request, evidence);
+    const checkAgainLater = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
+    // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
+    if (dueRetry?.status === 'timed out' && checkAgainLater !== undefined) return checkAgainLater();
+    // A retry is due. Its `request` is undefined only if another release recorded one that this release doesn't know.
+    if (dueRetry?.request !== undefined) {
+      await throwIfDaemonSilent(evidence, UNCACHED);
+      const clearance = clearanceFor(dueRetry.request, evidence, [dueRetry]);
+      // A request that repeats the lost one serves as its retry. Otherwise the gate sends the retry, only to free the slot.
+      if (isSameRequest(dueRetry, request)) return clearance;
+      await ifReadable(read(dueRetry.request, UNCACHED, clearance));
+      retries.noteSent(dueRetry);
+    }
+    return checkAfterRetry(request, blocking, evidence, checkAgainLater);
   }
 
-  /** Right after a request is lost, records whether there is an outage. By the next call, the outage may be over. */
-  async function recordOutageOfLoss(node: string): Promise<void> {
-    await reviewLost(await readEvidence(readInBackground, node, UNCACHED));
-    const [firstLost, secondLost] = lostRequestsOn(ledger, node);
-    const isOnlySlowListing = firstLost?.status === 'too slow' && secondLost === undefined;
-    if (!isOnlySlowListing) return;
-    // If pvedaemon, the API's daemon, doesn't answer a ping either, other clients may hold all its workers, and the listing may
-    // only have waited for one. Record that as an outage, which allows a retry, though never with the last worker.
-    if ((await pingDaemon(readInBackground, node)) !== undefined) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
+  /**
+   * The second half of `check`: decides about the request itself, once any due retry is over.
+   *
+   * @param checkAgainLater waits for the session's other reads, and then checks afresh; undefined if the request has waited already
+   */
+  async function checkAfterRetry(
+    request: GateRequest,
+    blocking: Blocking,
+    evidence: Evidence,
+    checkAgainLater: (() => Promise<Clearance | undefined>) | undefined,
+  ): Promise<Clearance | undefined> {
+    const { node } = evidence;
+    const lost = lostRequestsOn(ledger, node);
+    // A slot may have been freed meanwhile.
+    if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
+    await throwIfLostRequestsForbid(request, evidence, lost);
+    await throwIfSignOfHang(request, evidence, lost);
+    const hasLostSlowListing = lost[0]?.status === 'too slow';
+    if (hasLostSlowListing && isLargeListing(request, evidence.signs.storages)) {
+      // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
+      // pause.
+      const isFirstListing = now() - (largeListingAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
+      if (isFirstListing && checkAgainLater !== undefined) return checkAgainLater();
+      largeListingAt.set(node, now());
+    }
+    if (lost.length > 0) await throwIfDaemonSilent(evidence, FRESH_SIGN_MS);
+    return clearanceFor(request, evidence, lost);
   }
 
   /**
@@ -94,9 +139,11 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
     const earlierAttempt = lost.find((recorded) => isSameRequest(recorded, request));
     // No outage could explain a loss of this request: it is the retry after one has ended, or pvestatd was silent beforehand.
+    // Otherwise `HAD_OUTAGE` stays undefined, for `recordOutageOfLoss` or a later review to fill in.
     const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStatdSilent === true;
     return {
       node,
+      // The lost requests that this decision has taken into account.
       despite: lost.map(({ name }) => name),
       isRetry: earlierAttempt !== undefined,
       detail: {
@@ -113,84 +160,17 @@ export function createHangGate({ ledger, now, readInBackground }: GateContext): 
     };
   }
 
-  /** Returns the lost request that must be retried before this one can be judged, if any. */
-  async function findDueRetry(request: GateRequest, evidence: Evidence): Promise<UnboundedRequest | undefined> {
-    // Looking for a due retry can itself ask Ceph. So for a request to Ceph, only free the slots of the requests that have ended.
-    if (resourcesOf(request).includes('ceph')) return removeEnded(evidence).then(() => undefined);
-    const dueRetry = await reviewLost(await ignoreSilenceIfStopped(request, evidence));
-    if (dueRetry === undefined) return undefined;
-    const wasJustRetried = now() - (retriedAt.get(dueRetry.name) ?? 0) <= MAX_SIGN_AGE_MS;
-    if (wasJustRetried) return undefined;
-    // A timed-out request is retried only when that matters: before a request with the same cause, or before a large listing. A
-    // listing that times out every day would otherwise always take the slot that the retry needs.
-    if (dueRetry.status !== 'timed out' || isLargeListing(request, evidence)) return dueRetry;
-    return (await hasSameCause(request, evidence, dueRetry)) ? dueRetry : undefined;
-  }
-
-  /**
-   * Throws if the request must not be sent, and otherwise returns its clearance. A request that can't block needs none.
-   *
-   * @param waitForOtherReads waits for the session's other reads; undefined once the request has done so
-   */
-  async function check(
-    request: GateRequest,
-    read: GateReader,
-    waitForOtherReads?: () => Promise<unknown>,
-  ): Promise<Clearance | undefined> {
-    const blocking = blockingOf(request);
-    if (blocking === undefined) return undefined;
-    const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
-    // A request was recorded through another URL, so it may be for this node or for a namesake in another cluster. The boot
-    // time tells which, and `readEvidence` records it in the ledger.
-    if (ledger.needsBoot(node)) await readEvidence(read, node, MAX_SIGN_AGE_MS);
-    if (!blocking.isBounded) await outageRecordings.get(node);
-    const lostBefore = lostRequestsOn(ledger, node);
-    // A bounded request passes, unless both slots are held by lost requests that weren't merely interrupted (`isShutOut`).
-    if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
-
-    const evidence = await readEvidence(read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
-    const dueRetry = await findDueRetry(request, evidence);
-    const postpone = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
-    // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
-    if (dueRetry?.status === 'timed out' && postpone !== undefined) return postpone();
-    if (dueRetry?.request !== undefined) {
-      await throwIfDaemonSilent(evidence, UNCACHED);
-      const clearance = clearanceFor(dueRetry.request, evidence, [dueRetry]);
-      // A request that repeats the lost one serves as its retry. Otherwise the gate sends the retry, only to free the slot.
-      if (isSameRequest(dueRetry, request)) return clearance;
-      await ifReadable(read(dueRetry.request, UNCACHED, clearance));
-      retriedAt.set(dueRetry.name, now());
-    }
-    return checkAfterRetry(request, blocking, evidence, postpone);
-  }
-
-  /**
-   * The second half of `check`: decides about the request itself, once any due retry is over.
-   *
-   * @param postpone waits for the session's other reads, and then checks afresh; undefined if the request has waited already
-   */
-  async function checkAfterRetry(
-    request: GateRequest,
-    blocking: Blocking,
-    evidence: Evidence,
-    postpone: (() => Promise<Clearance | undefined>) | undefined,
-  ): Promise<Clearance | undefined> {
-    const { node } = evidence;
-    const lost = lostRequestsOn(ledger, node);
-    // A slot may have been freed meanwhile.
-    if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
-    await throwIfLostRequestsForbid(request, evidence, lost);
-    await throwIfSignOfHang(request, evidence, lost);
-    const hasLostSlowListing = lost[0]?.status === 'too slow';
-    if (hasLostSlowListing && isLargeListing(request, evidence)) {
-      // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
-      // pause.
-      const isFirstListing = now() - (largeListingAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
-      if (isFirstListing && postpone !== undefined) return postpone();
-      largeListingAt.set(node, now());
-    }
-    if (lost.length > 0) await throwIfDaemonSilent(evidence, FRESH_SIGN_MS);
-    return clearanceFor(request, evidence, lost);
+  /** Right after a request is lost, records whether there is an outage. By the next call, the outage may be over. */
+  async function recordOutageOfLoss(node: string): Promise<void> {
+    // This records any outage that the signs show.
+    await reviewLost(await readEvidence(context, readInBackground, node, UNCACHED));
+    const [firstLost, secondLost] = lostRequestsOn(ledger, node);
+    const isOnlySlowListing = firstLost?.status === 'too slow' && secondLost === undefined;
+    if (!isOnlySlowListing) return;
+    // If pvedaemon, the API's daemon, doesn't answer a ping either, other clients may hold all its workers, and the listing may
+    // only have waited for one. Record that as an outage, which allows a retry, though never with the last worker.
+    const isDaemonSilent = (await pingDaemon(readInBackground, node)) !== undefined;
+    if (isDaemonSilent) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
   return check;
@@ -210,26 +190,6 @@ function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clea
   return { node, despite: lost.length < SLOTS ? [] : lost.map(({ name }) => name) };
 }
 
-/**
- * If pvestatd is silent only because the service is stopped, returns the evidence without that sign, which would prevent a retry.
- * Finding that out takes a request for the node's services, and so a free slot.
- */
-async function ignoreSilenceIfStopped(request: GateRequest, evidence: Evidence): Promise<Evidence> {
-  const { ledger, read, node, signs } = evidence;
-  if (signs.isStatdSilent !== true || resourcesOf(request).includes('service')) return evidence;
-  if (lostRequestsOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return evidence;
-  return { ...evidence, signs: { ...signs, isStatdSilent: false, reportedAt: undefined } };
-}
-
-/** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
-function withCephFallback(node: string, read: GateReader): GateReader {
-  return (request, ...rest) =>
-    read(request, ...rest).catch((thrown: unknown) => {
-      if (request.path !== '/cluster/ceph/status' || !toApiError(thrown).isUnsent) throw thrown;
-      return read({ path: '/nodes/{node}/ceph/status', params: { node } }, ...rest);
-    });
-}
-
 /** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */
 async function throwIfLostRequestsForbid(
   request: GateRequest,
@@ -239,59 +199,12 @@ async function throwIfLostRequestsForbid(
   const [first] = lost;
   if (first === undefined) return;
   if (lost.length >= SLOTS || (await hasSameCause(request, evidence, first))) throw lostError(evidence, lost);
-  if (first.status !== 'too slow' || !isLargeListing(request, evidence)) return;
+  const isSecondLargeListing = first.status === 'too slow' && isLargeListing(request, evidence.signs.storages);
+  if (!isSecondLargeListing) return;
   // One slow listing is lost already, and this one may follow. Risk that only if either lists a backup server, whose slot
   // expires by itself. Otherwise both slots would be gone, and the node's disks would stay unread for good.
   const areOnBackupServer = await Promise.all([first.request, request].map((listing) => isPbsListing(evidence.read, listing)));
   if (!areOnBackupServer.includes(true)) throw lostError(evidence, lost, 'last slot');
-}
-
-/** Whether the request lists backups or a shared storage, which can time out although the storage is healthy. */
-function isLargeListing({ path, params, query }: GateRequest, { signs }: Evidence): boolean {
-  if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
-  return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
-}
-
-/** Whether the request needs something that the lost request may be hanging on. */
-async function hasSameCause(request: GateRequest, evidence: Evidence, lost: UnboundedRequest): Promise<boolean> {
-  if (lost.request === undefined) return true;
-  const [mayHang, needed] = await Promise.all([partsThatMayHang(lost.request, evidence), partsNeededBy(request, evidence)]);
-  return needed.some((part) => mayHang.includes(part));
-}
-
-/**
- * Returns the parts that must respond for the request, such as `lvm`, `storage nas` or `server 10.0.0.5`.
- *
- * The resource `storages` stands for the state of all storages. Such a request needs LVM and ZFS, if the node has storages on
- * them. Its mounts are left out, because pvestatd's reports show that they work.
- */
-async function partsNeededBy(request: GateRequest, { read, signs }: Evidence): Promise<readonly string[]> {
-  const resources = resourcesOf(request);
-  if (resources.includes('storages')) return [...resources, ...signs.storages.map(storageBackendOf).filter(isLvmOrZfs)];
-  const storage = textOf(request.params?.['storage']);
-  if (storage === undefined) return resources;
-  const { type, server, portal, base } = (await readStorageDefinition(read, storage)) ?? {};
-  const host = textOf(server ?? portal);
-  // A storage can be built on another's volume, which `base` gives as `storage:volume`.
-  const baseStorage = textOf(base)?.split(':')[0];
-  const parts = [storage, baseStorage].map((name) => name && `storage ${name}`);
-  return [...parts, host && `server ${host}`, storageBackendOf({ type: textOf(type) })].filter((part) => part !== undefined);
-}
-
-function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
-  return resource === 'lvm' || resource === 'zfs';
-}
-
-/**
- * Returns the parts that a lost request may be hanging on. If it asked for the state of all storages, those include ZFS, if in
- * use, and each storage that is on neither LVM nor ZFS. LVM is ruled out, because pvestatd would be stuck on it too. ZFS isn't:
- * pvestatd kills its ZFS programs after a timeout, and goes on reporting.
- */
-async function partsThatMayHang(request: GateRequest, evidence: Evidence): Promise<readonly string[]> {
-  const needed = await partsNeededBy(request, evidence);
-  if (!needed.includes('storages')) return needed;
-  const mounts = evidence.signs.storages.filter((storage) => !isLvmOrZfs(storageBackendOf(storage)));
-  return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 
 /** Throws if pvestatd is stuck, or if the request lists a storage that is inactive or waits for Ceph. */
@@ -304,6 +217,7 @@ async function throwIfSignOfHang(
   // A request for the services always passes, because it shows whether pvestatd is stuck or only stopped.
   if (resources.includes('service')) return;
   const name = variable('node', node);
+  // pvestatd's report is overdue, or its reports ended just when a request was lost.
   const isStatdSilent = signs.isStatdSilent === true || lost.some((recorded) => fellSilentWith(recorded, signs));
   // pvestatd may be stuck on what this request needs, or the request would risk the node's last slot.
   const isAtRisk = lost.length > 0 || resources.some((resource) => POLLED_BY_STATD.includes(resource));
@@ -313,6 +227,7 @@ async function throwIfSignOfHang(
       phrase`pvestatd on ${name} has stopped reporting, and whatever holds it up could block the API too`,
     );
   const storage = signs.storages.find((listed) => listed.storage === request.params?.['storage']);
+  // The request is for no storage, or for one that isn't listed for this token.
   if (storage === undefined) return;
   const why = storage.isInactive ? phrase`the storage is not active on ${name}` : await whyCephBlocks(read, node, storage);
   if (why !== undefined) throw new WouldHang('storage', phrase`${why}, so listing the storage could hang`);

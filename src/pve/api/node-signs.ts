@@ -6,7 +6,7 @@
  * 30 s is normal, so `isStatdSilent` is true.
  *
  * `read(request, maxAgeMs)` sends a request, or reuses a response up to that age. pvedaemon is the node's API daemon, whose
- * workers a hanging request blocks. `derive` only caches a computation.
+ * workers a hanging request blocks.
  */
 
 import { type ApiError, lacksResponse, toApiError } from '../../api/errors.ts';
@@ -14,16 +14,12 @@ import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/len
 import type { GateReader } from '../../api/product.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { derive } from '../../util/collections/derive.ts';
-import { type CephMap, cephPlaceOf } from '../ceph-map/ceph-map.ts';
-import { parseCephPools, parseCephStatus } from '../ceph-map/parse-ceph.ts';
-import { stoppagesOf } from '../ceph-map/stoppages.ts';
-import { isCephTimeout } from './http-error.ts';
 import { isOverdue } from './metrics-age.ts';
 
 /** How long the responses behind a sign are reused: as long as an ordinary call lasts. */
 export const MAX_SIGN_AGE_MS = 20_000;
 /** pvestatd waits about this many seconds in each round for a shared storage that it can't reach. */
-const UNREACHABLE_S = 10;
+const DELAY_PER_UNREACHABLE_SHARE_S = 10;
 
 export interface ListedStorage {
   readonly storage: string;
@@ -57,25 +53,34 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = M
     ifReadable(read({ path: '/cluster/resources' }, maxAgeMs)),
     read({ path: '/nodes/{node}/status', params: { node } }, maxAgeMs).catch(throwIfNodeSilent),
   ]);
+  // `derive` only keeps the same response from being filtered twice.
   const rows = resources === undefined ? [] : derive(resources, nodesAndStorages).filter((row) => row['node'] === node);
   const nodeRow = rows.find(({ type }) => type === 'node') ?? {};
   const isOnline = nodeRow['status'] === 'online';
   const storages = rows.flatMap((row) => parseListedStorage(row, isOnline) ?? []);
-  const uptime = numberOf(rawOf(status?.data)['uptime']);
+  const liveUptime = numberOf(rawOf(status?.data)['uptime']);
   const listedUptime = numberOf(nodeRow['uptime']);
-  const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
-  // A node that is `unknown` hasn't reported for five minutes. For one that is offline or not listed, there is no telling.
-  if (!isOnline) return { ...signs, isStatdSilent: nodeRow['status'] === 'unknown' ? true : undefined };
+  const signs = { at: status?.at, uptime: liveUptime, storages, reportedAt: undefined };
+
+  // The cluster lists a node as `unknown` once it hasn't reported for five minutes.
+  if (nodeRow['status'] === 'unknown') return { ...signs, isStatdSilent: true };
+  // The node is offline or not listed, so there is no telling.
+  if (!isOnline) return { ...signs, isStatdSilent: undefined };
   // There aren't two uptimes to compare, but the node is online, so assume that pvestatd reports.
-  if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
+  if (resources === undefined || status === undefined || liveUptime === undefined || listedUptime === undefined)
     return { ...signs, isStatdSilent: false };
+
   // The cluster lists the uptime of pvestatd's last report, so its difference from the live uptime is that report's age.
-  const reportedAt = status.at - 1000 * (uptime - listedUptime);
-  // Each unreachable shared storage slows pvestatd down without stopping it, so allow for that delay.
-  const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
-  const expectedDelayS = UNREACHABLE_S * unreachableShares.length;
+  // A response's `at` is when we received it.
+  const reportedAt = status.at - 1000 * (liveUptime - listedUptime);
   const reportAgeS = (resources.at - reportedAt) / 1000;
-  return { ...signs, reportedAt, isStatdSilent: isOverdue(reportAgeS - expectedDelayS) };
+  return { ...signs, reportedAt, isStatdSilent: isOverdue(reportAgeS - expectedDelayS(rows)) };
+}
+
+/** Each unreachable shared storage slows pvestatd down without stopping it. Returns the seconds to allow for that. */
+function expectedDelayS(rows: readonly Raw[]): number {
+  const unreachableShares = rows.filter((row) => boolOf(row['shared']) === true && row['status'] !== 'available');
+  return DELAY_PER_UNREACHABLE_SHARE_S * unreachableShares.length;
 }
 
 function parseListedStorage(row: Raw, isNodeOnline: boolean): ListedStorage | undefined {
@@ -107,20 +112,22 @@ export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): 
   const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }, maxAgeMs).catch((thrown: unknown) =>
     toApiError(thrown),
   );
+  // An error such as 403 is an answer too.
   const isSilent = outcome instanceof Error && (lacksResponse(outcome) || outcome.outage !== undefined);
   return isSilent ? outcome : undefined;
 }
 
-/** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */
-export async function readDaemonRestart(read: GateReader, node: string): Promise<number> {
+/** Whether a recent task shows that pvedaemon was restarted through the API after `since`, in epoch milliseconds. */
+export async function wasDaemonRestarted(read: GateReader, node: string, since: number): Promise<boolean> {
   const maxAgeMs = 2_000;
   const tasks = await ifReadable(read({ path: '/cluster/tasks' }, maxAgeMs));
   const daemonTasks = rowsOf(tasks?.data).filter(
     (task) => task['node'] === node && task['id'] === 'pvedaemon' && task['status'] === 'OK',
   );
   const restarts = daemonTasks.filter(({ type }) => type === 'srvrestart' || type === 'srvreload');
+  // `clockOffset` is how far the node's clock is ahead of ours.
   const timesByOurClock = restarts.map(({ starttime }) => 1000 * (numberOf(starttime) ?? 0) - (tasks?.clockOffset ?? 0));
-  return Math.max(0, ...timesByOurClock);
+  return timesByOurClock.some((time) => time > since);
 }
 
 /**
@@ -134,59 +141,6 @@ export async function readEntryNode(read: GateReader): Promise<string> {
 export async function readStorageDefinition(read: GateReader, storage: string): Promise<Raw | undefined> {
   const definitions = await ifReadable(read({ path: '/storage' }, MAX_SIGN_AGE_MS));
   return rowsOf(definitions?.data).find((row) => row['storage'] === storage);
-}
-
-/**
- * Says why listing a Ceph storage would hang, or returns undefined if nothing points to that. The storage's own state doesn't
- * show it, because pvestatd asks only Ceph's monitors, and goes on calling the storage active.
- */
-export async function whyCephBlocks(
-  read: GateReader,
-  node: string,
-  { storage, type }: ListedStorage,
-): Promise<string | undefined> {
-  if (type !== 'rbd' && type !== 'cephfs') return undefined;
-  const place = cephPlaceOf({ type, ...(await readStorageDefinition(read, storage)) });
-  // The storage isn't on this cluster's own Ceph, so that Ceph's status says nothing about it.
-  if (place === undefined) return undefined;
-  const response = await read({ path: '/cluster/ceph/status' }, MAX_SIGN_AGE_MS).catch((thrown: unknown) => toApiError(thrown));
-  if (response instanceof Error)
-    return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
-  const status = parseCephStatus(response.data);
-  // A stoppage is a fault that stops reads or writes, such as inactive placement groups in the storage's pool.
-  const whyReadsStop = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
-  // Read the pools only if the status points to a stoppage, because they can only rule one out.
-  if (whyReadsStop({ status }) === undefined) return undefined;
-  const poolList = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, MAX_SIGN_AGE_MS));
-  return whyReadsStop({ status, pools: poolList && parseCephPools(rowsOf(poolList.data)) });
-}
-
-/**
- * Returns, for each step of a storage's usage history since `at`, whether pvestatd got figures from the storage. `[false, true]`
- * means that the storage was away, and came back. Undefined if there is no history.
- *
- * The request doesn't touch the storage. Times are in epoch milliseconds.
- */
-export async function readFiguresSince(
-  read: GateReader,
-  params: { node: string; storage: string },
-  at: number,
-  now: number,
-): Promise<readonly boolean[] | undefined> {
-  const hours = (now - at) / 3_600_000;
-  const timeframe = timeframeCovering(hours);
-  const path = '/nodes/{node}/storage/{storage}/rrddata';
-  const history = await ifReadable(read({ path, params, query: { timeframe } }, MAX_SIGN_AGE_MS));
-  const steps = rowsOf(history?.data);
-  if (steps.length === 0) return undefined;
-  const startByNodeClock = at + (history?.clockOffset ?? 0);
-  const laterSteps = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= startByNodeClock);
-  return laterSteps.map(({ total }) => numberOf(total) !== undefined);
-}
-
-function timeframeCovering(hours: number): 'hour' | 'day' | 'week' {
-  if (hours < 1) return 'hour';
-  return hours < 24 ? 'day' : 'week';
 }
 
 /**
