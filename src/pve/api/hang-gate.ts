@@ -25,15 +25,16 @@ import type { Blocking, Clearance, Gate, GateContext, GateReader, GateRequest } 
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
-import { blockingOf, isLargeListing, resourcesOf, storagesBehind } from './blocking.ts';
+import { blockingOf, isLargeListing, resourcesOf } from './blocking.ts';
 import { whyCephBlocks } from './ceph-signs.ts';
+import { createClearances } from './clearances.ts';
 import { createRetryFinder } from './due-retry.ts';
 import type { Resource } from './endpoints.ts';
 import { type Evidence, readEvidence } from './evidence.ts';
-import { HAD_OUTAGE, isSameRequest, isShutOut, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
+import { isSameRequest, isShutOut, lostRequestsOn, type UnboundedRequest } from './lost-requests.ts';
 import { ifReadable, isStatdStopped, MAX_SIGN_AGE_MS, pingDaemon, readEntryNode } from './node-signs.ts';
 import { fellSilentWith } from './outage-of-loss.ts';
-import { isPbsListing, reviewLost } from './review-lost.ts';
+import { isPbsListing } from './review-lost.ts';
 import { hasSameCause } from './same-cause.ts';
 
 /** The resources that pvestatd polls in each round. If it is stuck, any of them can be the cause. */
@@ -56,10 +57,9 @@ export class WouldHang extends ApiError {
 }
 
 export function createHangGate(context: GateContext): Gate['check'] {
-  const { ledger, now, readInBackground } = context;
+  const { ledger, now } = context;
   const retries = createRetryFinder(now);
-  /** The latest run of `recordOutageOfLoss` for each node. */
-  const outageRecordings = new Map<string, Promise<unknown>>();
+  const { clearanceFor, outageCheckOn } = createClearances(context);
   /** When a large listing last got each node's second slot. */
   const largeListingAt = new Map<string, number>();
 
@@ -75,23 +75,25 @@ export function createHangGate(context: GateContext): Gate['check'] {
   ): Promise<Clearance | undefined> {
     const blocking = blockingOf(request);
     if (blocking === undefined) return undefined;
+
     // A request that names no node runs on the one that we are connected to.
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
     // A request was recorded through another URL, so it may be for this node or for a namesake in another cluster. The boot
     // time tells which, and `readEvidence` records it in the ledger.
     if (ledger.needsBoot(node)) await readEvidence(context, read, node, MAX_SIGN_AGE_MS);
-    // A request may just have been lost. Wait until it is known whether an outage came with it.
-    if (!blocking.isBounded) await outageRecordings.get(node);
+    // A request may just have been lost. Wait for the check of whether an outage came with it.
+    if (!blocking.isBounded) await outageCheckOn(node);
     const lostBefore = lostRequestsOn(ledger, node);
     // A bounded request passes, unless both slots are held by lost requests that weren't merely interrupted (`isShutOut`).
     if (blocking.isBounded && !isShutOut(lostBefore)) return boundedClearance(node, lostBefore);
 
+    // Before the request is judged, a lost one may be due for its retry, which would free a slot.
     const evidence = await readEvidence(context, read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
     const dueRetry = await retries.findDue(request, evidence);
     const checkAgainLater = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
     // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
     if (dueRetry?.status === 'timed out' && checkAgainLater !== undefined) return checkAgainLater();
-    // A retry is due. Its `request` is undefined only if another release recorded one that this release doesn't know.
+    // A due retry's `request` is undefined only if another release recorded one that this release doesn't know.
     if (dueRetry?.request !== undefined) {
       await throwIfDaemonSilent(evidence, UNCACHED);
       const clearance = clearanceFor(dueRetry.request, evidence, [dueRetry]);
@@ -130,47 +132,6 @@ export function createHangGate(context: GateContext): Gate['check'] {
     }
     if (lost.length > 0) await throwIfDaemonSilent(evidence, FRESH_SIGN_MS);
     return clearanceFor(request, evidence, lost);
-  }
-
-  /**
-   * Builds the permission to send the request. `detail` saves the node's present state, to compare with if the request is lost.
-   */
-  function clearanceFor(request: GateRequest, { node, signs }: Evidence, lost: readonly UnboundedRequest[]): Clearance {
-    const activeStorages = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
-    const earlierAttempt = lost.find((recorded) => isSameRequest(recorded, request));
-    // No outage could explain a loss of this request: it is the retry after one has ended, or pvestatd was silent beforehand.
-    // Otherwise `HAD_OUTAGE` stays undefined, for `recordOutageOfLoss` or a later review to fill in.
-    const isOutageRuledOut = earlierAttempt?.status === 'hangs' || signs.isStatdSilent === true;
-    return {
-      node,
-      // The lost requests that this decision has taken into account.
-      despite: lost.map(({ name }) => name),
-      isRetry: earlierAttempt !== undefined,
-      detail: {
-        ...request,
-        uptime: signs.uptime,
-        storages: activeStorages.map(({ storage }) => storage),
-        [HAD_OUTAGE]: isOutageRuledOut ? false : undefined,
-      },
-      afterLoss() {
-        const noted = Promise.allSettled([recordOutageOfLoss(node)]);
-        outageRecordings.set(node, noted);
-        return noted;
-      },
-    };
-  }
-
-  /** Right after a request is lost, records whether there is an outage. By the next call, the outage may be over. */
-  async function recordOutageOfLoss(node: string): Promise<void> {
-    // This records any outage that the signs show.
-    await reviewLost(await readEvidence(context, readInBackground, node, UNCACHED));
-    const [firstLost, secondLost] = lostRequestsOn(ledger, node);
-    const isOnlySlowListing = firstLost?.status === 'too slow' && secondLost === undefined;
-    if (!isOnlySlowListing) return;
-    // If pvedaemon, the API's daemon, doesn't answer a ping either, other clients may hold all its workers, and the listing may
-    // only have waited for one. Record that as an outage, which allows a retry, though never with the last worker.
-    const isDaemonSilent = (await pingDaemon(readInBackground, node)) !== undefined;
-    if (isDaemonSilent) ledger.amend(firstLost, { [HAD_OUTAGE]: true });
   }
 
   return check;

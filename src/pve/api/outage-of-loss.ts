@@ -9,7 +9,7 @@
  *     at 03:00, all is well, and the history has no gap                  false
  *
  * pvestatd is the daemon that polls a node's storages, so it tends to hang together with a request. A lost request's `detail` holds
- * what was known when it was sent. Its `state` says how our wait ended: we stopped listening (`left`), or a proxy gave up (`failed`).
+ * what was known when it was sent. Its `state` is `left` if we stopped listening, and `failed` if a proxy gave up.
  */
 
 import { commaList, numberOf, rowsOf } from '../../api/lenient.ts';
