@@ -4,8 +4,7 @@
  *     Cluster demo (Proxmox VE 9.3.1): quorate, 2 of 3 nodes online. 32 guests (17 running) and 3 templates.
  *     Ceph reports HEALTH_WARN. 4 failed tasks in the last 24 h.
  *
- * `facts` holds what the health checks have read. A fact's `data` is undefined if it couldn't be read, and its `factGaps` say
- * what is missing. `base.guests` says whether the token sees all guests.
+ * `facts` holds what the health checks have read. A fact's `data` is undefined if it couldn't be read.
  */
 
 import { counted } from '../../answer/units.ts';
@@ -15,6 +14,11 @@ import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { noGuestsVisible } from '../common/guest-text.ts';
+
+/** Returns the sentences, with undefined in place of one that doesn't apply. */
+export function describeFigures(examination: Examination): readonly (string | undefined)[] {
+  return [describeNodes(examination), describeGuests(examination), describeCeph(examination), describeFailedTasks(examination)];
+}
 
 function describeNodes({ inventory, facts }: Examination): string {
   const status = facts.membership.data;
@@ -31,35 +35,37 @@ function describeNodes({ inventory, facts }: Examination): string {
   return `Cluster${name}${version}: ${quorumPrefix(status)}${online} of ${total} nodes online${maintenanceRemark}`;
 }
 
-function describeGuests({ base, inventory }: Examination): string {
-  const noGuestsSentence = noGuestsVisible(inventory, base.guests);
-  if (noGuestsSentence !== undefined) return noGuestsSentence;
-  const nonTemplates = inventory.guests.filter((g) => !g.template);
-  const templates = inventory.guests.length - nonTemplates.length;
-  // The state of other nodes is unknown, so their guests can't be counted as running.
-  const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';
-  const guests = `${counted(nonTemplates.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(nonTemplates)}${where})`;
-  return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
-}
-
-/** Returns the sentences, with `false` in place of one that doesn't apply. */
-export function describeFigures(examination: Examination): readonly (string | false)[] {
-  const { facts } = examination;
-  const { data: endedTasks, factGaps: taskGaps } = facts.ended;
-  const failedTasks = endedTasks?.filter((task) => task.state === 'failed').length;
-  // Some tasks couldn't be read, and not just those of particular nodes, so more may have failed.
-  const hasClusterWideGap = taskGaps.some(({ nodes }) => nodes === undefined);
-  const isLowerBound = failedTasks !== 0 && hasClusterWideGap;
-  const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
-  return [
-    describeNodes(examination),
-    describeGuests(examination),
-    ceph !== undefined && `Ceph reports ${ceph}`,
-    failedTasks !== undefined && `${isLowerBound ? 'At least ' : ''}${counted(failedTasks, 'failed task')} in the last 24 h`,
-  ];
-}
-
 function quorumPrefix(status: ClusterStatus | undefined): string {
   if (status?.quorate === undefined) return '';
   return status.quorate ? 'quorate, ' : 'NOT QUORATE, ';
+}
+
+function describeGuests({ base: { guests: guestVisibility }, inventory }: Examination): string {
+  const noGuestsSentence = noGuestsVisible(inventory, guestVisibility);
+  if (noGuestsSentence !== undefined) return noGuestsSentence;
+  const nonTemplates = inventory.guests.filter((g) => !g.template);
+  const templateCount = inventory.guests.length - nonTemplates.length;
+  // The noun is "visible guest" if the token may not see them all.
+  const guestCountText = counted(nonTemplates.length, `${visiblePrefix(guestVisibility)}guest`);
+  // If the state of other nodes is unknown, their guests can't be counted as running.
+  const hasUnknownNodes = inventory.nodes.some(({ status }) => status === 'unknown');
+  const guestsText = `${guestCountText} (${runningText(nonTemplates)}${hasUnknownNodes ? ' on this node' : ''})`;
+  return templateCount === 0 ? guestsText : `${guestsText} and ${counted(templateCount, 'template')}`;
+}
+
+function describeCeph({ facts }: Examination): string | undefined {
+  const health = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
+  return health === undefined ? undefined : `Ceph reports ${health}`;
+}
+
+function describeFailedTasks({ facts }: Examination): string | undefined {
+  const { data: endedTasks, factGaps: gaps } = facts.ended;
+  if (endedTasks === undefined) return undefined;
+  const failedCount = endedTasks.filter((task) => task.state === 'failed').length;
+  const sentence = `${counted(failedCount, 'failed task')} in the last 24 h`;
+  // "At least 0" would say nothing.
+  if (failedCount === 0) return sentence;
+  // A gap says which tasks couldn't be read. One that names no nodes concerns them all.
+  const lacksTasksOfAllNodes = gaps.some(({ nodes }) => nodes === undefined);
+  return lacksTasksOfAllNodes ? `At least ${sentence}` : sentence;
 }

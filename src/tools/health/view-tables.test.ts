@@ -8,7 +8,8 @@ import { healthChecks } from '../../health/all-checks.ts';
 import { serverFactGaps } from '../../health/backups/server-facts.ts';
 import type { CheckGap, FactGap } from '../../health/engine/missing-data.ts';
 import { rowContext } from './finding-rows.ts';
-import { checkGapRows, viewSections } from './view-tables.ts';
+import { checkGapRows } from './unseen-rows.ts';
+import { viewSections } from './view-tables.ts';
 
 function gapsOf(factGap: Partial<FactGap>, whole = false): readonly CheckGap[] {
   return healthChecks

@@ -2,16 +2,15 @@
  * Lists a health check's findings one by one, for the web page, the chat cards and the report, which have room for all that the
  * text leaves out. A failing disk that has degraded its ZFS pool is one *problem*, and gets these rows:
  *
- *     table      trouble            check     what                is_cause
- *     troubles   PVE-D01 critical             Disk failing
- *     details    PVE-D01 critical   PVE-D01   Disk failing        true
- *     details    PVE-D01 critical   PVE-D03   ZFS pool degraded   false
+ *     table      what                is_cause
+ *     troubles   Disk failing
+ *     details    Disk failing        true
+ *     details    ZFS pool degraded   false
  *
- * A *group* holds the problems of one check and severity. A *gap* is data that a check had to do without.
+ * A *group* holds the problems of one check and severity. A finding is `on` an *object*, such as a node or a disk.
  */
 
 import { bool, extra, int, list, table, text } from '../../answer/spec.ts';
-import { privilegesText } from '../../api/requirement.ts';
 import { acceptLine } from '../../findings/accept-text.ts';
 import type { Accepted } from '../../findings/accepting.ts';
 import { adviceFor } from '../../findings/advice.ts';
@@ -20,21 +19,16 @@ import type { CheckFinding } from '../../findings/check.ts';
 import { evidenceByObject, evidenceWithDoubt } from '../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
-import { bySeverity } from '../../findings/priority.ts';
 import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
-import { type CheckGap, isUnexpectedGap, sparesLargeCluster } from '../../health/engine/missing-data.ts';
-import { hidesProblem } from '../../health/run/check-gaps.ts';
-import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
-import { sparesGuests } from './gap-sentences.ts';
 
 /**
  * `troubles` has a row for each group, and `details` for each of its findings, joined by the key `trouble`. `accepted` lists the
- * findings that the administrator has accepted, and `unseen` the gaps. These names are published. `extra` hides a column by
- * default.
+ * findings that the administrator has accepted, and `unseen` the data that checks lacked. These names are published.
+ * `extra` hides a column by default.
  */
 export const viewTables = {
   troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
@@ -90,7 +84,7 @@ export const viewTables = {
 export function viewSections(groups: readonly FindingGroup<Problem>[], accepted: readonly Accepted[], context: RowContext) {
   return {
     troubles: groups.map((group) => ({
-      trouble: problemKey(group),
+      trouble: groupKey(group),
       id: group.check.id,
       severity: group.severity,
       what: whatHappenedTo(group.members),
@@ -100,24 +94,25 @@ export function viewSections(groups: readonly FindingGroup<Problem>[], accepted:
   };
 }
 
-function problemKey({ check, severity }: FindingGroup): string {
+/** The value of `trouble`: the check's full id and the severity. */
+function groupKey({ check, severity }: FindingGroup): string {
   return `${check.id} ${severity}`;
 }
 
 /** Returns a row for each finding of each problem in the group. */
 function detailRows(group: FindingGroup<Problem>, context: RowContext) {
-  const mainFindings = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
-  const combinedEvidence = combineEvidence(mainFindings.map(({ finding }) => finding));
+  const findingsOfGroupCheck = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
+  const objectEvidenceByFirstFinding = combineEvidence(findingsOfGroupCheck.map(({ finding }) => finding));
   return group.members.flatMap((problem) => {
     const { causes, related } = relationsOf(problem);
     // A problem is headed by its most severe finding, which counts as the cause unless it follows from another.
     const cause = causes[0] ?? problem;
     const relatedFindings = new Set(related);
     return findingsOf(problem).map((result) => ({
-      trouble: problemKey(group),
+      trouble: groupKey(group),
       is_cause: result === cause,
       is_related: relatedFindings.has(result),
-      object_evidence: combinedEvidence.get(result.finding),
+      object_evidence: objectEvidenceByFirstFinding.get(result.finding),
       ...toDetailRow(result, context),
     }));
   });
@@ -131,6 +126,7 @@ function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, str
 
 function toDetailRow({ check, finding, severity }: CheckFinding, context: RowContext) {
   const { on, fault } = finding;
+  // `textFor` and `stepFor` drop the advice that names a tool which the caller lacks (`context.missing`).
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
@@ -153,47 +149,4 @@ function toDetailRow({ check, finding, severity }: CheckFinding, context: RowCon
     remark: textFor(context.missing, remark) || undefined,
     accept: acceptLine(check.id, [{ name: on.name, fault }], context.cluster),
   };
-}
-
-/** Returns the kind of error if the read failed. Undefined if it lacked a privilege or was skipped. */
-function findErrorKind({ kind, missingPrivilege, skipped }: CheckGap): CheckGap['kind'] {
-  return missingPrivilege === undefined && skipped === undefined ? kind : undefined;
-}
-
-/** Whether a node is down, or a read failed on particular nodes. */
-function isNodeProblem(gap: CheckGap): boolean {
-  return gap.isDown === true || (gap.nodes !== undefined && findErrorKind(gap) !== undefined);
-}
-
-/**
- * Builds the rows of `unseen`, one for each reason or missing privilege. If the token lacks Sys.Audit on two paths, one row names
- * both, and all the data that this hides. Failed nodes are left out: the answer reports them elsewhere.
- */
-export function checkGapRows({ checkGaps }: Pick<HealthVerdict, 'checkGaps'>) {
-  const gaps = checkGaps.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
-  // What wasn't read at all is named before what lacks a part.
-  gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
-  const causeOf = ({ missingPrivilege, why }: CheckGap): string =>
-    missingPrivilege === undefined ? String(why) : privilegesText(missingPrivilege);
-  return [...groupBy(gaps, causeOf).values()].map((sameCause) => {
-    const [firstGap] = sameCause;
-    const { missingPrivilege, why } = firstGap;
-    const distinct = (pick: (gap: CheckGap) => string | readonly string[]) => nonEmpty([...new Set(sameCause.flatMap(pick))]);
-    return {
-      what: distinct(({ what = [] }) => what),
-      why: String(why),
-      kind: findErrorKind(firstGap),
-      storages: distinct(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
-      privilege: missingPrivilege && privilegesText(missingPrivilege),
-      paths: distinct((gap) => gap.missingPrivilege?.path ?? []),
-      by_design: !sameCause.some((gap) => isUnexpectedGap(gap)),
-      spared: findSpared(sameCause),
-    };
-  });
-}
-
-/** Says what was left out, if all these gaps are only there to spare a large cluster. */
-function findSpared(gaps: readonly CheckGap[]): 'guests' | 'nodes' | undefined {
-  if (!gaps.every(sparesLargeCluster)) return undefined;
-  return gaps.every(sparesGuests) ? 'guests' : 'nodes';
 }

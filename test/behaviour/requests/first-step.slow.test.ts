@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { problemGroups } from '../../../src/findings/groups.ts';
 import { FULLY_CHECKED } from '../../../src/health/engine/budget.ts';
 import { optionalSteps, worstCause } from '../../../src/tools/common/details-call.ts';
-import { beginsWithStepFor } from '../../../src/tools/health/reread-step.ts';
+import { beginsWithStepFor } from '../../../src/tools/health/first-step.ts';
 import { fill, healthyLab } from '../../contract/agreement/planted-faults.ts';
 import { openHarness } from '../../support/harness.ts';
 import { DAY, type HomeLab, NOW } from '../../support/home-lab.ts';

@@ -4,7 +4,7 @@ import { openHarness } from '../../../test/support/harness.ts';
 import { shortId } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { checkOf } from '../../health/run/select-checks.ts';
-import { narrowerScopes } from './continuation.ts';
+import { narrowerScopes } from './late-steps.ts';
 
 const CONFIG_COMPARISONS = ['S07', 'S11', 'G20', 'G31', 'G32'];
 const FIREWALL_COMPARISONS = ['F01', 'F10'];

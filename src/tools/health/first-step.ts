@@ -1,0 +1,20 @@
+/** Helps to make sure that the first call in an answer's `Next:` lines, its first *step*, is about the worst problem. */
+
+import type { RankedFinding } from '../../findings/check.ts';
+import { type MissingTools, stepFor, type Words } from '../../util/words/phrase.ts';
+import { optionalSteps } from '../common/details-call.ts';
+import { isCoveredBy, type Reread } from './reread-step.ts';
+
+/** Whether there is a step, and the caller can use some of it, although they lack these tools. */
+export function canFollow(step: Words | undefined, missingTools: MissingTools | undefined): boolean {
+  return step !== undefined && stepFor(missingTools, step) !== '';
+}
+
+/** Whether these steps begin with one about `cause`. Also true if there are none, since no other finding's then comes first. */
+export function beginsWithStepFor(cause: RankedFinding, [firstStep]: readonly Words[], reread: Reread | undefined): boolean {
+  if (firstStep === undefined) return true;
+  // Callers put the step that rereads old data first, if there is one.
+  if (isCoveredBy(reread, cause)) return true;
+  const stepsToCephOrSdn = optionalSteps([cause]);
+  return stepsToCephOrSdn.includes(firstStep);
+}

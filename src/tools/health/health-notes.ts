@@ -1,0 +1,65 @@
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { checkArgument } from '../../findings/check.ts';
+import { CHECK } from '../../findings/check-ids.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
+import type { Check } from '../../health/engine/define-check.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import { type CheckSelection, comparingIds, howToCompare, namesChecks } from '../../health/run/select-checks.ts';
+import { isRunningVm } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import type { GuestRange } from './health-pages.ts';
+
+export function healthNotes(
+  args: CheckSelection,
+  checks: readonly Check[],
+  range: GuestRange,
+  verdict: HealthVerdict,
+): readonly string[] {
+  return [...scopeNotes(args), ...laterPageNotes(checks, range), ...cableNotes(args, checks), ...unknownCheckNotes(verdict)];
+}
+
+function scopeNotes({ node, vmid }: CheckSelection): readonly string[] {
+  const scope = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
+  return scope === undefined ? [] : [`This covers only ${scope}, not the cluster as a whole.`];
+}
+
+/** Says what only the first page checks. `from` is 0 there, and below `GROUP_PAGES` on a page that continues with more guests. */
+function laterPageNotes(checks: readonly Check[], { from }: GuestRange): readonly string[] {
+  const isLaterPage = from > 0;
+  if (!isLaterPage) return [];
+  const note = 'The first page covers the cluster and its nodes.';
+  const isGuestPage = from < GROUP_PAGES;
+  const comparingCheckIds = comparingIds(checks);
+  const hasComparingChecks = comparingCheckIds !== '';
+  if (!isGuestPage || !hasComparingChecks) return [note];
+  return [
+    `${note} ${comparingCheckIds} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(checks)}.`,
+  ];
+}
+
+const LINK_CHECKS: readonly string[] = [CHECK.interfaceDown, CHECK.bondMemberDown, CHECK.bridgePortDown];
+
+/** Says what the checks of links can't see, but only if the call asks for them or for their area. */
+function cableNotes(args: CheckSelection, checks: readonly Check[]): readonly string[] {
+  const isAboutNetwork = namesChecks(args) || args.area?.includes('network') === true;
+  if (!isAboutNetwork || !checks.some(({ id }) => LINK_CHECKS.includes(id))) return [];
+  return [
+    "The API doesn't show a pulled cable or a dead switch port. On the node, `ip -br link` shows NO-CARRIER, and the journal says when the link went down.",
+  ];
+}
+
+/** Points out that the administrator has accepted the findings of a check that doesn't exist, perhaps by a typing error. */
+function unknownCheckNotes({ entries }: HealthVerdict): readonly string[] {
+  const ids = new Set(entries.inForce.map(({ entry }) => entry.id));
+  const unknownIds = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
+  return unknownIds.length === 0 ? [] : [`Findings of ${unknownIds.join(', ')} are accepted, but there is no such check.`];
+}
+
+/** Says that `area=disks` left out the file systems inside VMs. It does unless one guest is asked about, to spare the agents. */
+export function sparedAgentGaps({ area = [], node }: CheckSelection, checks: readonly Check[], guests: readonly Guest[]): Gaps {
+  const isSpared = area.includes('disks') && !checks.some(({ id }) => id === CHECK.vmFileSystemFillingUp);
+  if (!isSpared || !guests.some(isRunningVm)) return NO_GAPS;
+  const args = `${checkArgument(CHECK.vmFileSystemFillingUp)}${node === undefined ? '' : ` node=${node}`}`;
+  return { ...NO_GAPS, expectedGaps: [{ what: `file systems inside VMs (see check_health ${args})` }] };
+}

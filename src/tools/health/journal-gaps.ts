@@ -1,0 +1,36 @@
+/**
+ * Reports that a health check couldn't use the journal at all, so that its answer doesn't read as if the journal had been
+ * searched. As a rule, the last line, "Not checked", says so. If `check=` names a check of the journal, the headline does.
+ */
+
+import { unreadGaps } from '../../api/make-gaps.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
+import type { Check } from '../../health/engine/define-check.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
+import type { Call } from '../../pve/api/call.ts';
+
+/** Returns why this call can't read the journal, if its checks would have read it. */
+function whyNoJournal({ facts }: Examination): string | undefined {
+  return facts.journal.factGaps.find(({ skipped }) => skipped === 'absent')?.why.toString();
+}
+
+/** Reports an unread journal as an unexpected gap, if `check=` names a check that needs it. Otherwise returns undefined. */
+export function requiredJournalGaps(args: CheckSelection, checks: readonly Check[], examination: Examination): Gaps | undefined {
+  const why = whyNoJournal(examination);
+  const namesJournalCheck = namesChecks(args) && checks.some(({ needs }) => needs.includes('journal'));
+  return namesJournalCheck && why !== undefined ? unreadGaps(true, `the journal wasn't read, as ${why}`) : undefined;
+}
+
+/** Adds the journal to the line "Not checked", if it couldn't be read. */
+export function journalGaps(call: Call, examination: Examination): Gaps {
+  if (whyNoJournal(examination) === undefined) return NO_GAPS;
+  // If the journal is allowed and still unread, it is listed after "Hidden from this token:".
+  return { ...NO_GAPS, expectedGaps: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
+}
+
+/** Reports an unread journal in the view's table of what wasn't checked. */
+export function journalGapRows(examination: Examination) {
+  const why = whyNoJournal(examination);
+  return why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }];
+}
