@@ -11,7 +11,7 @@ import { readColumnOf } from './guest-cells.ts';
 import type { Listed } from './guest-order.ts';
 import { type GuestFacts, type GuestValue, NO_VALUES, type Values } from './guest-value.ts';
 import { type InventoryView, inventoryValueOf } from './inventory-values.ts';
-import { factsReader } from './read-columns.ts';
+import { factsReader } from './read-guest-facts.ts';
 import { scanGuests, withoutProgress } from './scan-guests.ts';
 
 export interface Examined extends Listed {

@@ -3,8 +3,9 @@
 import { unique } from '../../util/collections/unique.ts';
 import { type CallArguments, suggestCall, type Words } from '../../util/words/phrase.ts';
 import { findField } from '../common/fields.ts';
-import { DISK_FIELDS, NIC_FIELDS } from './device-lists.ts';
 import { GUEST_FIELDS } from './guest-table.ts';
+import { DISK_FIELDS } from './list-disks.ts';
+import { NIC_FIELDS } from './list-nics.ts';
 
 export type DeviceList = 'disks' | 'nics';
 

@@ -6,8 +6,7 @@
  *     100                        seabios    *ruled out*
  *     130, on an offline node    unknown    *undecided*
  *
- * `applyConditions` reads the values. It returns all guests as `examined`, and those that aren't ruled out as `remaining`. This
- * file divides the latter into matches and undecided guests, and collects the *gaps*, which say what couldn't be read.
+ * *Gaps* say what couldn't be read.
  */
 
 import { ApiError } from '../../api/errors.ts';
@@ -48,7 +47,7 @@ export interface Outcome extends Search {
 }
 
 /** These columns are known even for the guests of a node that is down. */
-const CLUSTER_COLUMNS: ReadonlySet<string> = new Set(['vmid', 'node', 'type', 'pool', 'tags']);
+const COLUMNS_KNOWN_WHEN_OFFLINE: ReadonlySet<string> = new Set(['vmid', 'node', 'type', 'pool', 'tags']);
 
 const EXAMPLE_CHARS = 40;
 
@@ -58,7 +57,9 @@ const EXAMPLE_CHARS = 40;
  * @param furtherNames the columns that are wanted of all matching guests, as for totals
  */
 export function askFor(conditions: readonly Condition[], furtherNames: readonly string[]): Question {
-  const columns = [...conditions.map(({ column }) => column), ...furtherNames.map((name) => compareColumn(name, 'by'))];
+  // An error about one of these names blames the argument `by=`.
+  const furtherColumns = furtherNames.map((name) => compareColumn(name, 'by'));
+  const columns = [...conditions.map(({ column }) => column), ...furtherColumns];
   // If two conditions need different data for one column, the more thorough read serves both.
   const costliestLast = columns.toSorted((a, b) => costOf(a) - costOf(b));
   const costliestByName = new Map(costliestLast.map((column) => [column.name, column]));
@@ -76,20 +77,21 @@ export async function findMatches(
   // A guest that is listed without a pool may be in one that the token can't see.
   const needsPools = columns.some(({ name }) => name === 'pool');
   const poolGaps = needsPools ? await poolCoverage(call) : NO_GAPS;
-  const search = await applyConditions(call, { inventory, seesAllPools: poolGaps.coverage === 'complete' }, listed, question);
-  requireNumbers(conditions, search.examined);
-  const nodes = findNodesInScope(search.examined, conditions);
-  const undecided = search.remaining
-    .map((examined) => findUndecided(examined, conditions))
-    .filter((value) => value !== undefined);
+  const seesAllPools = poolGaps.coverage === 'complete';
+  const search = await applyConditions(call, { inventory, seesAllPools }, listed, question);
+  const { examined: allGuests, remaining: notRuledOut } = search;
+
+  requireNumbers(conditions, allGuests);
+  const nodes = findNodesInScope(allGuests, conditions);
+  const undecided = notRuledOut.map((examined) => findUndecided(examined, conditions)).filter((value) => value !== undefined);
   const undecidedVmids = new Set(undecided.map(({ vmid }) => vmid));
-  const matches = search.remaining.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
+  const matches = notRuledOut.filter(({ guest }) => !undecidedVmids.has(guest.vmid));
   const hasOnlyUndecided = matches.length === 0 && undecided.length > 0;
   return {
     ...search,
     matches,
     undecided,
-    isAllUnknown: hasOnlyUndecided && !hasKnownMismatch(search.examined, undecided, conditions),
+    isAllUnknown: hasOnlyUndecided && !hasKnownMismatch(allGuests, undecided, conditions),
     nodes,
     gaps: mergeGaps(coverage, membershipGaps, poolGaps, staleInventoryGaps(inventory, nodes), search.gaps),
   };
@@ -97,8 +99,8 @@ export async function findMatches(
 
 /** Returns the nodes of the guests that the question may be about. With `where=node=pve1`, an offline pve3 doesn't matter. */
 function findNodesInScope(examined: readonly Examined[], conditions: readonly Condition[]): ReadonlySet<string> {
-  const clusterConditions = conditions.filter(({ column }) => CLUSTER_COLUMNS.has(column.name));
-  const guestsInScope = examined.filter(({ values }) => !isRuledOut(values, clusterConditions));
+  const decidableConditions = conditions.filter(({ column }) => COLUMNS_KNOWN_WHEN_OFFLINE.has(column.name));
+  const guestsInScope = examined.filter(({ values }) => !isRuledOut(values, decidableConditions));
   return new Set(guestsInScope.map(({ guest }) => guest.node));
 }
 
@@ -118,9 +120,10 @@ function hasKnownMismatch(
   const undecidedConditions = conditions.filter(({ column }) => unknownFields.has(column.name));
   const otherConditions = conditions.filter(({ column }) => !unknownFields.has(column.name));
   const candidates = examined.filter(({ values }) => !isRuledOut(values, otherConditions));
-  return undecidedConditions.some((condition) =>
-    valuesIn(candidates, condition).some((value) => value.items.length > 0 && condition.holds(value) === false),
-  );
+  return undecidedConditions.some((condition) => {
+    const existingValues = valuesIn(candidates, condition).filter(({ items }) => items.length > 0);
+    return existingValues.some((value) => condition.holds(value) === false);
+  });
 }
 
 /** Returns the outages to mention in the headline, such as "pve3 is up, but not in the cluster". */
@@ -135,8 +138,10 @@ export function unknownValueGaps(unknownValues: readonly UnknownValue[]): Gaps {
 /** Refuses `<` or `>` on a setting that turned out to hold text, such as `bios>1`, since no guest could ever match. */
 function requireNumbers(conditions: readonly Condition[], examined: readonly Examined[]): void {
   for (const condition of conditions) {
+    // `limit` is set for `<` and `>`, and its `measure` reads a value as a number.
     const { column, limit, text } = condition;
-    if (limit === undefined || column.scale !== 'setting') continue;
+    const isProxmoxSetting = column.scale === 'setting';
+    if (limit === undefined || !isProxmoxSetting) continue;
     const items = valuesIn(examined, condition).flatMap((value) => value.items);
     const nonNumber = items.find((item) => item !== undefined && limit.measure(item) === undefined);
     if (nonNumber === undefined) continue;

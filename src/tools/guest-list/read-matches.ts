@@ -18,12 +18,13 @@ import { unique } from '../../util/collections/unique.ts';
 import { type Fields, resolveFields } from '../common/fields.ts';
 import type { Examined } from './apply-conditions.ts';
 import { prepareBareValues } from './bare-values.ts';
+import { withShownColumns, withTextLimitedTo } from './column-visibility.ts';
 import type { Condition } from './conditions.ts';
 import { fillTable, type TableAnswer } from './fill-table.ts';
 import { askFor, findMatches, type Outcome, type Population } from './find-matches.ts';
 import type { Filters } from './guest-filters.ts';
 import { keyOf, type Listed, type Sort } from './guest-order.ts';
-import { GUEST_FIELDS, isInInventory, withOnlyInText, withShownColumns } from './guest-table.ts';
+import { GUEST_FIELDS, isInInventory } from './guest-table.ts';
 
 export interface MatchQuery {
   /** Those of `where=`, and the filters that are evaluated as conditions. */
@@ -105,7 +106,7 @@ function chooseColumns({ conditions, sort }: MatchQuery, page: PageRequest): Cho
   const compared = unique(conditions.map(({ column }) => column.name));
   const comparesDetail = compared.some((name) => !FILTER_COLUMNS.has(name));
   const askedFields = resolveFields(GUEST_FIELDS, page.fields);
-  const baseFields = comparesDetail ? withOnlyInText(askedFields, BRIEF_COLUMNS) : askedFields;
+  const baseFields = comparesDetail ? withTextLimitedTo(askedFields, BRIEF_COLUMNS) : askedFields;
   const fields = withShownColumns(baseFields, [...compared, sort]);
   const shownByDefault = comparesDetail ? [...BRIEF_COLUMNS, ...compared, sort] : [...EXPLAINED_COLUMNS, sort];
   const hasFieldsArgument = fields.names.length > 0;

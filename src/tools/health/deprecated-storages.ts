@@ -38,7 +38,7 @@ function fullestRows(storages: readonly Storage[], examination: Examination) {
     if (storage.state !== 'available' || totalBytes === undefined || usedBytes === undefined) return [];
     // A storage's forecast of when it will be full also holds its free bytes, if a node has reported them.
     const reportedFreeBytes = outlookOf(storage, forecasts)?.free;
-    // If writes fail on the storage, its state becomes `unwritable`, and its free bytes 0.
+    // A stop of writes can change the state, for example to `unwritable`, which leaves 0 bytes free.
     const { state, free: freeBytes } = stateAndRoom(storage, writeStops, reportedFreeBytes);
     const usedShare = shareOf(usedBytes, totalBytes);
     return [

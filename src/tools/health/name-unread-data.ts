@@ -5,7 +5,7 @@
  *     gaps                                              names
  *     disks, on the node n2                             disks on n2
  *     a whole storage, and a part of the backups        storage pbs-offsite and some backups
- *     the configurations of 12 guests                   details of 12 guests
+ *     12 guests that weren't read                       details of 12 guests
  */
 
 import { compareNatural } from '../../answer/sort-key.ts';

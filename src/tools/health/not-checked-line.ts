@@ -81,7 +81,7 @@ function describeMissingData(gap: CheckGap): string {
   // The gap is in certain storages, guests or datastores, which `missingDataNames` can name.
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const isOnCertainNodes = nodes !== undefined;
-  // As with the data of a guest without an agent. The name `UNKNOWN_RULES` keeps its reason.
+  // The data of a guest without an agent is an example. "Rules with unknown settings" are an exception, and keep their reason.
   const isNormallyUnreadable = skipped === 'unobtainable' && what !== UNKNOWN_RULES;
   if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : namePartOf(what);
   return `${what} (${why})`;
