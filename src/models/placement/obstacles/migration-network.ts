@@ -8,7 +8,7 @@
  * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
  * node after the guest's own has failed.
  *
- * In the tests, `host` is the target node, and `model` holds all that was read of the cluster.
+ * Below, `host` is the target node, and `model` holds all that was read of the cluster.
  *
  * Limit: a node with two addresses in the migration network gets a `yes`, although Proxmox VE refuses to migrate to it.
  */
@@ -18,7 +18,7 @@ import type { Host, Model } from '../model.ts';
 import type { Rule } from '../verdict.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-// No row says `no`, because the API doesn't show an address from DHCP, a script or a file in `interfaces.d`.
+// No rule says `no`, because the API doesn't show an address from DHCP, a script or a file in `interfaces.d`.
 export const MIGRATION_NETWORK_RULES: readonly Rule<GuestOnTarget>[] = [
   { topic: 'migration network', when: mayLackAddress, migration: 'unknown' },
   { topic: 'migration network', note: networkOnNoNode },
@@ -27,14 +27,16 @@ export const MIGRATION_NETWORK_RULES: readonly Rule<GuestOnTarget>[] = [
 function mayLackAddress({ parsed: { model }, host }: GuestOnTarget): string | undefined {
   const network = model.facts.migrationNetwork;
   if (network === 'unread') return "can't see whether a migration network is set";
-  if (network === undefined || showsAddress(model, host, network.cidr)) return undefined;
-  const address = `address in the migration network ${network.cidr}`;
+  const hasNoMigrationNetwork = network === undefined;
+  if (hasNoMigrationNetwork || showsAddress(model, host, network.cidr)) return undefined;
+
+  const addressText = `address in the migration network ${network.cidr}`;
+  // `allBridges` is set if the token can see every bridge. Otherwise the address may be on a hidden one.
   const seesAllInterfaces = host.interfaces !== undefined && model.facts.allBridges === true;
-  if (!seesAllInterfaces) return `can't see whether ${host.node} has an ${address}`;
-  // Other nodes show an address, and this one doesn't. If none does, `networkOnNoNode` applies instead.
-  return anyNodeShowsAddress(model, network.cidr)
-    ? `${host.node} shows no ${address}; without one, a migration fails`
-    : undefined;
+  if (!seesAllInterfaces) return `can't see whether ${host.node} has an ${addressText}`;
+  // No node shows an address, so the target isn't the odd one out. `networkOnNoNode` adds a note instead.
+  if (!anyNodeShowsAddress(model, network.cidr)) return undefined;
+  return `${host.node} shows no ${addressText}; without one, a migration fails`;
 }
 
 /**
@@ -57,10 +59,8 @@ function anyNodeShowsAddress(model: Model, cidr: string): boolean {
  * alias such as `vmbr0:1` has no state of its own, so it counts as up.
  */
 function showsAddress({ facts }: Model, host: Host, cidr: string): boolean {
-  const interfaces = [...(host.interfaces?.values() ?? [])].filter(({ active, type }) => active || type === 'alias');
-  const clusterAddress = facts.membership?.status?.members.find(({ node }) => node === host.node)?.ip ?? [];
-  return interfaces
-    .flatMap(({ addresses }) => addresses)
-    .concat(clusterAddress)
-    .some((address) => isWithin(address, [cidr]));
+  const upInterfaces = [...(host.interfaces?.values() ?? [])].filter(({ active, type }) => active || type === 'alias');
+  const isOnInterface = upInterfaces.some(({ addresses }) => addresses.some((address) => isWithin(address, [cidr])));
+  const clusterAddress = facts.membership?.status?.members.find(({ node }) => node === host.node)?.ip;
+  return isOnInterface || (clusterAddress !== undefined && isWithin(clusterAddress, [cidr]));
 }

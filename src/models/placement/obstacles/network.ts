@@ -20,9 +20,7 @@ import type { ObstaclePart, Rule, RuleTest } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-/**
- * Builds a row's test that runs `find` on each of the guest's links. The first reason is the row's, and `parts` lists them all.
- */
+/** Builds a `when` that tries `find` on each of the guest's links. It gives the first reason, and lists them all in `parts`. */
 function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): RuleTest<GuestOnTarget> {
   return (onTarget) => {
     const parts: ObstaclePart[] = [];
@@ -40,11 +38,12 @@ function nameOf({ name, vlans }: Link): string {
   return vlans.length === 1 ? `${name}.${vlans[0]}` : name;
 }
 
-// Without its bridge a guest doesn't start. Without its VLAN it starts, but is cut off.
 export const BRIDGE_RULES: readonly Rule<GuestOnTarget>[] = [
+  // Without its bridge, a guest doesn't start.
   { topic: 'bridge', when: anyLink(missingBridge), anyMove: 'no' },
   { topic: 'bridge', when: anyLink(uncheckedBridge), anyMove: 'unknown' },
   { topic: 'bridge', when: anyLink(bridgeDown), anyMove: 'risky' },
+  // Without its VLAN or an uplink, it starts, but is cut off.
   { topic: 'VLAN', when: anyLink(missingVlans), anyMove: 'no' },
   { topic: 'VLAN', when: anyLink(missingUplink), anyMove: 'no' },
 ];
@@ -55,32 +54,37 @@ export const ZONE_RULES: readonly Rule<GuestOnTarget>[] = [
   { topic: 'SDN', when: anyLink(unloadedZone), anyMove: 'risky' },
 ];
 
+/** A link without a `bridge` runs over none of the node's bridges, so it can't lack one. */
 function isBridgeUnlisted({ bridge }: Link, { host }: GuestOnTarget): boolean {
   return bridge !== undefined && host.interfaces?.has(bridge) !== true;
 }
 
 /** Whether a bridge that the target doesn't list can be taken not to exist. */
-function canSeeAllBridges({ parsed, host }: GuestOnTarget): boolean {
-  if (host.interfaces === undefined || parsed.model.facts.allBridges !== true) return false;
-  // If the guest's own node lists no bridge at all, they are set up where the API doesn't look, such as interfaces.d.
+function listsAllBridges({ parsed, host }: GuestOnTarget): boolean {
+  const tokenSeesAllBridges = parsed.model.facts.allBridges === true;
+  if (host.interfaces === undefined || !tokenSeesAllBridges) return false;
+  if (host.node !== parsed.guest.node) return true;
+  // The target is the guest's own node, as when we predict its next boot. If that node lists no bridge at all, its bridges are
+  // set up where the API doesn't look, such as interfaces.d.
   // Limit: if the node lists any other bridge, one from interfaces.d counts as missing, also in a reboot plan.
-  return host.node !== parsed.guest.node || [...host.interfaces.values()].some(isBridge);
+  return [...host.interfaces.values()].some(isBridge);
 }
 
 /**
- * Applies if the target lacks the bridge, or if a reboot would delete the VNet.
+ * Applies if the target lacks the bridge or VNet.
  *
  * Limit: a target whose bridge exists, but has lost its port, isn't ruled out. That node has an alarm of its own (PVE-W06).
  */
 function missingBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
+  // `isDeleted` is set only when we predict a boot, for a VNet whose deletion is pending.
   if (link.isDeleted) return `the boot applies the pending deletion of VNet ${link.name}`;
-  return isBridgeUnlisted(link, onTarget) && canSeeAllBridges(onTarget)
+  return isBridgeUnlisted(link, onTarget) && listsAllBridges(onTarget)
     ? `bridge ${link.bridge} is missing on ${onTarget.host.node}`
     : undefined;
 }
 
 function uncheckedBridge(link: Link, onTarget: GuestOnTarget): string | undefined {
-  if (!isBridgeUnlisted(link, onTarget) || canSeeAllBridges(onTarget)) return undefined;
+  if (!isBridgeUnlisted(link, onTarget) || listsAllBridges(onTarget)) return undefined;
   return `can't see whether bridge ${link.bridge} exists on ${onTarget.host.node}`;
 }
 
@@ -88,7 +92,7 @@ function outsideZone({ name, zone }: Link, { host }: GuestOnTarget): string | un
   return zone === undefined || isInZone(zone, host.node) ? undefined : `VNet ${name}: zone ${zone.id} is not on ${host.node}`;
 }
 
-/** Applies if the zone is on the target, but isn't known to work there. A zone that isn't loaded yet has a row of its own. */
+/** Applies if the zone is on the target, but isn't known to work there. `unloadedZone` reports the status `NOT_LOADED`. */
 function brokenZone({ name, zone }: Link, { host }: GuestOnTarget): string | undefined {
   if (zone === undefined || !isInZone(zone, host.node)) return undefined;
   const status = host.zones.get(zone.id) ?? 'unknown';
@@ -102,11 +106,9 @@ function unloadedZone({ name, zone }: Link, { host }: GuestOnTarget): string | u
   return `${host.node} hasn't loaded the latest SDN configuration, so it may lack VNet ${name}`;
 }
 
-/**
- * Returns the link's bridge on the target. Undefined if the guest's interface is unplugged, because it then has nothing to lose.
- */
-function bridgeOnTarget({ bridge, isUp }: Link, { host }: GuestOnTarget): NodeInterface | undefined {
-  return bridge !== undefined && isUp ? host.interfaces?.get(bridge) : undefined;
+/** Returns the link's bridge on the target, unless the guest's interface is unplugged, and so has no connection to lose. */
+function bridgeOnTarget({ bridge, isUp: isPluggedIn }: Link, { host }: GuestOnTarget): NodeInterface | undefined {
+  return bridge !== undefined && isPluggedIn ? host.interfaces?.get(bridge) : undefined;
 }
 
 function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
@@ -120,7 +122,10 @@ function bridgeDown(link: Link, onTarget: GuestOnTarget): string | undefined {
 /** Caches which VLANs a bridge carries, because thousands of guests ask about the same few. */
 const vlansByBridge = new WeakMap<NodeInterface, Map<number, boolean>>();
 
-/** Whether a bridge passes a VLAN. Only a VLAN-aware bridge filters, and VLAN 1 is its untagged one. */
+/**
+ * Whether a bridge passes a VLAN. Only a VLAN-aware bridge filters, by its list `vids`, and VLAN 1 is its untagged one. An
+ * unknown bridge gets the benefit of the doubt.
+ */
 export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): boolean {
   if (bridge?.vlanAware !== true || bridge.vids === undefined || vlan === 1) return true;
   const cache = vlansByBridge.get(bridge) ?? new Map<number, boolean>();
@@ -131,12 +136,12 @@ export function carriesVlan(bridge: NodeInterface | undefined, vlan: number): bo
   return cache.get(vlan) === true;
 }
 
-/** Applies if the guest uses a VLAN that its bridge carries now, and the target's doesn't. `vids` lists a bridge's VLANs. */
+/** Applies if the guest uses a VLAN that its bridge carries now, and the target's doesn't. */
 function missingVlans(link: Link, onTarget: GuestOnTarget): string | undefined {
   const { sourceBridge } = link;
   const targetBridge = bridgeOnTarget(link, onTarget);
   const allowsSameVlans = targetBridge?.vids === sourceBridge?.vids;
-  if (allowsSameVlans || link.vlans.every((vlan) => carriesVlan(targetBridge, vlan))) return undefined;
+  if (allowsSameVlans) return undefined;
   const lostVlans = link.vlans.filter((vlan) => !carriesVlan(targetBridge, vlan) && carriesVlan(sourceBridge, vlan));
   return lostVlans.length === 0
     ? undefined

@@ -8,8 +8,7 @@
  * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
  * node after the guest's own has failed.
  *
- * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since. If
- * the job's target is the node that failed, its *first sync* overwrites the newer data there.
+ * A `Replica` is a job with its `state`. Its `recovery` is set if HA has recovered the guest and the job hasn't synced since.
  */
 
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
@@ -30,21 +29,24 @@ import type { Volume } from './parsed-guest.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable, type ParsedGuest } from './parsed-guest.ts';
 import { hasSnapshots } from './volumes.ts';
 
-/** The row that holds for every target. */
+/** The rule that holds for every target. */
 export const REPLICATION_RUN_RULES: readonly Rule<ParsedGuest>[] = [{ topic: 'replication', when: longRun, migration: 'no' }];
 
-/** The rows that depend on the target node. */
+/** The rules that depend on the target node. */
 export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
-  // This holds only for moves by hand, because HA forces its migrations.
+  // The target has no job. The first rule holds only for moves by hand, because HA forces its migrations.
   { topic: 'replication target', when: notReplicationTarget, liveMigration: 'no', onlyFor: ['migration', 'evacuation'] },
   { topic: 'snapshots', when: snapshotsNeedReplica, liveMigration: 'no' },
+  // The target has a job, which a migration must run first.
   { topic: 'replication', when: jobBeingRemoved, migration: 'no' },
-  { topic: 'replication', when: (onTarget) => failingJob(onTarget, 'lasting'), migration: 'no' },
+  { topic: 'replication', when: lastingFailure, migration: 'no' },
+  // After HA has recovered a guest from its replica, the job's first sync overwrites the newer data on the node that failed.
   { topic: 'first sync', when: newerDataOnTarget, migration: 'risky' },
-  { topic: 'first sync', when: (onTarget) => possiblyNewerData(onTarget, 'tasks unread'), migration: 'unknown' },
-  { topic: 'first sync', note: (onTarget) => possiblyNewerData(onTarget, 'tasks read') },
-  { topic: 'replication', when: (onTarget) => failingJob(onTarget, 'new') ?? noRoomForSnapshot(onTarget), migration: 'risky' },
+  { topic: 'first sync', when: newerDataNotChecked, migration: 'unknown' },
+  { topic: 'first sync', note: newerDataNotRuledOut },
+  { topic: 'replication', when: jobMayFail, migration: 'risky' },
   { topic: 'replication', note: replicaInSync },
+  // A recovery starts the guest from the replica.
   { topic: 'local disks', when: noReplica, recovery: 'no' },
   { topic: 'replica', when: unknownReplica, recovery: 'unknown' },
   { topic: 'replica', when: staleReplica, recovery: 'risky' },
@@ -56,23 +58,6 @@ function longRun({ replicas, model }: ParsedGuest): string | undefined {
   const running = replicas.find((replica) => isInLongRun(replica, now));
   if (running === undefined) return undefined;
   return `replication job ${running.job.id} has been running for ${formatDuration(runningFor(running, now) ?? 0)}, and must end first`;
-}
-
-/** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
-const SNAPSHOT_SHARE_OF_DISK = 0.05;
-
-/** Applies if a VM's storage may be too full for the snapshot with which the job begins. */
-function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
-  const { parsed } = onTarget;
-  const source = replicaOnTarget(onTarget)?.job.source;
-  if (source === undefined || parsed.config.type !== 'qemu') return undefined;
-  for (const { storage = '', size = 0, storageFacts } of copiedVolumes(parsed).filter(isReplicable)) {
-    const free = parsed.model.facts.freeSpace?.get(source)?.get(storage);
-    const isThick = storageFacts?.sparse !== true;
-    if (isThick && free !== undefined && free < size * SNAPSHOT_SHARE_OF_DISK)
-      return `a migration first takes a snapshot, but ${storage} on ${source} has only ${formatBytes(free)} free`;
-  }
-  return undefined;
 }
 
 function replicaOnTarget({ parsed, host }: GuestOnTarget): Replica | undefined {
@@ -98,21 +83,47 @@ function jobBeingRemoved(onTarget: GuestOnTarget): string | undefined {
   return isRefused ? `replication job ${job.id} is being removed, which must end first` : undefined;
 }
 
-/**
- * Applies if the last run of the job to the target failed, because a migration ends if it fails again. The failure is `lasting`
- * once it has happened several times in a row. A disabled job isn't retried, so its failure may be long past, and counts as
- * `new`.
- */
-function failingJob(onTarget: GuestOnTarget, wantedFailure: 'lasting' | 'new'): string | undefined {
+function lastingFailure(onTarget: GuestOnTarget): string | undefined {
+  const failure = findLastFailure(onTarget);
+  return failure?.isLasting === true ? failure.reason : undefined;
+}
+
+/** Applies if the job has failed, but may work next time, or if it may lack the room to run. */
+function jobMayFail(onTarget: GuestOnTarget): string | undefined {
+  const failure = findLastFailure(onTarget);
+  return failure?.isLasting === false ? failure.reason : noRoomForSnapshot(onTarget);
+}
+
+/** Describes the last run of the job to the target, if it failed. A migration ends if the job fails again. */
+function findLastFailure(onTarget: GuestOnTarget): { readonly reason: string; readonly isLasting: boolean } | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica?.state === undefined || replica.job.isBeingRemoved) return undefined;
   if (!hasLastRunFailed(replica.state) || failedInTargetsReboot(replica)) return undefined;
   const { id, disabled } = replica.job;
   const { failCount, error = 'no reason given' } = replica.state;
-  const failure = failCount >= LASTING_FAILURES && !disabled ? 'lasting' : 'new';
-  if (failure !== wantedFailure) return undefined;
   const fails = disabled ? 'failed before it was disabled' : 'fails';
-  return `a migration first runs replication job ${id}, which ${fails}: ${shortenError(error, 80)}`;
+  return {
+    reason: `a migration first runs replication job ${id}, which ${fails}: ${shortenError(error, 80)}`,
+    // A disabled job isn't retried, so the cause of its failures may be long gone.
+    isLasting: failCount >= LASTING_FAILURES && !disabled,
+  };
+}
+
+/** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
+const SNAPSHOT_SHARE_OF_DISK = 0.05;
+
+/** Applies if a VM's storage may be too full for the snapshot with which the job begins. */
+function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
+  const { parsed } = onTarget;
+  const sourceNode = replicaOnTarget(onTarget)?.job.source;
+  if (sourceNode === undefined || parsed.config.type !== 'qemu') return undefined;
+  for (const { storage = '', size = 0, storageFacts } of copiedVolumes(parsed).filter(isReplicable)) {
+    const free = parsed.model.facts.freeSpace?.get(sourceNode)?.get(storage);
+    const isThick = storageFacts?.sparse !== true;
+    if (isThick && free !== undefined && free < size * SNAPSHOT_SHARE_OF_DISK)
+      return `a migration first takes a snapshot, but ${storage} on ${sourceNode} has only ${formatBytes(free)} free`;
+  }
+  return undefined;
 }
 
 function newerDataOnTarget(onTarget: GuestOnTarget): string | undefined {
@@ -121,15 +132,20 @@ function newerDataOnTarget(onTarget: GuestOnTarget): string | undefined {
   return `it runs from its replica, and a migration to ${onTarget.host.node} overwrites what it wrote there after the last sync`;
 }
 
-/**
- * Applies if an HA guest's job has never synced, and no recovery is known. There may have been one all the same. That is
- * `unknown` if the tasks that would show it couldn't be read, and otherwise worth a note.
- */
-function possiblyNewerData(onTarget: GuestOnTarget, wantedCase: 'tasks read' | 'tasks unread'): string | undefined {
+/** The tasks that would show a recovery couldn't all be read (`isRecoveryUnknown`). */
+function newerDataNotChecked(onTarget: GuestOnTarget): string | undefined {
+  return replicaOnTarget(onTarget)?.isRecoveryUnknown === true ? possiblyNewerData(onTarget) : undefined;
+}
+
+/** The tasks were read and show no recovery, but they don't show every one. */
+function newerDataNotRuledOut(onTarget: GuestOnTarget): string | undefined {
+  return replicaOnTarget(onTarget)?.isRecoveryUnknown === true ? undefined : possiblyNewerData(onTarget);
+}
+
+/** Applies if an HA guest's job has never synced, as after a recovery, although none is known. */
+function possiblyNewerData(onTarget: GuestOnTarget): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || !mayOverwriteNewerData(replica)) return undefined;
-  const actualCase = replica.isRecoveryUnknown === true ? 'tasks unread' : 'tasks read';
-  if (actualCase !== wantedCase) return undefined;
   return `if HA has recovered it from ${onTarget.host.node}, a migration there overwrites its newest data, as job ${replica.job.id} has yet to sync`;
 }
 
@@ -148,13 +164,14 @@ function noReplica(onTarget: GuestOnTarget): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined) return `${node} has no replica of its disks`;
   if (replica.job.isBeingRemoved) return `its replication to ${node} is being removed`;
-  // After a recovery, the job's present node doesn't know of its earlier syncs.
-  const mayHaveSynced = !neverSynced(replica.state) || replica.recovery !== undefined || replica.isRecoveryUnknown === true;
-  return mayHaveSynced ? undefined : `replication to ${node} has never succeeded`;
+  // After a recovery, the job's present node doesn't know of its earlier syncs. So it only seems never to have synced.
+  const mayHaveBeenRecovered = replica.recovery !== undefined || replica.isRecoveryUnknown === true;
+  return neverSynced(replica.state) && !mayHaveBeenRecovered ? `replication to ${node} has never succeeded` : undefined;
 }
 
 function unknownReplica(onTarget: GuestOnTarget): string | undefined {
   const replica = onTarget.parsed.startsFromReplica ? replicaOnTarget(onTarget) : undefined;
+  // A known recovery dates the replica, so `staleReplica` can judge it.
   if (replica === undefined || replica.recovery !== undefined) return undefined;
   const isUnknown = replica.state === undefined || replica.isRecoveryUnknown === true;
   return isUnknown ? `the state of replication job ${replica.job.id} is unknown` : undefined;
@@ -164,29 +181,31 @@ function unknownReplica(onTarget: GuestOnTarget): string | undefined {
  * Returns the target's replica, which a migration only has to update, with the time of its data. After a recovery, that time
  * is unknown, but no later than the recovery's.
  */
-function findCopyOnTarget(onTarget: GuestOnTarget): (Replica & { readonly asOf: number }) | undefined {
+function findSyncedReplica(onTarget: GuestOnTarget): (Replica & { readonly dataTime: number }) | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || replica.job.isBeingRemoved) return undefined;
-  const asOf = replica.state?.lastSync ?? replica.recovery?.time;
-  return asOf === undefined ? undefined : { ...replica, asOf };
+  const dataTime = replica.state?.lastSync ?? replica.recovery?.time;
+  return dataTime === undefined ? undefined : { ...replica, dataTime };
 }
 
 /** Returns the local volumes that have no replica on the target. For the others, a migration sends only what has changed. */
 export function volumesCopiedInFull(onTarget: GuestOnTarget): readonly Volume[] {
-  const hasReplica = findCopyOnTarget(onTarget) !== undefined;
+  const hasReplica = findSyncedReplica(onTarget) !== undefined;
   return copiedVolumes(onTarget.parsed).filter((volume) => !hasReplica || !isReplicable(volume));
 }
 
 /** The replica that the guest would start from, with its age in seconds; undefined if it wouldn't start from one. */
 export function replicaUsed(onTarget: GuestOnTarget): (Replica & { readonly age: number }) | undefined {
-  const replica = onTarget.parsed.startsFromReplica ? findCopyOnTarget(onTarget) : undefined;
-  return replica && { ...replica, age: Math.max(0, onTarget.parsed.model.facts.inventory.readAt - replica.asOf) };
+  const replica = onTarget.parsed.startsFromReplica ? findSyncedReplica(onTarget) : undefined;
+  return replica && { ...replica, age: Math.max(0, onTarget.parsed.model.facts.inventory.readAt - replica.dataTime) };
 }
 
 /** For example, `its replica on pve2 is 3 d old, and replication is failing`. */
 function staleReplica(onTarget: GuestOnTarget): string | undefined {
   const replica = replicaUsed(onTarget);
-  if (replica === undefined || isInSync(replica) || replica.hasJustFailed === true) return undefined;
+  if (replica === undefined || isInSync(replica)) return undefined;
+  // The job has only just begun to fail, and its replica is still current.
+  if (replica.hasJustFailed === true) return undefined;
   const age = `${replica.recovery === undefined ? '' : 'at least '}${formatDuration(replica.age)}`;
   return `its replica on ${onTarget.host.node} is ${age} old, and replication is ${replica.status}`;
 }

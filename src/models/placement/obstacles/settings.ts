@@ -29,52 +29,50 @@ const ON_EVERY_NODE =
 /** The ids that every node's /etc/subuid and /etc/subgid give to containers from the start. */
 const DEFAULT_SUBORDINATE_IDS = { first: 100_000, count: 65_536 };
 
-/**
- * Builds a row's test that applies if a setting matches `key` and `value`. Its reason reads like
- * `hugepages: the target needs enough free hugepages`. By default, any value matches.
- */
-function hasSetting(key: RegExp, reason: string, value = /^/): RuleTest<ParsedGuest> {
+/** Builds a `when` for settings that match. Its reason names them first: `hugepages: the target needs enough free hugepages`. */
+function hasSetting({ key, value }: { readonly key: RegExp; readonly value?: RegExp }, reason: string): RuleTest<ParsedGuest> {
   return ({ config }) => {
     const keys: string[] = [];
-    for (const [name, text] of config.values) if (key.test(name) && value.test(text)) keys.push(name);
+    for (const [name, text] of config.values) if (key.test(name) && (value === undefined || value.test(text))) keys.push(name);
     return describeIfAny(keys, () => `${keys.join(', ')}: ${reason}`);
   };
 }
 
+const encryptedMemory = hasSetting({ key: /^(?:amd-sev|intel-tdx)$/ }, 'the guest can only migrate offline');
+const virglDisplay = hasSetting({ key: /^vga$/, value: /\bvirtio-gl\b/ }, "the state of a VirGL GPU can't be migrated");
+const rawQemuArguments = hasSetting({ key: /^args$/ }, 'raw QEMU arguments may refer to files or devices of this node');
+const numaBinding = hasSetting({ key: /^numa\d+$/, value: /\bhostnodes=/ }, "bound to this node's NUMA layout");
+const hardwareRng = hasSetting({ key: /^rng\d+$/, value: /\/dev\/hwrng/ }, 'needs a hardware random generator');
+const hugepages = hasSetting({ key: /^hugepages$/ }, 'the target needs enough free hugepages');
+
 export const SETTING_RULES: readonly Rule<ParsedGuest>[] = [
   { topic: 'container', when: containerNotLive, liveMigration: 'no' },
-  { topic: 'host devices', when: hostDevices, anyMove: 'no' },
+  { topic: 'host devices', when: unmappedVmDevices, anyMove: 'no' },
+  // These two concern containers, whose live migration the first rule has ruled out.
   { topic: 'devices', when: containerDevices, offlineMigration: 'risky', recovery: 'no' },
   { topic: 'devices', when: rawMounts, offlineMigration: 'unknown', recovery: 'unknown' },
+
+  // What a running VM can't take along.
   { topic: 'mapped devices', when: offlineOnlyMappedDevices, liveMigration: 'no' },
-  {
-    topic: 'encrypted memory',
-    when: hasSetting(/^(?:amd-sev|intel-tdx)$/, 'the guest can only migrate offline'),
-    liveMigration: 'no',
-  },
-  {
-    topic: 'display',
-    when: hasSetting(/^vga$/, "the state of a VirGL GPU can't be migrated", /\bvirtio-gl\b/),
-    liveMigration: 'no',
-  },
-  { topic: 'clipboard', when: vncClipboard('no'), liveMigration: 'no' },
-  { topic: 'clipboard', when: vncClipboard('unknown'), liveMigration: 'unknown' },
-  {
-    topic: 'args',
-    when: hasSetting(/^args$/, 'raw QEMU arguments may refer to files or devices of this node'),
-    anyMove: 'unknown',
-  },
-  { topic: 'settings', when: hasSetting(/^numa\d+$/, "bound to this node's NUMA layout", /\bhostnodes=/), anyMove: 'unknown' },
-  { topic: 'settings', when: hasSetting(/^rng\d+$/, 'needs a hardware random generator', /\/dev\/hwrng/), anyMove: 'unknown' },
-  { topic: 'settings', when: ({ config }) => describeIfAny(unknownSettings(config), unknownSettingsText), anyMove: 'unknown' },
+  { topic: 'encrypted memory', when: encryptedMemory, liveMigration: 'no' },
+  { topic: 'display', when: virglDisplay, liveMigration: 'no' },
+  { topic: 'clipboard', when: clipboardOnOldMachine, liveMigration: 'no' },
+  { topic: 'clipboard', when: clipboardOnUnknownMachine, liveMigration: 'unknown' },
+
+  // What may depend on the node, in ways that aren't checked.
+  { topic: 'args', when: rawQemuArguments, anyMove: 'unknown' },
+  { topic: 'settings', when: numaBinding, anyMove: 'unknown' },
+  { topic: 'settings', when: hardwareRng, anyMove: 'unknown' },
+  { topic: 'settings', when: unrecognisedSettings, anyMove: 'unknown' },
   { topic: 'settings', when: customIdMap, anyMove: 'unknown' },
   { topic: 'snippets', when: localSnippets, anyMove: 'unknown' },
-  { topic: 'hugepages', note: hasSetting(/^hugepages$/, 'the target needs enough free hugepages') },
+
+  { topic: 'hugepages', note: hugepages },
   { topic: 'CPU type', note: hostCpu },
 ];
 
-function unknownSettingsText(keys: readonly string[]): string {
-  return `${keys.join(', ')}: effect on other nodes not known`;
+function unrecognisedSettings({ config }: ParsedGuest): string | undefined {
+  return describeIfAny(unknownSettings(config), (keys) => `${keys.join(', ')}: effect on other nodes not known`);
 }
 
 function containerNotLive({ config, guest }: ParsedGuest): string | undefined {
@@ -83,7 +81,7 @@ function containerNotLive({ config, guest }: ParsedGuest): string | undefined {
 }
 
 /** Finds the devices that a VM takes from its node without a mapping. Memory shared with the node (`ivshmem`) counts as one. */
-function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
+function unmappedVmDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   if (config.type !== 'qemu') return undefined;
   const unmappedDevices = [
     ...devices.filter(({ mapping }) => mapping === undefined),
@@ -116,9 +114,9 @@ function customIdMap({ config }: ParsedGuest): string | undefined {
   return needsOwnIds ? 'lxc.idmap needs its ids in /etc/subuid and /etc/subgid on the target' : undefined;
 }
 
-/** @param mapping such as `u 0 100000 1000`: user or group, the container's first id, the node's first id, and the count */
-function mapsToDefaultIds(mapping: string): boolean {
-  const [, , first = Number.NaN, count = Number.NaN] = mapping.trim().split(/\s+/).map(Number);
+/** @param idMap such as `u 0 100000 1000`: user or group, the container's first id, the node's first id, and the count */
+function mapsToDefaultIds(idMap: string): boolean {
+  const [, , first = Number.NaN, count = Number.NaN] = idMap.trim().split(/\s+/).map(Number);
   const defaults = DEFAULT_SUBORDINATE_IDS;
   return first >= defaults.first && first + count <= defaults.first + defaults.count;
 }
@@ -144,23 +142,29 @@ function offlineOnlyMappedDevices(parsed: ParsedGuest): string | undefined {
   return describeIfAny(names, () => `${names.join(', ')}: passed through, so the guest can only migrate offline`);
 }
 
-/** Builds a row's test that applies if the VM has a VNC clipboard, and migrating that live has this verdict. */
-function vncClipboard(verdict: 'no' | 'unknown'): RuleTest<ParsedGuest> {
-  return (parsed) => {
-    if (propertiesOf(parsed.config.values.get('vga'), 'type').get('clipboard') !== 'vnc') return undefined;
-    return canMigrateClipboard(parsed) === verdict
-      ? 'the VNC clipboard needs machine version 10.1 for live migration'
-      : undefined;
-  };
+const CLIPBOARD_REASON = 'the VNC clipboard needs machine version 10.1 for live migration';
+
+function clipboardOnOldMachine(parsed: ParsedGuest): string | undefined {
+  return hasVncClipboard(parsed) && canMigrateClipboard(parsed) === 'no' ? CLIPBOARD_REASON : undefined;
 }
 
-/** The VNC clipboard migrates from machine version 10.1 on. Without a pinned version, a VM runs the one of its last start. */
+function clipboardOnUnknownMachine(parsed: ParsedGuest): string | undefined {
+  return hasVncClipboard(parsed) && canMigrateClipboard(parsed) === 'unknown' ? CLIPBOARD_REASON : undefined;
+}
+
+function hasVncClipboard({ config }: ParsedGuest): boolean {
+  return propertiesOf(config.values.get('vga'), 'type').get('clipboard') === 'vnc';
+}
+
+/** The VNC clipboard migrates from QEMU's machine version 10.1 on. */
 function canMigrateClipboard({ config, model }: ParsedGuest): 'yes' | 'no' | 'unknown' {
   const pinnedVersion = parseRelease(config.values.get('machine') ?? '');
   if (pinnedVersion !== undefined) return atLeast(pinnedVersion, '10.1') ? 'yes' : 'no';
+  // Without a pinned version, a VM runs the one of its last start. Before Proxmox VE 9.1, that is taken to be too old.
   return atLeast(model.facts.release, '9.1') ? 'unknown' : 'no';
 }
 
+/** Finds the hook script and cloud-init files that aren't known to be on shared storage. */
 function localSnippets(parsed: ParsedGuest): string | undefined {
   const local = parsed.snippets.filter(({ storage }) => parsed.model.storages.get(storage)?.shared !== true);
   const keys = [...new Set(local.map(({ key }) => key))];

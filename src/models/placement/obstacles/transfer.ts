@@ -41,12 +41,22 @@ const STREAMS_BY_PLUGIN: Readonly<Record<string, readonly Stream[]>> = {
   // ZFS over iSCSI.
   zfs: [],
 };
-/** RBD learnt to receive with an update of the storage library during 8.3, which the release doesn't show. */
+/** RBD can receive since an update that came during Proxmox VE 8.3, so on that release it may or may not. */
 const RBD_RECEIVES_SINCE = { maybe: '8.3', surely: '8.4' } as const;
 
 export interface Transfer {
   readonly verdict: MoveVerdict;
   readonly detail: string;
+}
+
+/** The names of the target's storages that can take some volumes. */
+interface Receivers {
+  readonly verdict: 'yes';
+  readonly receivers: readonly string[];
+}
+
+interface NoReceiver extends Transfer {
+  readonly verdict: 'no' | 'unknown';
 }
 
 /**
@@ -62,25 +72,37 @@ export function judgeTransfer(onTarget: GuestOnTarget, volumes: readonly Volume[
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
 
   const writable = writableStorages(onTarget);
-  const possibleStorages = new Set<string>();
-  let unknownTransfer: Transfer | undefined;
-  for (const storageVolumes of groupBy(volumes, ({ storage }) => storage).values()) {
-    const candidates = writable.filter((row) => canHold(row, contentOf(storageVolumes[0], parsed.config.type)));
-    if (candidates.length === 0)
-      return { verdict: 'no', detail: `${volumeNames(storageVolumes)}: ${host.node} has no storage for it` };
+  const volumesByStorage = groupBy(volumes, ({ storage }) => storage);
+  const results = [...volumesByStorage.values()].map((storageVolumes) =>
+    judgeOneStorage(onTarget, storageVolumes, writable, way),
+  );
 
-    // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.
-    const streamedVolumes = storageVolumes.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
-    const receivingStorages = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
-    for (const { storage } of receivingStorages) possibleStorages.add(storage);
-    if (receivingStorages.length > 0) continue;
+  // The worst result counts.
+  const refused = results.find((result): result is NoReceiver => result.verdict === 'no');
+  const doubtful = results.findLast((result): result is NoReceiver => result.verdict === 'unknown');
+  if (refused !== undefined) return refused;
+  if (doubtful !== undefined) return doubtful;
+  const receivers = new Set(results.flatMap((result) => (result.verdict === 'yes' ? result.receivers : [])));
+  return { verdict: 'yes', detail: `choose a target storage: ${[...receivers].join(', ')}` };
+}
 
-    // A "no" ends the search. An "unknown" is kept, unless the volumes of another storage give a "no".
-    const transfer = judgeWithoutKnownReceiver(onTarget, streamedVolumes, candidates);
-    if (transfer.verdict === 'no') return transfer;
-    unknownTransfer = transfer;
-  }
-  return unknownTransfer ?? { verdict: 'yes', detail: `choose a target storage: ${[...possibleStorages].join(', ')}` };
+/** Finds the storages of the target that can take all the volumes that the guest has on one storage. */
+function judgeOneStorage(
+  onTarget: GuestOnTarget,
+  volumes: readonly [Volume, ...Volume[]],
+  writable: readonly StorageRow[],
+  way: 'live' | 'offline',
+): Receivers | NoReceiver {
+  const { parsed, host } = onTarget;
+  const neededContent = contentOf(volumes[0], parsed.config.type);
+  const candidates = writable.filter((row) => canHold(row, neededContent));
+  if (candidates.length === 0) return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} has no storage for it` };
+
+  // In a live migration, QEMU mirrors a VM's disks to any type of storage. Only the other volumes are sent as streams.
+  const streamedVolumes = way === 'live' ? volumes.filter((volume) => !isMirrored(volume, parsed)) : volumes;
+  const receivers = candidates.filter((row) => receivesAll(row, streamedVolumes, parsed) === 'yes');
+  if (receivers.length === 0) return judgeWithoutKnownReceiver(onTarget, streamedVolumes, candidates);
+  return { verdict: 'yes', receivers: receivers.map(({ storage }) => storage) };
 }
 
 /** Returns the target's storages, without those that Ceph has stopped and those whose writes the health checks found failing. */
@@ -96,7 +118,7 @@ function judgeWithoutKnownReceiver(
   { parsed, host }: GuestOnTarget,
   volumes: readonly Volume[],
   candidates: readonly StorageRow[],
-): Transfer {
+): NoReceiver {
   const types = inSentence([...new Set(candidates.map(({ plugin = 'unknown' }) => plugin))], 'or');
   const route = `from ${volumes[0]?.storageFacts?.plugin} to ${types} on ${host.node}`;
   if (candidates.every((row) => receivesAll(row, volumes, parsed) === 'no'))
@@ -118,12 +140,14 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
   return verdicts.reduce((worst, verdict) => (MOVE_VERDICT_RANK[verdict] > MOVE_VERDICT_RANK[worst] ? verdict : worst), 'yes');
 }
 
+/** Whether a storage of the target accepts the stream in which this volume is sent. */
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
   const isEitherTypeUnknown = !Object.hasOwn(STREAMS_BY_PLUGIN, plugin) || volume.storageFacts?.plugin === 'unknown';
   if (isEitherTypeUnknown) return 'unknown';
   if (!STREAMS_BY_PLUGIN[plugin]?.includes(streamOf(volume))) return 'no';
+  if (plugin !== 'rbd') return 'yes';
   const { release } = model.facts;
-  if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
+  if (atLeast(release, RBD_RECEIVES_SINCE.surely)) return 'yes';
   return atLeast(release, RBD_RECEIVES_SINCE.maybe) ? 'unknown' : 'no';
 }
 
