@@ -52,10 +52,11 @@ export function useOfAcceptPolicy(
 
 /** Whether these rules drop all TCP and UDP traffic on each of the interfaces. */
 function closesEveryInterface(drops: readonly FirewallRule[], interfaces: readonly InterfaceNames[]): boolean {
-  // The interfaces aren't known, so only the rules that apply to every interface count.
-  if (interfaces.length === 0) return coversEveryPort(drops.filter(({ iface }) => iface === undefined));
+  const areInterfacesUnknown = interfaces.length === 0;
+  // A rule without `iface` applies to every interface, and so also to unknown ones.
+  if (areInterfacesUnknown) return coverAllTcpAndUdp(drops.filter(({ iface }) => iface === undefined));
   return interfaces.every((interfaceNames) =>
-    coversEveryPort(drops.filter(({ iface }) => iface === undefined || interfaceNames.includes(iface))),
+    coverAllTcpAndUdp(drops.filter(({ iface }) => iface === undefined || interfaceNames.includes(iface))),
   );
 }
 
@@ -65,7 +66,7 @@ function isAcceptNeeded(accept: FirewallRule, laterRules: readonly FirewallRule[
   // `ACCEPT from 198.51.100.7` allows all of one source's traffic, which can exempt that source from any block list.
   if (isForAllTraffic(accept) && accept.source !== undefined) return laterDrops.length > 0;
   return laterDrops.some(
-    (drop) => isForSameService(accept, drop, names) && (isFromEveryone(drop, names) || isExceptionTo(drop, accept, names)),
+    (drop) => mayDropService(drop, accept, names) && (isFromEveryone(drop, names) || isExceptionTo(drop, accept, names)),
   );
 }
 
@@ -83,7 +84,7 @@ export function dropsAnyPort(rule: FirewallRule): boolean {
   return isDrop(rule) && isForAllPorts(rule);
 }
 
-function coversEveryPort(rules: readonly FirewallRule[]): boolean {
+function coverAllTcpAndUdp(rules: readonly FirewallRule[]): boolean {
   const unrestricted = rules.filter(isForAllPorts);
   return ['tcp', 'udp'].every((wanted) => unrestricted.some(({ proto }) => proto === undefined || protoName(proto) === wanted));
 }
@@ -91,13 +92,17 @@ function coversEveryPort(rules: readonly FirewallRule[]): boolean {
 /** Whether `accept` is there to let some of the sources through that `drop` keeps out. */
 function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
   const dropped = sourceRanges(drop, names);
+  if (accept.source === undefined) {
+    // `ACCEPT DNS; DROP from 10.0.0.0/8` limits an inner network to one port, which makes sense. Above a drop of public
+    // addresses, the same ACCEPT is no exception: nobody opens a port for the members of a block list.
+    const dropsOnlyPrivateAddresses = dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
+    return dropsOnlyPrivateAddresses;
+  }
   const accepted = sourceRanges(accept, names);
-  // The ACCEPT is for everyone. That is an exception only to a drop of private addresses: an inner network may be limited to
-  // a few ports, but nobody opens a port for the members of a block list.
-  if (accept.source === undefined) return dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
   // The sources can't be compared, so the ACCEPT gets the benefit of the doubt.
   if (dropped === undefined || accepted === undefined) return true;
-  return accepted.some((range) => relationToAny(range, dropped) !== 'outside');
+  const overlapsDropped = (range: IpRange): boolean => relationToAny(range, dropped) !== 'outside';
+  return accepted.some(overlapsDropped);
 }
 
 /** Undefined if the rule names no source, or one that can't be read completely. */
@@ -114,10 +119,12 @@ function isForAllTraffic(rule: FirewallRule): boolean {
   return isForAllPorts(rule) && rule.proto === undefined;
 }
 
-/** Whether `drop` covers the first port that `accept` names. Also true if `accept` names no protocol or no port number. */
-function isForSameService(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
-  const service = accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0];
-  const { proto, dport } = service ?? {};
-  const port = Number.parseInt(dport ?? '', 10);
-  return proto === undefined || Number.isNaN(port) || coversService(drop, { proto: protoName(proto), port }, names);
+/** Whether `drop` may hit the service that `accept` lets in. Of a macro or a list of ports, only the first is compared. */
+function mayDropService(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
+  const ipVersion = 4;
+  const { proto, dport = '' } = (accept.macro === undefined ? accept : macroPatterns(accept.macro, ipVersion)?.[0]) ?? {};
+  const firstPort = Number.parseInt(dport, 10);
+  // Without a protocol and a port number there is nothing to compare, so the ACCEPT gets the benefit of the doubt.
+  if (proto === undefined || Number.isNaN(firstPort)) return true;
+  return coversService(drop, { proto: protoName(proto), port: firstPort }, names);
 }

@@ -68,6 +68,7 @@ export function policyOf(options: FirewallOptions, key: string, fallback: string
 interface Chain {
   readonly level: string;
   readonly rules: readonly ChainRule[];
+  /** For example, `policy_in` and `DROP`. */
   readonly policy: { readonly key: string; readonly action: string };
   readonly direction: 'in' | 'out' | 'forward';
   /** The packet's interface. If it is undefined, a rule's interface isn't compared. */
@@ -85,7 +86,7 @@ interface Traffic {
 interface Evaluation {
   readonly step: PathStep;
   readonly action: string | undefined;
-  /** Set if the rule applies to a part of the source's addresses. */
+  /** Set if the rule matches `partly`: its source as written (`name`), and the ranges that this stands for (`entries`). */
   readonly part?: RuleMatch['part'];
 }
 
@@ -96,21 +97,27 @@ interface Evaluation {
 export function walkChain(chain: Chain, traffic: Traffic): LevelResult {
   const earlier: Evaluation[] = [];
   for (const rule of chain.rules) {
-    const position = rule.place ?? String(rule.pos);
-    const evaluations =
-      rule.type === 'group' ? evaluateGroup(rule, position, chain, traffic) : evaluateRule(rule, position, chain, traffic);
-    for (const candidate of evaluations) {
-      const evaluation = resolvePartialMatch(candidate, earlier, traffic.packet);
+    for (const onItsOwn of evaluateEntry(rule, chain, traffic)) {
+      // A partial match can turn out to be a full one, or none, given the sources that the earlier rules have taken.
+      const evaluation = resolvePartialMatch(onItsOwn, earlier, traffic.packet);
       if (evaluation.step.result === 'match') return toLevelResult(evaluation, earlier);
       earlier.push(evaluation);
     }
   }
-  // No rule matched for certain, so the policy decides.
-  const { key, action } = chain.policy;
-  const isCertain = earlier.every(({ step }) => step.result !== 'unknown' && step.result !== 'partly');
-  const why = isCertain ? 'no rule matched' : 'applies if no rule matches';
-  const step: PathStep = { level: chain.level, rule: undefined, what: `${key} ${action}`, result: 'match', why, decides: true };
-  return toLevelResult({ step, action }, earlier);
+  return toLevelResult(evaluatePolicy(chain, earlier), earlier);
+}
+
+/** Returns one evaluation for a plain rule, and one for each rule of a security group. */
+function evaluateEntry(rule: ChainRule, chain: Chain, traffic: Traffic): readonly Evaluation[] {
+  const position = rule.place ?? String(rule.pos);
+  return rule.type === 'group' ? evaluateGroup(rule, position, chain, traffic) : evaluateRule(rule, position, chain, traffic);
+}
+
+/** Treats the default policy as a last rule that matches everything. */
+function evaluatePolicy({ level, policy: { key, action } }: Chain, earlier: readonly Evaluation[]): Evaluation {
+  const mayRuleHaveMatched = earlier.some(({ step }) => step.result === 'unknown' || step.result === 'partly');
+  const why = mayRuleHaveMatched ? 'applies if no rule matches' : 'no rule matched';
+  return { action, step: { level, rule: undefined, what: `${key} ${action}`, result: 'match', why, decides: true } };
 }
 
 /** Returns nothing for a rule of another direction. */
@@ -127,6 +134,7 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
   const stepWithoutRules = (result: PathStep['result'], why: string | undefined): readonly Evaluation[] => [
     { step: { level: chain.level, rule: position, what, result, why, decides: false }, action: undefined },
   ];
+  // The group is skipped as a whole if the inserting rule is disabled, invalid, or for another interface.
   const skipped = whyRuleCannotApply(rule, chain.direction, chain.nic);
   if (skipped !== undefined) return stepWithoutRules(skipped.result, skipped.why);
   const rules = traffic.groups.get(rule.action);
@@ -138,8 +146,8 @@ function evaluateGroup(rule: FirewallRule, position: string, chain: Chain, traff
   const groupChain = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
   const evaluations = rules.flatMap((inner) => {
     // If the rule that inserts the group has settings that this server doesn't know, they put each inner rule in doubt.
-    const unknown = inner.unknown ?? rule.unknown;
-    return evaluateRule({ ...inner, unknown }, `${position}.${inner.pos}`, groupChain, traffic);
+    const unknownSettings = inner.unknown ?? rule.unknown;
+    return evaluateRule({ ...inner, unknown: unknownSettings }, `${position}.${inner.pos}`, groupChain, traffic);
   });
   return evaluations.map((evaluation) => prefixIfMatched(evaluation, what));
 }
@@ -179,31 +187,31 @@ function certainRanges(entries: readonly SetEntry[]): readonly IpRange[] {
   return entries.some(({ nomatch }) => nomatch) ? [] : entries.map(({ range }) => range);
 }
 
-/**
- * Builds the result from the deciding rule. Earlier rules with the opposite effect add exceptions if they matched partly,
- * and make the outcome unknown if they may have matched.
- */
+/** Builds the result from the deciding rule, and from the earlier rules that would have had the opposite effect. */
 function toLevelResult(decision: Evaluation, earlier: readonly Evaluation[]): LevelResult {
   const { step } = decision;
-  const outcome = outcomeOf(decision.action ?? '');
+  const { level } = step;
+  const outcome = outcomeOf(decision);
   const decidedBy = step.rule === undefined ? step.what : `rule ${step.rule} (${step.what})`;
   const steps = [...earlier.map((evaluation) => evaluation.step), { ...step, decides: true }];
-  const result = { level: step.level, outcome, by: decidedBy, steps };
-  if (outcome === 'unknown') return { ...result, by: `${decidedBy} has an unknown action` };
+  if (outcome === 'unknown') return { level, outcome, by: `${decidedBy} has an unknown action`, steps };
 
-  const opposing = earlier.filter(({ action = '' }) => mayContradict(outcomeOf(action), outcome));
-  const except = describeExceptions(opposing);
-  const uncertainSteps = opposing.map((evaluation) => evaluation.step).filter((other) => other.result === 'unknown');
-  if (uncertainSteps.length === 0) return { ...result, by: `${decidedBy}${except}`, hasExceptions: except !== '' };
-
-  const by = describeUncertainty(uncertainSteps, `${decidedBy} applies${except}`);
-  return { ...result, outcome: 'unknown', by, steps: steps.map(asUndecided) };
+  const opposing = earlier.filter((evaluation) => mayContradict(outcomeOf(evaluation), outcome));
+  // An opposing rule that matched a part of the source makes an exception: `, except from 10.1.2.0/24 (rule 1)`.
+  const exceptions = opposing.flatMap(describeMatchedPart);
+  const hasExceptions = exceptions.length > 0;
+  const exceptText = hasExceptions ? `, except from ${exceptions.join(', ')}` : '';
+  // One that couldn't be evaluated may have matched first, which makes the outcome unknown.
+  const uncertainSteps = opposing.map((evaluation) => evaluation.step).filter(({ result }) => result === 'unknown');
+  if (uncertainSteps.length > 0) {
+    const by = describeUncertainty(uncertainSteps, `${decidedBy} applies${exceptText}`);
+    return { level, outcome: 'unknown', by, steps: steps.map(asUndecided) };
+  }
+  return { level, outcome, by: `${decidedBy}${exceptText}`, steps, hasExceptions };
 }
 
-/** For example, `, except from 10.1.2.0/24 (rule 1)`. Empty if none of these rules matched a part of the source. */
-function describeExceptions(opposing: readonly Evaluation[]): string {
-  const exceptions = opposing.flatMap(({ part, step }) => (part === undefined ? [] : [`${part.name} (rule ${step.rule})`]));
-  return exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
+function describeMatchedPart({ part, step }: Evaluation): readonly string[] {
+  return part === undefined ? [] : [`${part.name} (rule ${step.rule})`];
 }
 
 /** For example, `rule 0 (group web): the group's rules can't be read; if that rule doesn't match, policy_in DROP applies`. */
@@ -218,8 +226,8 @@ function mayContradict(other: Outcome, decided: Outcome): boolean {
   return decided === 'accept' ? other !== 'accept' : other === 'accept';
 }
 
-function outcomeOf(action: string): Outcome {
-  const name = action.toUpperCase();
+function outcomeOf({ action }: Evaluation): Outcome {
+  const name = action?.toUpperCase();
   if (name === 'ACCEPT') return 'accept';
   if (name === 'DROP') return 'drop';
   return name === 'REJECT' ? 'reject' : 'unknown';

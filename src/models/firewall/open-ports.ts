@@ -9,7 +9,7 @@
  * `ADMIN_PORTS`.
  *
  * A rule is tested by matching made-up packets from `INTERNET_SAMPLES` against it. `names` looks up the aliases and IP sets that
- * rules refer to, and a rule's `unknown` lists the settings that this server doesn't know.
+ * rules refer to. A rule's `unknown` is set if it has settings that this server doesn't know.
  */
 
 import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
@@ -64,30 +64,32 @@ function openingsOfRule(
   names: FirewallNames,
 ): readonly Opening[] {
   const openServices = ADMIN_PORTS.filter((service) => matchesEveryone(rule, service, names));
+  // `ACCEPT tcp port 22,3306` gives the groups `port 22` and `port 3306`, but `ACCEPT tcp` only `all tcp ports`.
   const servicesByDescription = groupBy(openServices, ({ port }) => (namesPorts(rule) ? `port ${port}` : allPortsText(rule)));
-  const openings: Opening[] = [];
-  for (const [what, services] of servicesByDescription) {
+  const earlierRules = inbound.slice(0, index);
+  const otherRules = inbound.filter((other) => other !== rule);
+  return [...servicesByDescription].flatMap(([what, services]): readonly Opening[] => {
     const isForServices = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
-    const earlierDrops = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && isForServices(other));
+    const earlierDrops = earlierRules.filter((other) => other.action !== 'ACCEPT' && isForServices(other));
     // If `DROP SSH` stands above `ACCEPT SSH`, nothing is opened, because the first matching rule wins.
-    if (mayBlockEveryone(earlierDrops, services, names)) continue;
+    if (mayBlockEveryone(earlierDrops, services, names)) return [];
     const ports = [...new Set(services.map(({ port }) => port))];
-    const undoesLimit = inbound.some((other) => other !== rule && opensPortsToSource(other) && isForServices(other));
-    openings.push({ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit });
-  }
-  return openings;
+    const undoesLimit = otherRules.some((other) => acceptsPortsFromNamedSource(other) && isForServices(other));
+    return [{ rule, ports, what, hasExceptions: earlierDrops.length > 0, undoesLimit }];
+  });
 }
 
 function namesPorts({ dport, macro }: FirewallRule): boolean {
   return dport !== undefined || macro !== undefined;
 }
 
-function opensPortsToSource(rule: FirewallRule): boolean {
+function acceptsPortsFromNamedSource(rule: FirewallRule): boolean {
   return rule.action === 'ACCEPT' && rule.source !== undefined && namesPorts(rule);
 }
 
 /** Whether these rules close all the services to everyone, or have unknown settings that might. */
 function mayBlockEveryone(drops: readonly FirewallRule[], services: readonly Service[], names: FirewallNames): boolean {
+  // A drop that is limited to one interface or destination leaves the others open.
   const isBlocked = (service: Service): boolean =>
     drops.some((drop) => drop.iface === undefined && drop.dest === undefined && matchesEveryone(drop, service, names));
   return services.every(isBlocked) || drops.some(({ unknown }) => unknown !== undefined);
@@ -99,6 +101,7 @@ function mayBlockEveryone(drops: readonly FirewallRule[], services: readonly Ser
  */
 export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
   const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
+  // The `action` of a rule of the type `group` is the group's name. `insertedBy` gives the group's rules that rule's interface.
   const expandGroup = (rule: FirewallRule): readonly FirewallRule[] =>
     insertedBy(rule, groups.find(({ name }) => name === rule.action)?.rules ?? []);
   return rules
@@ -117,14 +120,16 @@ export function ruleForStrangers(
   { iface, address }: PublicUplink,
   port: number,
 ): FirewallRule | undefined {
-  const dest = [address].flatMap((text) => parseIpRange(text) ?? []);
-  const packets = internetPackets({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
-  return rules
-    .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
-    .find((rule) => {
-      const withoutUnknownSettings = { ...rule, unknown: undefined };
-      return packets.some((packet) => matchesInbound(withoutUnknownSettings, { ...packet, dest }, names));
-    });
+  const nodeAddress = parseIpRange(address);
+  if (nodeAddress === undefined) return undefined;
+  const packets = internetPackets({ proto: 'tcp', port })
+    .filter(({ family }) => family === nodeAddress.family)
+    .map((packet) => ({ ...packet, dest: [nodeAddress] }));
+  const rulesOnUplink = rules.filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface));
+  return rulesOnUplink.find((rule) => {
+    const withoutUnknownSettings = { ...rule, unknown: undefined };
+    return packets.some((packet) => matchesInbound(withoutUnknownSettings, packet, names));
+  });
 }
 
 function matchesInbound(rule: FirewallRule, packet: Packet, names: FirewallNames): boolean {
@@ -134,17 +139,21 @@ function matchesInbound(rule: FirewallRule, packet: Packet, names: FirewallNames
 
 /** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
 export function isFromEveryone({ source }: FirewallRule, names: FirewallNames): boolean {
+  // Only the packets' source is compared, so any port will do.
   const packets = internetPackets({ proto: 'tcp', port: SSH_PORT }).filter(({ family }) => family === 4);
   return packets.every((packet) => matchAddress('source', source, packet, names).result === 'match');
 }
 
 /** Whether a rule is for this service, whatever its source. */
 export function coversService(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
-  return matchesEveryone({ ...rule, source: undefined, unknown: undefined }, service, names);
+  const forAnySource = { ...rule, source: undefined, unknown: undefined };
+  return matchesEveryone(forAnySource, service, names);
 }
 
 export function coversAdminPort(rule: FirewallRule): boolean {
-  return ADMIN_PORTS.some((service) => coversService(rule, service, namesOf(UNREAD_NAMES, undefined)));
+  // No address is compared, so no alias or IP set needs to be known.
+  const noNames = namesOf(UNREAD_NAMES, undefined);
+  return ADMIN_PORTS.some((service) => coversService(rule, service, noNames));
 }
 
 /** Whether the IP set `management` covers the whole internet. Nodes always accept SSH and the web interface from that set. */

@@ -93,10 +93,11 @@ export function tracePath(facts: PathFacts): PathResult {
     };
   }
   const levels = [
-    ...(facts.from === undefined ? [] : [guestLevel(facts.from, 'out', facts)]),
+    ...(facts.from === undefined ? [] : [applyGuestFirewall(facts.from, 'out', facts)]),
     ...facts.vnets.map((vnet) => vnetLevel(vnet, facts)),
+    // These are the nodes that may route the packet, and so apply their forward rules.
     ...facts.routers.flatMap((router) => forwardLevels(router, facts)),
-    'node' in facts.to ? nodeLevel(facts.to, facts) : guestLevel(facts.to, 'in', facts),
+    isNode(facts.to) ? nodeLevel(facts.to, facts) : targetGuestLevel(facts.to, facts),
   ];
   const { verdict, by } = verdictOf(levels);
   // The datacenter's switch can't be read. If it is off, what the levels would block gets through after all.
@@ -107,6 +108,10 @@ export function tracePath(facts: PathFacts): PathResult {
   return { verdict, by, levels };
 }
 
+function isNode(side: GuestSide | NodeSide): side is NodeSide {
+  return 'node' in side;
+}
+
 function blocksEverySource(level: LevelResult): boolean {
   return blocks(level) && !level.hasExceptions;
 }
@@ -115,7 +120,7 @@ function blocksEverySource(level: LevelResult): boolean {
 function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
   if (from?.linkDown === true)
     return singleStepResult(`${from.label} ${from.nic} out`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
-  if ('node' in to || !to.linkDown) return undefined;
+  if (isNode(to) || !to.linkDown) return undefined;
   return singleStepResult(`${to.label} ${to.nic} in`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
 }
 
@@ -137,9 +142,10 @@ function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
     : { verdict: 'allowed', by: describe(accepting) };
 }
 
-function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
-  const result = applyGuestFirewall(side, direction, facts);
-  return direction === 'in' && side.nicFirewall !== false ? withBlacklistCaveat(result, facts) : result;
+function targetGuestLevel(side: GuestSide, facts: PathFacts): LevelResult {
+  const result = applyGuestFirewall(side, 'in', facts);
+  // An interface with firewall=0 bypasses the blacklist too.
+  return side.nicFirewall === false ? result : withPartialBlacklistNote(result, facts);
 }
 
 function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFacts): LevelResult {
@@ -158,19 +164,19 @@ function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFac
   }
   const policy = policyOf(options, 'policy_in', 'DROP');
   const result = walkChain({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
-  return withBlacklistCaveat(combineWithPrefilter(prefilter, result), facts);
+  return withPartialBlacklistNote(combineWithPrefilter(prefilter, result), facts);
 }
 
 /** Mentions the blacklist if it may hold some of the sources, unless the level blocks them all anyway. */
-function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
+function withPartialBlacklistNote(result: LevelResult, facts: PathFacts): LevelResult {
   if (!isPartlyBlacklisted(facts) || blocksEverySource(result)) return result;
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
 /** True if the blacklist is readable but the match is inconclusive, e.g. because it lists only some of the source's addresses. */
 function isPartlyBlacklisted({ packet, names }: PathFacts): boolean {
-  const content = names.set('dc', 'blacklist');
-  return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
+  const isReadable = Array.isArray(names.set('dc', 'blacklist'));
+  return isReadable && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
 }
 
 /** Applies the settings of a guest's interface one by one and, unless one of them gives the result, the guest's rules. */
@@ -180,12 +186,13 @@ function applyGuestFirewall(side: GuestSide, direction: 'in' | 'out', facts: Pat
     return singleStepResult(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
   const blacklist = direction === 'in' ? applyBlacklist(level, facts) : undefined;
-  // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
+  // The blacklist comes first, because it applies to every interface with firewall=1, even if the guest's firewall is off.
   if (side.nicFirewall === true && blacklist?.outcome === 'drop') return blacklist;
 
   if (options === undefined)
     return singleStepResult(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
   if (boolOf(options['enable']) !== true) return disabledGuestLevel(level, side, blacklist);
+  // The guest's firewall is on. Only now does it matter that the interface's flag isn't known.
   if (side.nicFirewall === undefined)
     return singleStepResult(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
 
@@ -217,20 +224,21 @@ function disabledGuestLevel(level: string, side: GuestSide, blacklist: LevelResu
   };
 }
 
-/**
- * Combines the result of the rules with an inconclusive prefilter, if there is one. The outcome is then unknown, unless the
- * rules block the packet anyway.
- */
-function combineWithPrefilter(prefilter: LevelResult | undefined, result: LevelResult): LevelResult {
-  if (prefilter === undefined || blocksEverySource(result))
-    return { ...result, steps: [...(prefilter?.steps ?? []), ...result.steps] };
-  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${prefilter.by}` : prefilter.by;
-  return { ...prefilter, by, steps: [...prefilter.steps, ...result.steps].map(asUndecided) };
+/** @param prefilter undefined if it lets the packet pass. Otherwise its outcome is `unknown`, as a certain drop ends the level. */
+function combineWithPrefilter(prefilter: LevelResult | undefined, byRules: LevelResult): LevelResult {
+  if (prefilter === undefined) return byRules;
+  const steps = [...prefilter.steps, ...byRules.steps];
+  // The rules block the packet anyway, so the doubt about the prefilter doesn't matter.
+  if (blocksEverySource(byRules)) return { ...byRules, steps };
+  // The prefilter may drop what the rules let through. The rules are named too, unless they plainly accept.
+  const areRulesQualified = byRules.outcome === 'unknown' || byRules.hasExceptions;
+  const by = areRulesQualified ? `${byRules.by}; ${prefilter.by}` : prefilter.by;
+  return { ...prefilter, by, steps: steps.map(asUndecided) };
 }
 
 /**
- * Applies the datacenter's `blacklist` IP set, which comes before all rules. Undefined if it lets the packet pass, or lists
- * only a part of the source.
+ * Applies the datacenter's `blacklist` IP set, which comes before all rules. Undefined if it lets the packet pass, and also if
+ * it may list only a part of the source, which `withPartialBlacklistNote` mentions instead.
  */
 function applyBlacklist(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyBlacklisted(facts)) return undefined;
@@ -244,9 +252,10 @@ function applyBlacklist(level: string, facts: PathFacts): LevelResult | undefine
 
 /** Applies the IP filter, with which a guest can send only from its own addresses. Undefined if the packet passes. */
 function applyIpFilter(level: string, side: GuestSide): LevelResult | undefined {
-  if (side.ipfilter === 'no')
+  const { ipfilter: allowsAddress } = side;
+  if (allowsAddress === undefined || allowsAddress === 'yes') return undefined;
+  if (allowsAddress === 'no')
     return singleStepResult(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
-  if (side.ipfilter !== 'unknown') return undefined;
   return singleStepResult(
     level,
     'IP filter',
@@ -255,6 +264,7 @@ function applyIpFilter(level: string, side: GuestSide): LevelResult | undefined 
   );
 }
 
+/** Whether the packet is a DHCP request of the guest, or a reply to it, and the `dhcp` option isn't switched off. */
 function isAllowedDhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {
   if (packet.proto !== 'udp' || boolOf(options['dhcp']) === false) return false;
   const [serverPort, clientPort] = packet.family === 4 ? [67, 68] : [547, 546];

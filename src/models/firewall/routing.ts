@@ -31,20 +31,27 @@ export interface GuestEnd {
   readonly cidrs: readonly string[];
 }
 
+/** An end is undefined if it is no guest. */
 interface Path {
   readonly packet: Packet;
   readonly from: GuestEnd | undefined;
   readonly to: GuestEnd | undefined;
 }
 
-interface GuestSeenFromNode {
-  readonly nic: GuestNic;
-  readonly cidrs: readonly string[];
-  /** Whether the guest runs on the node that is being judged. */
-  readonly isGuestsNode: boolean;
+/** The end with which a guest talks. */
+interface Peer {
+  readonly family: Packet['family'];
+  readonly addresses: readonly IpRange[];
 }
 
-/** Whether a node routes the packet. */
+/** A guest's interface whose bridge is known. */
+interface AttachedGuest {
+  readonly nic: GuestNic;
+  readonly bridge: string;
+  readonly cidrs: readonly string[];
+}
+
+/** Whether a node routes the packet: `yes`, `no` or `maybe`. */
 type Routes = RouterSide['routes'];
 
 interface NodeAddress {
@@ -61,22 +68,23 @@ const ROUTED_ZONES: readonly (string | undefined)[] = ['simple', 'evpn'];
 
 /** Returns the guests' own nodes and any other that may route the packet, each with the answer in `routes`. */
 export function routersOn(path: Path, { routers, sdn }: Routing): readonly RouterSide[] {
-  const { packet, from, to } = path;
+  const { from, to } = path;
   return routers.flatMap((router): RouterSide[] => {
-    const answers = [
-      from && judgeGateway(router, from, packet.dest, packet, sdn),
-      to && judgeGateway(router, to, packet.source, packet, sdn),
-    ];
-    // Within one network, nothing is routed. Otherwise it is enough that the node is the gateway of one end.
-    const routes = isOneNetwork(path) ? 'no' : combineAnswers(answers);
+    const routes = judgeRouter(router, path, sdn);
     const hostsGuest = router.node === from?.node || router.node === to?.node;
     return routes === 'no' && !hostsGuest ? [] : [{ ...router, routes }];
   });
 }
 
-function combineAnswers(answers: readonly (Routes | undefined)[]): Routes {
-  if (answers.includes('yes')) return 'yes';
-  return answers.includes('maybe') ? 'maybe' : 'no';
+/** A node routes the packet if it is the gateway of either end. */
+function judgeRouter(router: Router, path: Path, sdn: Sdn | undefined): Routes {
+  if (isOneNetwork(path)) return 'no';
+  const { packet, from, to } = path;
+  const { family } = packet;
+  const forSender = from === undefined ? 'no' : judgeGateway(router, from, { family, addresses: packet.dest }, sdn);
+  const forTarget = to === undefined ? 'no' : judgeGateway(router, to, { family, addresses: packet.source }, sdn);
+  if (forSender === 'yes' || forTarget === 'yes') return 'yes';
+  return forSender === 'maybe' || forTarget === 'maybe' ? 'maybe' : 'no';
 }
 
 /** Whether both ends are in the same subnet or, if that isn't known, on the same bridge and VLAN. */
@@ -92,72 +100,94 @@ function liesIn(addresses: readonly IpRange[], subnets: readonly string[]): bool
   return addresses.some((address) => relationToAny(address, ranges) === 'inside');
 }
 
-/**
- * Whether the node is the gateway between a guest and its peer.
- *
- * @param peer the addresses of the other end
- */
-function judgeGateway(
-  { node, network }: Router,
-  end: GuestEnd,
-  peer: readonly IpRange[],
-  { family }: Packet,
-  sdn: Sdn | undefined,
-): Routes {
+/** Whether the node is the gateway between a guest and its peer. */
+function judgeGateway({ node, network }: Router, end: GuestEnd, peer: Peer, sdn: Sdn | undefined): Routes {
   const isGuestsNode = node === end.node;
-  const { nic } = end;
+  const { nic, cidrs } = end;
   // The node's bridges or the guest's bridge aren't known, so only the guest's own node is suspected.
   if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isGuestsNode ? 'maybe' : 'no';
-
-  const { interfaces } = network;
-  const isNodeBridge = interfaces.some(({ name }) => name === nic.bridge);
-  const zone = zoneOf(nic.bridge, sdn);
-  const isUnknownBridge = !isNodeBridge && zone === undefined;
-  if (isGuestsNode && isUnknownBridge) return 'maybe';
-  const isExitNodeOfZone = commaList(zone?.settings.get('exitnodes')).includes(node);
-  if (!isGuestsNode && isExitNodeOfZone) return 'maybe';
-
-  // The guest is on this node, in a zone that the nodes route. The gateways of its VNet then count as the node's addresses.
-  const isRoutedZone = isGuestsNode && ROUTED_ZONES.includes(zone?.type);
-  const zoneGateways = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
-  // No gateway was found for the VNet, but its subnets may not have been read.
-  if (isRoutedZone && zoneGateways.length === 0) return 'maybe';
-
-  // A guest on another node reaches only the interfaces that lead out of this one.
-  const reachableByGuest = interfaces.filter(({ name }) => isGuestsNode || leavesNode(name, interfaces));
-  const nodeAddresses = [...reachableByGuest.flatMap(addressesOfInterface), ...zoneGateways];
-  const verdict = judgeByAddresses(nodeAddresses, { nic, cidrs: end.cidrs, isGuestsNode }, peer, family);
-  if (verdict !== undefined) return verdict;
-
-  // The addresses show nothing. If the guest's network doesn't leave its node, that node may be the way out.
-  const staysOnNode = isNodeBridge ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
-  return isGuestsNode && staysOnNode ? 'maybe' : 'no';
+  const guest = { nic, bridge: nic.bridge, cidrs };
+  return isGuestsNode
+    ? judgeOwnNode(network.interfaces, guest, peer, sdn)
+    : judgeOtherNode(node, network.interfaces, guest, peer, sdn);
 }
 
-/** Compares a node's addresses with a guest's gateway and network. Undefined if they show nothing. */
+function judgeOwnNode(interfaces: readonly NodeInterface[], guest: AttachedGuest, peer: Peer, sdn: Sdn | undefined): Routes {
+  const { bridge, nic } = guest;
+  const isNodeBridge = interfaces.some(({ name }) => name === bridge);
+  const zone = zoneOf(bridge, sdn);
+  // The guest's bridge is neither one of the node's nor a known VNet, so there is nothing to go by.
+  if (!isNodeBridge && zone === undefined) return 'maybe';
+
+  // In a zone that the nodes route, the gateways of the VNet count as the node's addresses.
+  const isRoutedZone = ROUTED_ZONES.includes(zone?.type);
+  const vnetGateways = isRoutedZone ? gatewaysOf(bridge, sdn) : [];
+  // No gateway was found for the VNet, but its subnets may not have been read.
+  if (isRoutedZone && vnetGateways.length === 0) return 'maybe';
+
+  const nodeAddresses = [...interfaces.flatMap(addressesOfInterface), ...vnetGateways];
+  const guestsInterface = nic.vlan === undefined ? bridge : `${bridge}.${nic.vlan}`;
+  const onGuestNetwork = ofFamily(nodeAddresses, peer).filter(
+    (address) => address.iface === guestsInterface || sharesSubnet(address, guest),
+  );
+  const certainAnswer = judgeByAddresses(nodeAddresses, onGuestNetwork, guest, peer);
+  if (certainAnswer !== undefined) return certainAnswer;
+
+  // The guest's gateway isn't known, so go by how the node's interfaces on its network are set up.
+  if (onGuestNetwork.some(({ role }) => role === 'router')) return 'yes';
+  if (onGuestNetwork.length > 0) return onGuestNetwork.every(isClient) ? 'no' : 'maybe';
+  // The node has no address there. But if that network doesn't leave the node, the node may still be the way out.
+  const staysOnNode = isNodeBridge ? !leavesNode(bridge, interfaces) : isRoutedZone;
+  return staysOnNode ? 'maybe' : 'no';
+}
+
+function judgeOtherNode(
+  node: string,
+  interfaces: readonly NodeInterface[],
+  guest: AttachedGuest,
+  peer: Peer,
+  sdn: Sdn | undefined,
+): Routes {
+  const exitNodesOfZone = commaList(zoneOf(guest.bridge, sdn)?.settings.get('exitnodes'));
+  if (exitNodesOfZone.includes(node)) return 'maybe';
+
+  // The guest reaches only the interfaces that lead out of this node.
+  const nodeAddresses = interfaces.filter(({ name }) => leavesNode(name, interfaces)).flatMap(addressesOfInterface);
+  const onGuestNetwork = ofFamily(nodeAddresses, peer).filter((address) => sharesSubnet(address, guest));
+  const certainAnswer = judgeByAddresses(nodeAddresses, onGuestNetwork, guest, peer);
+  if (certainAnswer !== undefined) return certainAnswer;
+
+  // The guest's gateway isn't known. The node is suspected if it is on the guest's network, and not just as a client.
+  return onGuestNetwork.every(isClient) ? 'no' : 'maybe';
+}
+
+/** Returns the answer if the addresses alone settle it. */
 function judgeByAddresses(
   nodeAddresses: readonly NodeAddress[],
-  { nic, cidrs, isGuestsNode }: GuestSeenFromNode,
-  peer: readonly IpRange[],
-  family: Packet['family'],
-): Routes | undefined {
-  const guestBridge = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
-  const onGuestNetwork = nodeAddresses
-    .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
-    .filter(({ iface, cidr }) => (isGuestsNode && iface === guestBridge) || cidrs.some((address) => isWithin(address, [cidr])));
+  onGuestNetwork: readonly NodeAddress[],
+  { nic, cidrs }: AttachedGuest,
+  peer: Peer,
+): 'yes' | 'no' | undefined {
   // The guest's address isn't known, but the node's shows that the peer is on the same network.
-  if (cidrs.length === 0 && onGuestNetwork.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
+  if (cidrs.length === 0 && onGuestNetwork.some(({ cidr }) => liesIn(peer.addresses, [cidr]))) return 'no';
 
-  const gateway = family === 4 ? nic.gateway : nic.gateway6;
-  // The guest names its gateway, so the node routes if it has that address. A link-local gateway can't be compared, because
-  // a node's link-local addresses aren't listed.
-  const hasComparableGateway = gateway !== undefined && !isWithin(gateway, ['fe80::/10']);
-  if (hasComparableGateway) return nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
+  const gateway = peer.family === 4 ? nic.gateway : nic.gateway6;
+  // A link-local gateway can't be compared, because a node's link-local addresses aren't listed.
+  if (gateway === undefined || isWithin(gateway, ['fe80::/10'])) return undefined;
+  const nodeHasGatewayAddress = nodeAddresses.some(({ cidr }) => isWithin(cidr, [gateway]));
+  return nodeHasGatewayAddress ? 'yes' : 'no';
+}
 
-  // The gateway isn't known, so go by how the node's interfaces on the guest's network are set up.
-  if (onGuestNetwork.length === 0) return undefined;
-  if (isGuestsNode && onGuestNetwork.some(({ role }) => role === 'router')) return 'yes';
-  return onGuestNetwork.every(({ role }) => role === 'client') ? 'no' : 'maybe';
+function ofFamily(addresses: readonly NodeAddress[], { family }: Peer): readonly NodeAddress[] {
+  return addresses.filter(({ cidr }) => parseIpRange(cidr)?.family === family);
+}
+
+function sharesSubnet({ cidr }: NodeAddress, guest: AttachedGuest): boolean {
+  return guest.cidrs.some((address) => isWithin(address, [cidr]));
+}
+
+function isClient({ role }: NodeAddress): boolean {
+  return role === 'client';
 }
 
 function addressesOfInterface(iface: NodeInterface): readonly NodeAddress[] {

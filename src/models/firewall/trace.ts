@@ -9,8 +9,7 @@
  *     net0   net0         both are on vmbr0
  *     net1   net0, net1   the sender has no interface on vmbr2, so it may use either
  *
- * That makes three traces. `firewalls` holds all the settings that were read for the path, and `family` is the IP version, 4 or
- * 6. In a pair, an interface (`nic`) is undefined if it isn't known, or if the source is an address range, which has none.
+ * That makes three traces. `firewalls` holds all the settings that were read for the path, and `family` is the IP version, 4 or 6.
  */
 
 import { boolOf } from '../../api/lenient.ts';
@@ -66,24 +65,32 @@ export interface TracedPath {
 /** Maximum number of interfaces to check on each side. */
 const MAX_NICS = 8;
 
+/** Stands in for the interfaces of an address range, or of a guest whose configuration can't be read, so that one trace is made. */
+const ONE_UNKNOWN_NIC = [undefined] as const;
+
+/** What differs between the traces of one connection. An interface is undefined if it isn't known. */
+interface NicPair {
+  readonly family: Family;
+  readonly sendingNic: GuestNic | undefined;
+  readonly targetAddresses: readonly string[];
+  /** Absent if the target is a node. */
+  readonly targetGuest?: GuestEnd;
+}
+
 /** Traces the packet through each possible pair of interfaces, up to `MAX_NICS` on each side. */
 export function traceAll(question: PathQuestion, firewalls: PathReading): TracedPath {
   const target = firewalls.to.firewall;
   const sender = firewalls.from?.firewall;
   const family = 'range' in question.source ? question.source.range.family : familyOf(target, sender);
-  const nics = guestNicsToTrace(target, question.nic).slice(0, MAX_NICS);
-  const traces = nics.flatMap((nic) => {
-    // An address range has no interfaces, so it is traced once, with `undefined`.
-    const sendingNics = sender === undefined ? [undefined] : sendingNicsFor(nic, sender).slice(0, MAX_NICS);
+  const targetNics = targetNicsToTrace(target, question.nic).slice(0, MAX_NICS);
+  const traces = targetNics.flatMap((nic) => {
+    const addresses = addressesOf(target, nic, family);
+    const targetGuest = toGuestEnd(target, nic, family);
+    const sendingNics = sender === undefined ? ONE_UNKNOWN_NIC : sendingNicsFor(nic, sender).slice(0, MAX_NICS);
     return sendingNics.map((sendingNic): TracedNic => {
-      const facts = factsForGuestTarget(question, firewalls, family, nic, sendingNic);
-      return {
-        nic: nic?.key ?? '?',
-        bridge: nic?.bridge,
-        addresses: addressesOf(target, nic, family),
-        from: sendingNic?.key,
-        result: tracePath(facts),
-      };
+      const facts = factsBeforeTarget(question, firewalls, { family, sendingNic, targetAddresses: addresses, targetGuest });
+      const result = tracePath({ ...facts, to: toGuestSide(firewalls.to, nic) });
+      return { nic: nic?.key ?? '?', bridge: nic?.bridge, addresses, from: sendingNic?.key, result };
     });
   });
   return {
@@ -98,15 +105,17 @@ export function traceAll(question: PathQuestion, firewalls: PathReading): Traced
 
 /** Traces the packet to each of the node's interfaces that has an address, as if it arrived on that interface. */
 export function traceToNode(connection: TracedConnection, firewalls: NodePathReading): TracedPath {
+  // `nodeLevel` and `datacenter` hold the options and rules of those two firewalls, if they could be read.
   const { node, interfaces, nodeLevel, datacenter } = firewalls.to;
   const sender = firewalls.from?.firewall;
   const family = 'range' in connection.source ? connection.source.range.family : 4;
-  const sendingNics = sender === undefined ? [undefined] : guestNicsToTrace(sender, undefined).slice(0, MAX_NICS);
+  const sendingNics = sender === undefined ? ONE_UNKNOWN_NIC : usableNics(sender).slice(0, MAX_NICS);
   const traces = nodeNicsToTrace(firewalls.to, connection.nic, family).flatMap(({ nic, addresses }) =>
     sendingNics.map((sendingNic): TracedNic => {
-      const facts = factsBeforeTarget(connection, firewalls, family, sendingNic, addresses, undefined);
+      const facts = factsBeforeTarget(connection, firewalls, { family, sendingNic, targetAddresses: addresses });
       const isOn = nodeLevel && levelEnabled('node', nodeLevel.options);
-      const to = { node, nic, isOn, rules: nodeRules(firewalls.to, firewalls.names, facts.packet), options: datacenter?.options };
+      const rules = nodeRules(firewalls.to, firewalls.names, facts.packet);
+      const to = { node, nic, isOn, rules, options: datacenter?.options };
       return { nic: nic ?? '?', bridge: undefined, addresses, from: sendingNic?.key, result: tracePath({ ...facts, to }) };
     }),
   );
@@ -137,7 +146,7 @@ function nodeNicsToTrace(
     usesDhcp: family === 4 && method === 'dhcp',
   }));
   if (onlyNic === undefined) {
-    // No interface was asked for, so take all that have an address.
+    // No interface was asked for, so take all that have an address. If none has, make one trace without an interface.
     const addressed = nodeNics.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
     return addressed.length > 0 ? addressed : [{ nic: undefined, addresses: [] }];
   }
@@ -148,9 +157,7 @@ function nodeNicsToTrace(
 }
 
 function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): readonly string[] {
-  return sender === undefined
-    ? []
-    : [...new Set(guestNicsToTrace(sender, undefined).flatMap((nic) => addressesOf(sender, nic, family)))];
+  return sender === undefined ? [] : [...new Set(usableNics(sender).flatMap((nic) => addressesOf(sender, nic, family)))];
 }
 
 /** IPv4, unless both ends are known to have only IPv6. */
@@ -162,11 +169,14 @@ function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Fam
   return hasOnlyIpv6(target) && (sender === undefined || hasOnlyIpv6(sender)) ? 6 : 4;
 }
 
-/** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */
-function guestNicsToTrace(firewall: GuestFirewall, onlyNic: string | undefined): readonly (GuestNic | undefined)[] {
-  const { network } = firewall;
-  if (!network.nicsKnown) return [undefined];
-  if (onlyNic !== undefined) return network.nics.filter((nic) => nic.key === onlyNic);
+function targetNicsToTrace(target: GuestFirewall, onlyNic: string | undefined): readonly (GuestNic | undefined)[] {
+  const { nicsKnown, nics } = target.network;
+  return nicsKnown && onlyNic !== undefined ? nics.filter(({ key }) => key === onlyNic) : usableNics(target);
+}
+
+/** Returns the interfaces that are plugged in. If none is, it returns them all, so that the trace shows why nothing passes. */
+function usableNics({ network }: GuestFirewall): readonly (GuestNic | undefined)[] {
+  if (!network.nicsKnown) return ONE_UNKNOWN_NIC;
   const plugged = network.nics.filter((nic) => !nic.linkDown);
   return plugged.length > 0 ? plugged : network.nics;
 }
@@ -179,7 +189,7 @@ function unpluggedOf({ network }: GuestFirewall): readonly string[] {
 
 /** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
 function sendingNicsFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
-  const senderNics = guestNicsToTrace(sender, undefined);
+  const senderNics = usableNics(sender);
   const sameNetwork = senderNics.filter(
     (candidate) => candidate !== undefined && nic !== undefined && candidate.bridge === nic.bridge && candidate.vlan === nic.vlan,
   );
@@ -204,61 +214,56 @@ function toGuestEnd(firewall: GuestFirewall, nic: GuestNic | undefined, family: 
   return { node: firewall.guest.node, nic, cidrs: cidrsOf(firewall, nic, family) };
 }
 
-function factsForGuestTarget(
-  question: PathQuestion,
-  firewalls: PathReading,
-  family: Family,
-  nic: GuestNic | undefined,
-  sendingNic: GuestNic | undefined,
-): PathFacts {
-  const target = toGuestEnd(firewalls.to.firewall, nic, family);
-  const facts = factsBeforeTarget(question, firewalls, family, sendingNic, target.cidrs.map(withoutPrefixLength), target);
-  return { ...facts, to: toGuestSide(firewalls.to, nic, facts.packet, 'target') };
-}
-
 /**
  * Builds the packet, and collects what it passes before its target: the sender's firewall, VNets (SDN's virtual networks) and the
  * nodes that may route it.
- *
- * @param destination the target's addresses
- * @param target undefined for a node
  */
 function factsBeforeTarget(
-  { source, proto, port }: TracedConnection,
+  connection: TracedConnection,
   firewalls: Omit<PathReading, 'to'>,
-  family: Family,
-  sendingNic: GuestNic | undefined,
-  destination: readonly string[],
-  target: GuestEnd | undefined,
+  pair: NicPair,
 ): Omit<PathFacts, 'to'> {
-  const ranges = (addresses: readonly string[]): readonly IpRange[] =>
+  const { from: sender, datacenterOn, groups, names } = firewalls;
+  const { family, sendingNic, targetGuest } = pair;
+  const sendingGuest = sender && toGuestEnd(sender.firewall, sendingNic, family);
+  const packet = buildPacket(connection, pair, sendingGuest);
+  const crossedVnets = new Set([sendingGuest, targetGuest].flatMap((end) => (end === undefined ? [] : vnetsOf(firewalls, end))));
+  return {
+    packet,
+    datacenterOn,
+    groups,
+    names,
+    from: sender && toSenderSide(sender, sendingNic, packet),
+    vnets: [...crossedVnets].map((vnet) => ({ ...vnet, names })),
+    routers: routersOn({ packet, from: sendingGuest, to: targetGuest }, firewalls.routing),
+  };
+}
+
+function buildPacket(
+  { source, proto, port }: TracedConnection,
+  { family, targetAddresses }: NicPair,
+  sendingGuest: GuestEnd | undefined,
+): Packet {
+  const toRanges = (addresses: readonly string[]): readonly IpRange[] =>
     addresses.flatMap((address) => parseIpRange(address) ?? []);
-  const { from, datacenterOn, groups, names } = firewalls;
-  const origin = from && toGuestEnd(from.firewall, sendingNic, family);
-  const packet: Packet = {
+  return {
     family,
-    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(withoutPrefixLength) ?? []),
-    dest: ranges(destination),
+    source: 'range' in source ? [source.range] : toRanges(sendingGuest?.cidrs.map(withoutPrefixLength) ?? []),
+    dest: toRanges(targetAddresses),
     proto: proto === 'icmp' && family === 6 ? 'icmpv6' : proto,
     port,
   };
-  const crossedVnets = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(firewalls, end))));
-  const vnets = [...crossedVnets].map((vnet) => ({ ...vnet, names }));
-  const routers = routersOn({ packet, from: origin, to: target }, firewalls.routing);
-  return { packet, datacenterOn, groups, names, from: from && toGuestSide(from, sendingNic, packet, 'sender'), vnets, routers };
 }
 
 function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {
   return vnets.filter(({ vnet, node }) => vnet === end.nic?.bridge && node === end.node);
 }
 
-function toGuestSide(
-  side: { readonly firewall: GuestFirewall; readonly names: FirewallNames },
-  nic: GuestNic | undefined,
-  packet: Packet,
-  role: 'sender' | 'target',
-): GuestSide {
-  const { firewall, names } = side;
+/** A guest's firewall, with the look-up for the aliases and IP sets that its rules can name. */
+type FirewallWithNames = PathReading['to'];
+
+/** Describes a guest's firewall as it applies to one interface. */
+function toGuestSide({ firewall, names }: FirewallWithNames, nic: GuestNic | undefined): GuestSide {
   return {
     label: `guest ${firewall.guest.vmid}`,
     nic: nic?.key ?? '(interface unknown)',
@@ -267,13 +272,19 @@ function toGuestSide(
     options: firewall.options,
     rules: firewall.rules,
     names,
-    ipfilter: role === 'sender' && nic !== undefined ? passesIpFilter(firewall, nic, packet, names) : undefined,
+    ipfilter: undefined,
   };
+}
+
+/** Like `toGuestSide`, but with the IP filter, which checks only what a guest sends. */
+function toSenderSide(sender: FirewallWithNames, nic: GuestNic | undefined, packet: Packet): GuestSide {
+  return { ...toGuestSide(sender, nic), ipfilter: nic && passesIpFilter(sender.firewall, nic, packet, sender.names) };
 }
 
 /**
  * Whether a guest's IP filter lets it send from its address. An IP set such as `ipfilter-net0` applies even if the `ipfilter`
  * option is off. The option alone acts as an empty set, and a container's configured addresses are always added.
+ * Undefined if the interface has no filter.
  */
 function passesIpFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names: FirewallNames): GuestSide['ipfilter'] {
   const name = `ipfilter-${nic.key}`;
@@ -284,8 +295,8 @@ function passesIpFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, 
     if (firewall.options === undefined) return 'unknown';
     if (boolOf(firewall.options['ipfilter']) !== true) return undefined;
   }
-  const listed = set === 'missing' ? [] : set;
-  const allowed = [...listed, ...(firewall.guest.type === 'lxc' ? configuredAddresses(nic) : [])];
+  const setEntries = set === 'missing' ? [] : set;
+  const allowed = [...setEntries, ...(firewall.guest.type === 'lxc' ? configuredAddresses(nic) : [])];
   // An empty filter drops everything, whichever address the guest has.
   if (allowed.length === 0) return 'no';
   // Look the sender's address up in `allowed`, which stands in for the configured set.
