@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { endedUnexpectedly, lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
+import { lastChangeOf, stoppedUnexpectedly, withStopTime } from './last-change.ts';
 import { describeLastChange } from './last-change-text.ts';
+import { endedUnexpectedly } from './logged-stop.ts';
 import { findUnfulfilledStart } from './read-last-starts.ts';
 
 /** A task of guest 100 that began so many seconds ago and took five, or `part.end`. */

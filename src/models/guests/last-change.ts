@@ -11,20 +11,17 @@
  * a guest down and starts it again.
  *
  * A `LastChange` has the `event`, its `time`, who was behind it (`by`) and the `task`. If no task explains it, `circumstance`
- * says what may. `earlierStart` is only set if the guest went down without a task, and is its last start before that.
- * `isTaskType` tests a task's action for VMs and containers alike, and `SYSTEM_USER` is root@pam. Times are in seconds since
- * the epoch.
+ * says what may. `isTaskType` tests a task's action for VMs and containers alike. Times are in seconds since the epoch.
  */
 
-import type { GuestEnd } from '../../logs/digest.ts';
-import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
+import { HALTED } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { MAX_GUEST_TASKS, RECENT_TASK_S } from '../../pve/tasks/read-guest-tasks.ts';
-import { haRequestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { type Action, isHaRequest, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { type Action, isTaskType, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
-import { type Actor, type LastChange, SYSTEM_USER } from './power-change.ts';
+import { type LastChange, SYSTEM_USER, wasRunningAt } from './power-change.ts';
+import { actorOf } from './task-actor.ts';
 
 export interface PowerFacts {
   readonly guest: Guest;
@@ -41,9 +38,9 @@ export interface PowerFacts {
  * How far a task's time may be from the start that the uptime gives. The uptime is as old as its node's last report, and a
  * task's times are those of another clock.
  */
-const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
-/** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
-const STEP_GAP_SECONDS = 10;
+export const CLOCK_TOLERANCE_SECONDS = 2 * MINUTE;
+/** How far apart two steps of one action may be. A VM's reboot task, for example, ends before its start task begins. */
+export const STEP_GAP_SECONDS = 10;
 /** How long a guest may go on shutting down after the task gave up waiting. */
 const SLOW_SHUTDOWN_SECONDS = HOUR;
 
@@ -83,23 +80,36 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const startTask = runningOrSucceeded.find(
     (task) => isTaskType(task, 'start') && wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS),
   );
-  // The start may be a step of a migration, a reboot or a rollback. A start task dates it more exactly than the uptime does.
+  const restart = findRestart(time, startTask, runningOrSucceeded);
+  if (restart !== undefined) return { event: restart.event, time, by: actorOf(restart.task, facts), task: restart.task };
+  return startTask === undefined ? startWithoutTask(time, runningOrSucceeded, facts) : startByTask(time, startTask, facts);
+}
+
+/** Returns the migration, reboot or rollback of which the start was a step, if any. */
+function findRestart(
+  time: number,
+  startTask: Task | undefined,
+  tasks: readonly Task[],
+): { readonly event: LastChange['event']; readonly task: Task } | undefined {
+  // A start task dates the start more exactly than the uptime does.
   const spansStart = (task: Task): boolean =>
     startTask === undefined
       ? wasRunningAt(task, time, CLOCK_TOLERANCE_SECONDS)
       : wasRunningAt(task, startTask.start, STEP_GAP_SECONDS);
   for (const [action, event] of RESTARTING_ACTIONS) {
-    const task = runningOrSucceeded.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
-    if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
+    const task = tasks.find((candidate) => isTaskType(candidate, action) && spansStart(candidate));
+    if (task !== undefined) return { event, task };
   }
-  return startTask === undefined ? startWithoutTask(time, runningOrSucceeded, facts) : startByTask(time, startTask, facts);
+  return undefined;
 }
 
 function startByTask(time: number, startTask: Task, facts: PowerFacts): LastChange {
   const actor = actorOf(startTask, facts);
-  const previous = facts.now - time < RECENT_TASK_S ? changeBeforeStart(startTask, facts.tasks) : undefined;
-  // Two starts without a stop between them mean that the guest went down without a task.
+  const isRecent = facts.now - time < RECENT_TASK_S;
+  const previous = isRecent ? changeBeforeStart(startTask, facts.tasks) : undefined;
+  // Two starts without a stop between them mean that the guest went down without a task. Only then is `earlierStart` set.
   const earlierStart = previous !== undefined && isTaskType(previous, 'start') ? previous : undefined;
+  // One user has started what another had stopped.
   const earlierStop = actor.kind === 'user' && isStopByAnother(previous, actor.user) ? previous : undefined;
   return { event: 'started', time, by: actor, task: startTask, earlierStart, earlierStop };
 }
@@ -115,8 +125,9 @@ function startWithoutTask(time: number, runningOrSucceeded: readonly Task[], fac
     if (isBackupOfGuest) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   }
   // Say that no task started it only if such a task would still be listed.
-  if (facts.now - time >= RECENT_TASK_S || isTaskListCutOff(time, facts)) return undefined;
-  return { event: 'started', time, by: undefined, task: undefined, circumstance: backup && 'backup' };
+  const wouldTaskBeListed = facts.now - time < RECENT_TASK_S && !isTaskListCutOff(time, facts);
+  if (!wouldTaskBeListed) return undefined;
+  return { event: 'started', time, by: undefined, task: undefined, circumstance: backup === undefined ? undefined : 'backup' };
 }
 
 /** Whether newer tasks, such as consoles, have pushed those of that time off its node's list. */
@@ -195,7 +206,9 @@ function mayHaveRunOnOtherNode(last: Task, laterTasks: readonly Task[], { guest,
   // missing.
   const isReturnUnseen = newest.node === guest.node;
   const hasOldMove = moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
-  return isTaskType(last, 'start') || isReturnUnseen || hasOldMove;
+  // The guest was started before it moved, so it may have been stopped on another node.
+  const wasStartedBeforeMove = isTaskType(last, 'start');
+  return wasStartedBeforeMove || isReturnUnseen || hasOldMove;
 }
 
 /** Whether a backup in stop mode may have shut the guest down without a task. For a VM, it leaves one. */
@@ -204,13 +217,14 @@ export function mayBeStoppedByBackup({ type, lock }: Pick<Guest, 'type' | 'lock'
 }
 
 /** Describes a guest that went down without a successful stop task, with anything since its start that may explain it. */
-function stopWithoutTask(
+export function stopWithoutTask(
   earlierStart: Task | undefined,
   laterTasks: readonly Task[],
   { guest, boot = 0 }: PowerFacts,
 ): LastChange {
   const change = { ...UNEXPLAINED_STOP, earlierStart };
-  // A task tried to stop the guest and failed, but the guest may have gone down after it gave up.
+  // A task tried to stop the guest and failed, but the guest may have gone down after it gave up. A container's migration
+  // (`vzmigrate`) is among those that begin with a shutdown.
   const beginsWithShutdown = (task: Task): boolean => isTaskType(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
   const stopAttempt = laterTasks.find(
     (task) => isTaskType(task, 'stop', 'shutdown') || (beginsWithShutdown(task) && !hasSucceeded(task)),
@@ -230,58 +244,20 @@ function stopWithoutTask(
  */
 export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
   if (change === undefined || change.time !== undefined) return change;
-  if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
+  const isAfterLastStart = time !== undefined && time > (change.earlierStart?.start ?? 0);
+  if (!isAfterLastStart) return change;
   const isLongAfterShutdown =
     change.circumstance === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN_SECONDS;
   return isLongAfterShutdown ? { ...change, time, task: undefined, circumstance: undefined } : { ...change, time };
 }
 
-function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
+export function backupAt(time: number | undefined, { guest, tasks, nodeTasks }: PowerFacts): Task | undefined {
   return [...tasks, ...nodeTasks].find((task) => mayHaveBackedUpAt(task, guest, time));
 }
 
 /** Whether the task is a backup of this guest, or of several guests, that was running at that time. */
 export function mayHaveBackedUpAt(task: Task, { vmid }: Guest, time: number | undefined): boolean {
   return isTaskType(task, 'backup') && (task.id === undefined || taskVmid(task) === vmid) && wasRunningAt(task, time);
-}
-
-/** Works out who was behind a task. The node's boot and shutdown and HA all act as root, so the tasks around it decide. */
-function actorOf(task: Task, facts: PowerFacts): Actor {
-  const { guest, tasks } = facts;
-  const { user, start = 0 } = task;
-  const bulkActor = bulkActorOf(task, facts);
-  if (bulkActor !== undefined) return bulkActor;
-  if (user !== SYSTEM_USER || isTaskType(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
-  // The task ran as root, as HA's do. If a request to HA led to it, that names the user.
-  const request = haRequestBehind(task, tasks);
-  if (request !== undefined) return { kind: 'HA', user: request.user };
-  if (!isManaged(guest.haState)) return { kind: 'user', user };
-  // HA manages the guest now. Only an earlier request to HA shows that it did then.
-  const wasManaged = tasks.some((candidate) => isHaRequest(candidate) && (candidate.start ?? 0) <= start);
-  return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
-}
-
-/** If the task ran within an action on all of a node's guests, returns who was behind that: its boot, its shutdown or a user. */
-function bulkActorOf({ user, node, start = 0 }: Task, { nodeTasks, boot = 0 }: PowerFacts): Actor | undefined {
-  const bulkAction = nodeTasks.find(
-    (candidate) =>
-      isTaskType(candidate, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') &&
-      candidate.user === user &&
-      wasRunningAt(candidate, start),
-  );
-  if (bulkAction === undefined) return undefined;
-  if (user === SYSTEM_USER) {
-    const followsBoot = start >= boot && (bulkAction.start ?? 0) - boot < HOUR;
-    const precedesBoot = boot > start;
-    if (isTaskType(bulkAction, 'start-all') && followsBoot) return { kind: 'boot', node };
-    if (isTaskType(bulkAction, 'stop-all') && precedesBoot) return { kind: 'shutdown', node };
-  }
-  return { kind: 'bulk action', user };
-}
-
-/** Whether a task was running at this time, give or take `tolerance` seconds. */
-function wasRunningAt({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
-  return start !== undefined && time !== undefined && start - tolerance <= time && time <= end + tolerance;
 }
 
 /**
@@ -295,50 +271,6 @@ export function stoppedUnexpectedly(change: LastChange | undefined): boolean {
   // A guest that runs again counts only if a boot started it, or HA did or may have without a user's request.
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
-}
-
-/**
- * Like {@link stoppedUnexpectedly}, for any stop that a node's journal shows, whatever became of the guest later.
- *
- * @param stop when the guest went down (`time`), and its starts before (`began`) and after (`beganAgain`)
- * @param facts with the tasks of the node that logged it, which needn't reach back to the guest's start
- * @param readTo up to when the journal was read
- */
-export function endedUnexpectedly(stop: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
-  if (isStopByTask(stop, facts) || isStopByBackup(stop, facts, readTo) || isRebootFromInside(stop, facts)) return false;
-  const tasksBeforeStop = facts.tasks.filter(({ start = 0 }) => start < Math.floor(stop.time));
-  const startTask = tasksBeforeStop.find((task) => isTaskType(task, 'start') && hasSucceeded(task));
-  const tasksSinceStart =
-    startTask === undefined ? tasksBeforeStop : tasksBeforeStop.slice(0, tasksBeforeStop.indexOf(startTask));
-  const change = stopWithoutTask(startTask, tasksSinceStart, facts);
-  return stoppedUnexpectedly(withStopTime(change, stop.time));
-}
-
-/** Whether a task was stopping the guest, or failing to start it, at that time. */
-function isStopByTask({ time }: GuestEnd, { tasks, nodeTasks }: PowerFacts): boolean {
-  const canStopGuest = (task: Task): boolean => stopsGuest(task) || (isTaskType(task, 'start') && !hasSucceeded(task));
-  const stoppingTasks = [...tasks.filter(canStopGuest), ...nodeTasks.filter((task) => isTaskType(task, 'stop-all'))];
-  return stoppingTasks.some((task) => wasRunningAt(task, time, STEP_GAP_SECONDS));
-}
-
-function isStopByBackup({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo: number): boolean {
-  const { guest, now } = facts;
-  const backup = backupAt(time, facts);
-  if (backup === undefined) return false;
-  // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
-  const wasStartedForBackup = wasRunningAt(backup, began);
-  const wasRestartedByBackup = wasRunningAt(backup, beganAgain, STEP_GAP_SECONDS);
-  const isStillInBackup = backup.state === 'running' && guest.lock === 'backup';
-  if (wasStartedForBackup || wasRestartedByBackup || isStillInBackup) return true;
-  // A backup stops a container without a task, and may have started it again after the last line that was read.
-  const outlastsJournal = (backup.end ?? now - CLOCK_TOLERANCE_SECONDS) > readTo;
-  return outlastsJournal && guest.type === 'lxc' && beganAgain === undefined;
-}
-
-/** A container that reboots from inside is started again at once, without a task. */
-function isRebootFromInside({ time, beganAgain }: GuestEnd, { tasks }: PowerFacts): boolean {
-  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= CLOCK_TOLERANCE_SECONDS;
-  return isBackAtOnce && !tasks.some((task) => isTaskType(task, 'start') && wasRunningAt(task, beganAgain, STEP_GAP_SECONDS));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {

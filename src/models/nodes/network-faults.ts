@@ -41,7 +41,7 @@ export interface LostNic {
 
 export interface NetworkFault {
   readonly iface: NodeInterface;
-  /** `members` and `ports`: a bond or a bridge lost some of its NICs. */
+  /** `missing` or `down`: the interface itself is. `members`: a bond has `lost` some of its NICs. `ports`: a bridge has. */
   readonly kind: NicProblem | 'members' | 'ports';
   readonly lost: readonly LostNic[];
   /** Whether the interface has no way out of the node left. */
@@ -88,8 +88,8 @@ export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
 }
 
 /**
- * Returns the NICs that only the pending changes use, and that the node doesn't have. Pinned names are such NICs until the
- * next boot. Nothing is cut off unless the changes are applied before then.
+ * Returns the NICs that only the pending changes use, and that the node doesn't have. A name that was just pinned, such as
+ * nic0 for eno1, exists only from the next boot. Nothing is cut off unless the changes are applied before then.
  */
 export function findAbsentNics(network: NodeNetwork): readonly string[] {
   const { interfaces } = network;
@@ -125,10 +125,11 @@ function findFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | u
 function findLostPorts(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   const interfaces = runningInterfaces(network);
   const uplinks = uplinksOf(iface, interfaces);
+  // The live ports count only for a bridge that is up.
   const livePorts = iface.active ? network.livePorts?.get(iface.name) : undefined;
   const lost = uplinks.flatMap((name) => judgePort(name, interfaces, livePorts) ?? []);
   if (lost.length === 0) return undefined;
-  const unnamedPorts = listUnnamedPorts(uplinks, livePorts ?? [], interfaces);
+  const unnamedPorts = listPortsNotInFile(uplinks, livePorts ?? [], interfaces);
   const isCutOff = lost.length === uplinks.length && unnamedPorts.length === 0;
   return { iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff, unnamedPorts };
 }
@@ -137,12 +138,18 @@ function findLostPorts(iface: NodeInterface, network: NodeNetwork): NetworkFault
 function findOwnFault(iface: NodeInterface, network: NodeNetwork): NetworkFault | undefined {
   // It is up, or needn't be until the pending changes are applied.
   if (iface.active || awaitsChanges(iface.name, network)) return undefined;
+  const faultOf = (kind: NicProblem): NetworkFault => ({ iface, kind, lost: [], isCutOff: true });
   // Only Linux bonds count here. A bond of Open vSwitch has no device in the kernel, so it is never active.
-  if (isBridge(iface) || iface.type === 'bond') return { iface, kind: 'down', lost: [], isCutOff: true };
+  if (isBridge(iface) || iface.type === 'bond') return faultOf('down');
+
+  // Any other interface matters only if it has an address. As a port, it is judged at its bridge or bond.
   // Limit: a VLAN interface without an address raises no alarm if it is down while its NIC is up.
-  if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
-  const kind = NIC_TYPES.has(iface.type) ? nicProblem(iface.name, runningInterfaces(network)) : 'down';
-  return kind === undefined ? undefined : { iface, kind, lost: [], isCutOff: true };
+  if (!hasAddresses(iface)) return undefined;
+  // An alias such as `vmbr0:1` has no state of its own.
+  if (iface.type === 'alias' || isSpareUplink(iface, network)) return undefined;
+  if (!NIC_TYPES.has(iface.type)) return faultOf('down');
+  const problem = nicProblem(iface.name, runningInterfaces(network));
+  return problem && faultOf(problem);
 }
 
 /** Returns an interface's ports, without the node's own ports on a bridge of Open vSwitch, which lead nowhere else. */
@@ -152,9 +159,9 @@ export function uplinksOf({ ports }: NodeInterface, interfaces: readonly NodeInt
 
 /** Returns what is wrong with a port, if anything. It goes by the list and, if they were read, by the live ports. */
 function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts?: readonly string[]): LostNic | undefined {
-  const lossInList = findLostNic(name, interfaces);
+  const lossInList = findLossInList(name, interfaces);
   if (livePorts === undefined) return lossInList;
-  const isAttached = livePorts.includes(name) || allNamesOf(name, interfaces).some((alias) => livePorts.includes(alias));
+  const isAttached = [name, ...allNamesOf(name, interfaces)].some((alias) => livePorts.includes(alias));
   // The kernel has the port in the bridge. So it exists, whatever the list says, but it can still be down.
   if (isAttached) return lossInList?.problem === 'down' ? lossInList : undefined;
   // The kernel doesn't have it. That confirms the list, or shows a loss that the list doesn't.
@@ -163,7 +170,7 @@ function judgePort(name: string, interfaces: readonly NodeInterface[], livePorts
 }
 
 /** Returns the NICs and bonds that the kernel has in a bridge, although the file doesn't name them. */
-function listUnnamedPorts(
+function listPortsNotInFile(
   uplinks: readonly string[],
   livePorts: readonly string[],
   interfaces: readonly NodeInterface[],
@@ -176,6 +183,7 @@ function listUnnamedPorts(
 function allNamesOf(port: string, interfaces: readonly NodeInterface[]): readonly string[] {
   const device = withoutVlan(port);
   const vlanSuffix = port.slice(device.length);
+  // `derive` computes the groups once for each list of interfaces.
   return derive(interfaces, listNameGroups)
     .filter((names) => names.includes(device))
     .flatMap((names) => names.map((name) => name + vlanSuffix));
@@ -197,7 +205,7 @@ function isUplinkDevice(port: string, interfaces: readonly NodeInterface[]): boo
 }
 
 /** Judges a port or, if it is a VLAN interface that hasn't come up, the NIC below it. */
-function findLostNic(name: string, interfaces: readonly NodeInterface[]): LostNic | undefined {
+function findLossInList(name: string, interfaces: readonly NodeInterface[]): LostNic | undefined {
   const ownProblem = nicProblem(name, interfaces);
   if (ownProblem !== undefined) return { name, problem: ownProblem };
   const port = findInterface(name, interfaces);
@@ -235,6 +243,7 @@ function indexByName(interfaces: readonly NodeInterface[]): ReadonlyMap<string, 
 function nicProblem(port: string, interfaces: readonly NodeInterface[]): NicProblem | undefined {
   const name = withoutVlan(port);
   const nic = findInterface(name, interfaces);
+  // It isn't listed. If it has a NIC's name, it is gone. Anything else may be defined in another file.
   if (nic === undefined) return NIC_NAME.test(name) ? 'missing' : undefined;
   if (nic.active || !NIC_TYPES.has(nic.type)) return undefined;
   if (nic.exists !== true) return 'missing';

@@ -8,7 +8,7 @@ import { eachGuest } from '../../api/fan-out.ts';
 import { capGaps, deniedAsHidden } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { gradeUnexpectedStop } from '../../health/guests/guest-intent.ts';
-import { endedUnexpectedly } from '../../models/guests/last-change.ts';
+import { endedUnexpectedly } from '../../models/guests/logged-stop.ts';
 import { findUnfulfilledStart, readLastStarts } from '../../models/guests/read-last-starts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
