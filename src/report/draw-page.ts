@@ -16,12 +16,12 @@ import {
   changeCounts,
   countFindingsInLines,
   groupIntoSections,
-  listNewsRemarks,
   objectsText,
   titlesOf,
   UNCERTAIN_CHANGES,
 } from './changes/changes.ts';
 import { noticesPart, noticeTexts } from './changes/entry-notices.ts';
+import { listNewsRemarks } from './changes/news-remarks.ts';
 import { describeRecurring, RECURRING_HEADING } from './changes/recurring-words.ts';
 import type { News } from './compare/news.ts';
 import { savedFindingsTag } from './saved/saved-findings.ts';

@@ -43,17 +43,18 @@ export function pairFindings(
   release: EarlierRelease,
   keyOf: KeyOf,
 ): Pairing {
-  const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
-  const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
+  const earlierByKey = worstOfEach(before, keyOf);
+  const todaysByKey = worstOfEach(now, keyOf);
+  const unmatched = [...earlierByKey.values()].filter((old) => !todaysByKey.has(keyOf(old.check, old.on, old.fault)));
   const findRenamed = createRenameLookup(unmatched, release, keyOf);
   const findMoved = createMoveLookup(before);
   const inBothRuns: (readonly [CarriedFinding, CurrentFinding])[] = [];
   const appeared: CurrentFinding[] = [];
   const ofUnknownAge: CurrentFinding[] = [];
-  for (const [identity, finding] of current) {
-    const old = earlier.get(identity) ?? findRenamed(finding) ?? findMoved(finding);
+  for (const [key, finding] of todaysByKey) {
+    const old = earlierByKey.get(key) ?? findRenamed(finding) ?? findMoved(finding);
     if (old === undefined) appeared.push(finding);
-    else if (wasFaultNotShown(old, finding)) ofUnknownAge.push(finding);
+    else if (isFaultMissingFromEvidence(old, finding)) ofUnknownAge.push(finding);
     else inBothRuns.push([old, finding]);
   }
   const matched = new Set(inBothRuns.map(([old]) => old));
@@ -70,19 +71,22 @@ function createMoveLookup(before: readonly CarriedFinding[]): (finding: CurrentF
   return (finding) => (finding.movesBetweenObjects === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined);
 }
 
-/** Larger than the rank of any severity. */
-const ACCEPTED_PENALTY = 10;
-
-/** Maps each key to its most severe finding. An open finding wins over any accepted one. */
+/** Maps each key to its worst finding. */
 function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
-  const weight = ({ accepted, severity }: F): number => (accepted === true ? ACCEPTED_PENALTY : 0) + rankOf(severity);
   const worst = new Map<string, F>();
   for (const finding of findings) {
-    const identity = keyOf(finding.check, finding.on, finding.fault);
-    const other = worst.get(identity);
-    if (other === undefined || weight(finding) < weight(other)) worst.set(identity, finding);
+    const key = keyOf(finding.check, finding.on, finding.fault);
+    const other = worst.get(key);
+    if (other === undefined || outranks(finding, other)) worst.set(key, finding);
   }
   return worst;
+}
+
+/** An open finding wins over one that the administrator has accepted. Otherwise the more severe one wins. */
+function outranks(finding: SavedFinding, other: SavedFinding): boolean {
+  const isOpen = ({ accepted }: SavedFinding): boolean => accepted !== true;
+  if (isOpen(finding) !== isOpen(other)) return isOpen(finding);
+  return rankOf(finding.severity) < rankOf(other.severity);
 }
 
 /**
@@ -102,33 +106,37 @@ function createRenameLookup(
   release: EarlierRelease,
   keyOf: KeyOf,
 ): (finding: CurrentFinding) => CarriedFinding | undefined {
-  const indexBy = (nameOf: (old: CarriedFinding) => string | undefined) =>
+  type Index = ReadonlyMap<string | undefined, readonly CarriedFinding[]>;
+  const indexBy = (nameOf: (old: CarriedFinding) => string | undefined): Index =>
     groupBy(unmatched, (old) => {
       const name = nameOf(old);
       return name === undefined ? undefined : keyOf(old.check, name, old.fault);
     });
   const byName = indexBy(({ on }) => on);
-  const byStorage = indexBy(nameWithoutNode);
+  const byNameWithoutNode = indexBy(nameWithoutNode);
   const byDevice = indexBy(({ device }) => device);
-  const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
+  const byVmid = indexBy(({ vmid }) => vmid?.toString());
 
   return (finding) => {
-    const faults = [finding.fault, finding.formerFault ?? finding.fault];
-    // Another release may have named no fault.
-    if (release !== 'same') faults.push(undefined);
-    const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
-      name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
-    // Try former names even within one release: the earlier run may have carried the finding over, or not known its exact
-    // object.
-    const { formerNames = [], formerCheck } = finding;
-    const names = [finding.on, ...formerNames, nameWithoutNode(finding)];
-    const ofFormerCheck = formerCheck === undefined ? undefined : byName.get(keyOf(formerCheck, finding.on, finding.fault));
+    const { check, on, fault, formerNames = [], formerCheck, device, vmid } = finding;
+    const faults = possibleEarlierFaults(finding, release);
+    const lookUp = (index: Index, name: string | undefined): readonly CarriedFinding[] =>
+      name === undefined ? [] : faults.flatMap((earlierFault) => index.get(keyOf(check, name, earlierFault)) ?? []);
     const candidates = [
-      ...names.flatMap((name) => lookUp(byName, name)),
-      ...(ofFormerCheck ?? []),
-      ...lookUp(byStorage, finding.on),
-      ...lookUp(byDevice, finding.device),
-      ...lookUp(byGuest, finding.vmid?.toString()),
+      // Only the fault has changed.
+      ...lookUp(byName, on),
+      // Former names count even within one release: the earlier run may have carried the finding over, or not known its object.
+      ...formerNames.flatMap((name) => lookUp(byName, name)),
+      // `nas` has become `pve1/nas`.
+      ...lookUp(byName, nameWithoutNode(finding)),
+      // Another check reported the same problem.
+      ...(formerCheck === undefined ? [] : (byName.get(keyOf(formerCheck, on, fault)) ?? [])),
+      // `pve1/nas` has become `nas`.
+      ...lookUp(byNameWithoutNode, on),
+      // `/dev/sda` has become `/dev/sdb`.
+      ...lookUp(byDevice, device),
+      // The oldest releases named guests differently.
+      ...(release === 'unrecorded' ? lookUp(byVmid, vmid?.toString()) : []),
     ];
     // Prefer a candidate that is accepted or open just as today's finding is. There can be one of each, because an earlier
     // release split a node's failed tasks that way.
@@ -136,11 +144,17 @@ function createRenameLookup(
   };
 }
 
+/** Returns the faults under which the finding may have been saved. Another release may have named none, which is `undefined`. */
+function possibleEarlierFaults({ fault, formerFault }: CurrentFinding, release: EarlierRelease): readonly (string | undefined)[] {
+  const named = formerFault === undefined ? [fault] : [fault, formerFault];
+  return release === 'same' ? named : [...named, undefined];
+}
+
 /**
  * Whether the earlier finding's evidence should mention today's fault, and doesn't. Some releases had one finding for all of an
  * object's faults. If its evidence names only `scsi1`, it doesn't stand for today's finding about `scsi2`.
  */
-function wasFaultNotShown(
+function isFaultMissingFromEvidence(
   { earlierEvidence }: SavedFinding,
   { fault = '', namesFault: wouldEvidenceNameFault }: CurrentFinding,
 ): boolean {

@@ -33,9 +33,9 @@ export interface Visibility {
   wouldFind(finding: CarriedFinding, node: string | undefined): boolean;
 }
 
-/** @param alsoLacking privileges that the token lacked, besides those that the run was denied */
+/** @param alsoLacking privileges that the token is known to have lacked, although this run wasn't denied them */
 export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = []): Visibility {
-  const ran = new Set(run.checksRun);
+  const checksRun = new Set(run.checksRun);
   const placesWithBackups = new Set(run.backups?.map(({ place }) => place));
   const gaps = new Map(run.mainDataGaps.map((gap) => [gap.check, gap]));
   const missingPrivileges = [...new Set([...(run.missingPrivileges ?? []).map(requirementText), ...alsoLacking])];
@@ -43,21 +43,22 @@ export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = [])
     run.mainDataGaps.map(({ check, reasons }) => [check, [...reasons.map(identifyReason), ...missingPrivileges]]),
   );
   return {
-    ran: (check) => ran.has(check),
+    ran: (check) => checksRun.has(check),
     gapOf: (check) => gaps.get(check),
     restrictionsOn: ({ check }) => restrictionsByCheck.get(check) ?? missingPrivileges,
     missed(check, node) {
-      if (!ran.has(check)) return true;
+      if (!checksRun.has(check)) return true;
       const nodesWithGaps = gaps.get(check)?.nodes ?? [];
       return node !== undefined && nodesWithGaps.includes(node);
     },
     wouldFind(finding, node) {
-      if (!ran.has(finding.check)) return false;
+      if (!checksRun.has(finding.check)) return false;
       // A backup server's namespace whose own mount has gone looks empty, without any error.
-      const isInEmptyNamespace = finding.within !== undefined && !placesWithBackups.has(finding.within);
+      const { within: namespace } = finding;
+      const isInEmptyNamespace = namespace !== undefined && !placesWithBackups.has(namespace);
       if (isInEmptyNamespace) return false;
       const gap = gaps.get(finding.check);
-      return gap === undefined || !mayHide(gap, finding, node);
+      return gap === undefined || !mayHideFinding(gap, finding, node);
     },
   };
 }
@@ -70,7 +71,7 @@ function identifyReason({ isExact: isLocationKnown, id, words }: GapReason): str
 }
 
 /** Whether the gap may be why the run lacks an earlier finding. A gap that names no nodes may be on any. */
-function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: string | undefined): boolean {
+function mayHideFinding(gap: IncompleteCheck, finding: CarriedFinding, currentNode: string | undefined): boolean {
   const isGapOnOtherNodes = currentNode !== undefined && gap.nodes.length > 0 && !gap.nodes.includes(currentNode);
   if (isGapOnOtherNodes) return false;
   // A guest can have moved to where the check has never looked.
@@ -79,8 +80,9 @@ function mayHide(gap: IncompleteCheck, finding: CarriedFinding, currentNode: str
   // A gap that didn't hide the finding when it was last seen doesn't hide it now.
   const gapsWhenLastSeen = finding.despite;
   const isOldReason = ({ id, words }: GapReason): boolean => gapsWhenLastSeen.includes(id) || gapsWhenLastSeen.includes(words);
-  const isOldGap = gap.reasons.length > 0 && gap.reasons.every(isOldReason);
-  return !isOldGap;
+  // A gap has no reasons if the missing part can change from run to run.
+  const mayHaveShifted = gap.reasons.length === 0;
+  return mayHaveShifted || !gap.reasons.every(isOldReason);
 }
 
 /** Like `visibilityOf`, for optional data. */
@@ -100,18 +102,19 @@ const ALWAYS_NEEDED: ReadonlySet<string> = new Set(['Sys.Audit', 'VM.Audit', 'Da
 /** Whether the token is known to have met the requirement in that run. One that it never met isn't lost. */
 export function hadPrivilege({ permissions, missingPrivileges }: SavedRun, needs: Requirement): boolean {
   const { privilege, path } = needs;
-  // The reports of earlier releases saved no denials, or no list of permissions.
+  // An earlier release saved no denials, so nothing is known.
   if (missingPrivileges === undefined) return false;
+  // It saved denials, but no list of permissions.
   if (permissions === undefined)
     return ALWAYS_NEEDED.has(privilege) && missingPrivileges.every((other) => other.privilege !== privilege);
   // The token was denied, whatever its list of permissions suggests. That list omits a path on which the token has no privilege,
   // so it doesn't show a NoAccess entry.
   if (missingPrivileges.some((other) => other.path === path && other.privilege === privilege)) return false;
-  return isHeld({ permissions }, needs);
+  return permissionsMeet({ permissions }, needs);
 }
 
 /** Whether the run's list of permissions meets the requirement. Unlike `hadPrivilege`, this ignores what was actually denied. */
-export function isHeld(
+export function permissionsMeet(
   { permissions }: Pick<SavedRun, 'permissions'>,
   { privilege, or = [], and = [], path }: Requirement,
 ): boolean {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { CHECK } from '../../findings/check-ids.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { SavedRun } from '../runs.ts';
-import { NO_NEWS } from './compare-findings.ts';
+import { NO_NEWS } from './classify-changes.ts';
 import { findNews } from './news.ts';
 
 const alarm = (check, on, more = {}) => ({ check, on, label: on, what: '', severity: 'critical', ...more });

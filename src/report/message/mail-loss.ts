@@ -6,7 +6,7 @@ import { WHOLE_NODE } from '../../findings/health-run.ts';
 import { grantAdvice } from '../../health/run/unread-check.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
-import { checksText } from '../changes/changes.ts';
+import { checksText } from '../changes/news-remarks.ts';
 import type { Comparison } from '../compare/compare-findings.ts';
 import { hasLostVisibility } from '../compare/compare-visibility.ts';
 import { unreadNames } from '../compare/lasting-gaps.ts';

@@ -3,7 +3,7 @@
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerDatastore, ServerJob, ServerWorld } from 'fake-proxmox/pbs/types.ts';
 import { assert, describe, expect, test } from 'vitest';
-import { hasChanged } from '../../../src/report/compare/compare-findings.ts';
+import { hasChanged } from '../../../src/report/compare/worth-a-message.ts';
 import type { SavedRun } from '../../../src/report/runs.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { answerOf } from '../../../src/view/answers.ts';

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { BAD_NEWS } from '../../../src/report/compare/compare-findings.ts';
+import { BAD_NEWS } from '../../../src/report/compare/classify-changes.ts';
 import { createProvider, VMIDS } from '../../support/provider.ts';
 
 const NAMES = ['north', 'south', 'west'];

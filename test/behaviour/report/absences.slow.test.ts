@@ -1,7 +1,7 @@
 /** Which messages a storage or a node causes when it goes away. */
 
 import { describe, expect, test } from 'vitest';
-import { needsRecheck } from '../../../src/report/compare/compare-findings.ts';
+import { needsRecheck } from '../../../src/report/compare/worth-a-message.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
 /** Makes a first report, and then one after each step. Returns those that are sent, with the number of their step. */

@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 import { CHECK } from '../../../src/findings/check-ids.ts';
 import { rankOf } from '../../../src/findings/severity.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { BAD_NEWS } from '../../../src/report/compare/compare-findings.ts';
+import { BAD_NEWS } from '../../../src/report/compare/classify-changes.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
 const FAILS_OFTEN = 'PVE-B17';
