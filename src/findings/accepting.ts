@@ -62,16 +62,19 @@ export interface AppliedEntries {
 }
 
 /** Returns the entries of the configuration and of the file, as they are right now. */
-export async function allEntries({ ignore, accepted }: HealthSettings): Promise<AcceptedEntries> {
-  const file = await accepted?.();
-  return { ...file, acceptances: [...ignore, ...(file?.acceptances ?? [])] };
+export async function allEntries({
+  ignore: entriesInSettings,
+  accepted: readEntriesFile,
+}: HealthSettings): Promise<AcceptedEntries> {
+  const file = await readEntriesFile?.();
+  return { ...file, acceptances: [...entriesInSettings, ...(file?.acceptances ?? [])] };
 }
 
 /** Returns the entries that name this cluster or none. For backup servers, which serve any cluster, pass none. */
 export async function entriesFor(health: HealthSettings, cluster: string | undefined): Promise<AcceptedEntries> {
-  const { acceptances, skipped, fault } = await allEntries(health);
+  const { acceptances, skipped, fault: faultOfFile } = await allEntries(health);
   const applies = (entry: Pick<Acceptance, 'cluster'>): boolean => entry.cluster === undefined || entry.cluster === cluster;
-  return { acceptances: acceptances.filter(applies), skipped: skipped?.filter(applies), fault };
+  return { acceptances: acceptances.filter(applies), skipped: skipped?.filter(applies), fault: faultOfFile };
 }
 
 /**
@@ -108,15 +111,16 @@ export function applyEntries(
     const entry = findEntryForSummary(result, entries, objects, now);
     if (entry !== undefined) acceptedBy.set(result, entry);
   }
-  // An entry that accepts only such a summary matches no finding itself, but hasn't lapsed.
   const usedEntries = new Set(acceptedBy.values());
+  // Such an entry matches no finding itself, but hasn't lapsed.
+  const acceptsOnlySummary = ({ entry, lapse }: LapsedEntry): boolean => lapse === 'unmatched' && usedEntries.has(entry);
   return {
     open: findings.filter((result) => !acceptedBy.has(result)),
     accepted: findings.flatMap((result) => {
       const entry = acceptedBy.get(result);
       return entry === undefined ? [] : [{ ...result, entry, reason: entry.reason }];
     }),
-    lapsed: lapsed.filter(({ entry, lapse }) => lapse !== 'unmatched' || !usedEntries.has(entry)),
+    lapsed: lapsed.filter((candidate) => !acceptsOnlySummary(candidate)),
     covered,
   };
 }
@@ -143,8 +147,9 @@ function applyToMatches(
     return entry !== undefined && entry.cause === undefined;
   }
 
-  function lapseFor(entry: Acceptance, result: CheckFinding): Lapse | undefined {
-    // An entry with a `cause` applies only while that cause is still found, and is accepted in its own right.
+  function lapseConsideringCause(entry: Acceptance, result: CheckFinding): Lapse | undefined {
+    // An entry with a `cause` was accepted as the effect of another finding. It applies only while that is still found, and is
+    // accepted in its own right.
     const isCauseGone = entry.cause !== undefined && !findingsFor({ ...entry.cause, exact: true }).some(isAcceptedInOwnRight);
     return isCauseGone ? 'cause-gone' : lapseOf(entry, result, objects, now);
   }
@@ -154,13 +159,13 @@ function applyToMatches(
   const withCause = entries.filter(({ cause }) => cause !== undefined);
   for (const entry of [...withoutCause, ...withCause]) {
     const matches = findingsFor(entry);
-    const accepted = matches.filter((result) => lapseFor(entry, result) === undefined);
+    const accepted = matches.filter((result) => lapseConsideringCause(entry, result) === undefined);
     covered.set(entry, accepted);
     for (const result of accepted) if (!acceptedBy.has(result)) acceptedBy.set(result, entry);
     if (accepted.length > 0) continue;
     // The entry accepts nothing. Its first match shows why, if it has one.
     const [firstMatch] = matches;
-    const lapse = firstMatch === undefined ? undefined : lapseFor(entry, firstMatch);
+    const lapse = firstMatch === undefined ? undefined : lapseConsideringCause(entry, firstMatch);
     lapsed.push({ entry, lapse: lapse ?? 'unmatched' });
   }
   return { acceptedBy, covered, lapsed };
@@ -174,10 +179,11 @@ function findEntryForSummary(
   now: number,
 ): Acceptance | undefined {
   if (check.sumsUp === undefined) return undefined;
-  const otherCheck = { ...check, id: check.sumsUp };
-  const failures = (finding.summedUp ?? []).map((failure) => ({
-    check: otherCheck,
-    finding: { ...finding, ...failure },
+  // Rebuild the findings that the summed-up check, such as "Backup job failing", would have made of the single failures.
+  const summedUpCheck = { ...check, id: check.sumsUp };
+  const failures = (finding.summedUp ?? []).map((objectAndFault) => ({
+    check: summedUpCheck,
+    finding: { ...finding, ...objectAndFault },
     severity,
   }));
   const failuresFor = createMatcher(failures, objects);
@@ -192,37 +198,38 @@ function createMatcher(
   objects: ClusterObjects,
 ): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }): string => check.id);
-  const findExactly = createExactLookup(findings);
-  return (entry) => {
-    const exactMatches = entry.exact === true ? findExactly(entry) : undefined;
-    const matches = exactMatches ?? matchLoosely(entry, byCheck.get(entry.id) ?? [], objects);
-    return matches.filter(({ finding }) => matchesServerAndTag(entry, finding.on, objects));
-  };
+  const findByFullName = createFullNameLookup(findings);
+  // Some faults move between objects, as `OSD_NEARFULL` does between OSDs. Their code, which is their first word, identifies them.
+  const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
+  const movingByCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
+
+  function matchByName(entry: EntryTarget): readonly CheckFinding[] {
+    const { id, on, fault, exact } = entry;
+    if (exact === true) {
+      const movingMatches = movingByCode.get(`${id} ${codeOf({ fault })}`);
+      if (movingMatches !== undefined) return movingMatches;
+      if (on !== undefined) return findByFullName(id, on, fault);
+    }
+    // The entry isn't exact, or names no object.
+    return matchLoosely(entry, byCheck.get(id) ?? [], objects);
+  }
+  return (entry) => matchByName(entry).filter(({ finding }) => matchesServerAndTag(entry, finding.on, objects));
 }
 
-/**
- * Returns a function that finds the findings of an `exact` entry, which gives its object's full name. That function returns
- * undefined for an entry that gives no name, which is then matched loosely.
- */
-function createExactLookup(findings: readonly CheckFinding[]): (entry: EntryTarget) => readonly CheckFinding[] | undefined {
-  const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
+/** Returns a function that finds a check's findings by their object's full name, and by their fault if one is given. */
+function createFullNameLookup(
+  findings: readonly CheckFinding[],
+): (checkId: string, name: string, fault: string | undefined) => readonly CheckFinding[] {
+  const keyOf = (checkId: string, name: string, fault?: string): string => JSON.stringify([checkId, name, fault]);
   // Index each finding under all its names, both with each of its faults and without a fault.
   const keyed = findings.flatMap((result) =>
     currentAndFormerNames(result.finding.on).flatMap((name) => [
-      { key: keyOf(result.check.id, name, undefined), result },
+      { key: keyOf(result.check.id, name), result },
       ...currentAndFormerFaults(result).map((fault) => ({ key: keyOf(result.check.id, name, fault), result })),
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
-  // A fault that moves between objects is matched by its first word alone, such as `OSD_NEARFULL`.
-  const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
-  const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
-  return ({ id, on, fault }) => {
-    const movingMatches = byCode.get(`${id} ${codeOf({ fault })}`);
-    if (movingMatches !== undefined) return movingMatches;
-    if (on === undefined) return undefined;
-    return byKey.get(keyOf(id, on, fault))?.map(({ result }) => result) ?? [];
-  };
+  return (checkId, name, fault) => byKey.get(keyOf(checkId, name, fault))?.map(({ result }) => result) ?? [];
 }
 
 /** Matches an entry that can also name the object by its node, storage or guest, and in the wrong case. */
@@ -307,9 +314,9 @@ export function guestOf({ vmid }: FindingTarget, { guests }: ClusterObjects): Ta
 export function guestAtFault(result: CheckFinding, objects: ClusterObjects): TaggedGuest | undefined {
   const { on } = result.finding;
   if (on.vmid !== undefined) return guestOf(on, objects);
-  const number = Number(faultOf(result).split(' ').at(-1));
-  const isVmid = vmidsOf(on).includes(number) || ['tasks', 'backups'].includes(result.check.area);
-  return isVmid ? objects.guests.get(number) : undefined;
+  const trailingNumber = Number(faultOf(result).split(' ').at(-1));
+  const isVmid = vmidsOf(on).includes(trailingNumber) || ['tasks', 'backups'].includes(result.check.area);
+  return isVmid ? objects.guests.get(trailingNumber) : undefined;
 }
 
 /** @param now in seconds since the epoch */
@@ -321,8 +328,8 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
 function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
   if (isOtherGuest(entry.identity, guestAtFault(result, objects))) return 'other-guest';
-  if (entry.severity !== undefined && rankOf(result.severity) < rankOf(entry.severity)) return 'worse';
-  return undefined;
+  const isMoreSevereThanAccepted = entry.severity !== undefined && rankOf(result.severity) < rankOf(entry.severity);
+  return isMoreSevereThanAccepted ? 'worse' : undefined;
 }
 
 /** Whether a VMID now belongs to a different guest. Unknown fields are ignored: a guest on an offline node has no name. */

@@ -6,7 +6,7 @@
  *     warning    a guest's last backup is too old, because of that    one of its `consequences`
  *
  * A check doesn't see the other checks' findings. So it puts *pointers* (`Cause`) into a finding's `causedBy`, such as
- * `{ check: 'PVE-S03', storage: 'nas' }`, and this file resolves them. There are three kinds of link:
+ * `{ check: CHECK.storageFull, storage: 'nas' }`, and this file resolves them. There are three kinds of link:
  *
  * | the other finding is | the pointer's flags | `explains` | `followsFrom` |
  * | --- | --- | --- | --- |
@@ -29,7 +29,7 @@ type Lookup = (result: CheckFinding) => readonly CheckFinding[];
 /** Like `linksAmong`, but without the findings that are merely related: accepting one of these says nothing about the other. */
 export function causesAmong(all: readonly CheckFinding[]): Lookup {
   const linksOf = linksAmong(all);
-  return (result) => linksOf(result).filter((other) => pointersTo(other, result).some(explains));
+  return (result) => linksOf(result).filter((other) => pointersBetween({ from: result, to: other }).some(explains));
 }
 
 /** Whether the pointer's target accounts for the finding: as its cause, or as the same fault seen by another check. */
@@ -54,6 +54,7 @@ export function linksAmong(all: readonly CheckFinding[]): Lookup {
     );
 }
 
+/** Whether the finding has every field that the pointer gives. The callers compare the check and the guest. */
 function matchesPointer({ on, fault: findingFault, at, task }: Finding, pointer: Cause): boolean {
   const { name, object, node, storage, fault, taskType, since } = pointer;
   return (
@@ -69,7 +70,7 @@ function matchesPointer({ on, fault: findingFault, at, task }: Finding, pointer:
 
 /** Whether a finding follows from one of its `causes`, and is not merely related to it. */
 function followsFrom(result: CheckFinding, other: CheckFinding): boolean {
-  return pointersTo(other, result).some(({ isOnlyRelated }) => isOnlyRelated !== true);
+  return pointersBetween({ from: result, to: other }).some(({ isOnlyRelated }) => isOnlyRelated !== true);
 }
 
 /** The ids of the checks whose findings explain these, and of those whose findings are merely related. */
@@ -80,9 +81,9 @@ export function linkedChecks(findings: readonly RankedFinding[]): Readonly<Recor
   return { causes: idsOf(causes), related: idsOf(related) };
 }
 
-/** Returns the pointers in the `causedBy` of `from` that match `target`. */
-export function pointersTo(target: CheckFinding, from: CheckFinding): readonly Cause[] {
-  return (from.finding.causedBy ?? []).filter((pointer) => pointsTo(pointer, target));
+/** Returns the pointers of one finding that match another. */
+export function pointersBetween({ from, to }: Readonly<Record<'from' | 'to', CheckFinding>>): readonly Cause[] {
+  return (from.finding.causedBy ?? []).filter((pointer) => pointsTo(pointer, to));
 }
 
 export function pointsTo(pointer: Cause, { check, finding }: CheckFinding): boolean {
@@ -112,26 +113,20 @@ export interface Relations {
 }
 
 export function relationsOf(problem: Problem): Relations {
-  const { cause, consequences } = problem;
+  const { cause: root, consequences } = problem;
   const all = findingsOf(problem);
-  const fromCause = cause === undefined ? [] : effectsOf(cause, all);
-  if (cause !== undefined && fromCause.includes(problem)) return toRelations([cause], consequences, fromCause);
-  // The head doesn't follow from the root cause, so that counts as just another finding.
-  const allButHead = all.slice(1);
-  return toRelations([], allButHead, effectsOf(problem, all));
+  const effectsOfRoot = root === undefined ? [] : effectsOf(root, all);
+  const doesHeadFollowFromRoot = root !== undefined && effectsOfRoot.includes(problem);
+  if (doesHeadFollowFromRoot) return { causes: [root], ...splitOffEffects(consequences, new Set(effectsOfRoot)) };
+  // The head is the root itself, or doesn't follow from it. Such a root counts as just another finding.
+  const [_head, ...others] = all;
+  return { causes: [], ...splitOffEffects(others, new Set(effectsOf(problem, all))) };
 }
 
-/** Splits `others` into effects, which are those among `following`, and related findings. */
-function toRelations(
-  causes: readonly RankedFinding[],
-  others: readonly RankedFinding[],
-  following: readonly RankedFinding[],
-): Relations {
-  const effects = new Set(following);
+function splitOffEffects(findings: readonly RankedFinding[], effects: ReadonlySet<RankedFinding>): Omit<Relations, 'causes'> {
   return {
-    causes,
-    effects: others.filter((result) => effects.has(result)),
-    related: others.filter((result) => !effects.has(result)),
+    effects: findings.filter((result) => effects.has(result)),
+    related: findings.filter((result) => !effects.has(result)),
   };
 }
 
@@ -144,7 +139,7 @@ function effectsOf(origin: RankedFinding, all: readonly RankedFinding[]): readon
   const reached = new Set([origin]);
   // A set's iterator also visits what is added meanwhile.
   for (const { finding } of reached) for (const { effect } of byCause.get(finding) ?? []) reached.add(effect);
-  return [...reached].slice(1);
+  return [...reached].filter((result) => result !== origin);
 }
 
 /**
@@ -165,14 +160,14 @@ export function problemsIn(findings: readonly RankedFinding[]): readonly Problem
 
 /** Follows a finding's likeliest cause, and that one's, until there is none. */
 function findRootCause(start: RankedFinding, rankedByFinding: ReadonlyMap<Finding, RankedFinding>): RankedFinding {
-  const visited = new Set([start]);
+  const chain = new Set([start]);
   let root = start;
   for (;;) {
-    const cause = root.causes.flatMap(({ finding }) => rankedByFinding.get(finding) ?? [])[0];
-    if (cause === undefined) return root;
+    const [likeliestCause] = root.causes.flatMap(({ finding }) => rankedByFinding.get(finding) ?? []);
+    if (likeliestCause === undefined) return root;
     // Findings that blame each other have no first cause.
-    if (visited.has(cause)) return start;
-    visited.add(cause);
-    root = cause;
+    if (chain.has(likeliestCause)) return start;
+    chain.add(likeliestCause);
+    root = likeliestCause;
   }
 }

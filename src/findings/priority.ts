@@ -34,6 +34,12 @@ const REACH = {
   idle: 9,
 } as const;
 
+/** A guest runs from its replica. This must be read before the advice to bring its node back, which overwrites the newer data. */
+const RUNS_FROM_REPLICA_PRIORITY = -1;
+
+/** Without quorum every guest is at stake, and nothing else can be repaired. */
+const NO_QUORUM_PRIORITY = 0;
+
 /** Outages rank from here by their reach: after all data at stake (up to 191), and before any copy (from 200). */
 const OUTAGE_PRIORITY = 192;
 
@@ -56,22 +62,37 @@ export function prioritiesAmong(
   const brokenSafeguards = findBrokenSafeguards(all);
   const outages = findOutages(all);
 
-  return (result) => {
-    const stake = result.finding.stake ?? result.check.stake;
-    // A guest runs from its replica. This must be read before the advice to bring its node back, which overwrites the newer data.
-    if (result.check.id === CHECK.guestRunsFromReplica) return -1;
-    // Without quorum every guest is at stake, and nothing else can be repaired.
-    if (result.check.area === 'cluster' && stake !== 'other' && result.severity === 'critical') return 0;
-    // A check of the whole cluster reports one guest's part of the problem.
-    if (result.check.runsForOneGuest && vmidsOf(result.finding.on).length > 0) return SHARED_RISK_PRIORITY;
+  function ordinaryPriority(result: CheckFinding): number {
     const reach = reachOf(result, brokenSafeguards, stoppedGuests);
-    // During an outage, a critical finding that only puts data at risk, such as a worn disk, ranks like a missing copy.
-    const yieldsToOutage = outages.size > 0 && result.severity === 'critical' && isOnlyRisk(result);
-    const rankedStake = yieldsToOutage ? atMostCopy(stake) : effectiveStake(stake, reach);
+    const stake = stakeToRankBy(result, reach, { isAnyGuestDown: outages.size > 0 });
     // The units stay free, because `runChecks` uses them to put a cause before its effects.
-    const priority = 100 * (STAKES.indexOf(rankedStake) + 1) + 10 * reach;
-    return outages.has(result) ? Math.min(priority, OUTAGE_PRIORITY + Math.min(reach, REACH.guest)) : priority;
+    const byStake = 100 * (STAKES.indexOf(stake) + 1) + 10 * reach;
+    if (!outages.has(result)) return byStake;
+    // An outage keeps its place if it also puts data at stake. `idle` is capped, so that it stays below 200.
+    const asOutage = OUTAGE_PRIORITY + Math.min(reach, REACH.guest);
+    return Math.min(byStake, asOutage);
+  }
+
+  return (result) => {
+    const { check, finding, severity } = result;
+    if (check.id === CHECK.guestRunsFromReplica) return RUNS_FROM_REPLICA_PRIORITY;
+    if (check.area === 'cluster' && severity === 'critical' && stakeOf(result) !== 'other') return NO_QUORUM_PRIORITY;
+    // A check of the whole cluster was run for one guest, and reports that guest's part of the problem.
+    const isGuestsShare = check.runsForOneGuest && vmidsOf(finding.on).length > 0;
+    return isGuestsShare ? SHARED_RISK_PRIORITY : ordinaryPriority(result);
   };
+}
+
+function stakeOf({ finding, check }: CheckFinding): Stake {
+  return finding.stake ?? check.stake;
+}
+
+function stakeToRankBy(result: CheckFinding, reach: number, { isAnyGuestDown }: { readonly isAnyGuestDown: boolean }): Stake {
+  const stake = stakeOf(result);
+  // During an outage, a critical finding that only puts data at risk, such as a worn disk, ranks no higher than a missing copy.
+  if (isAnyGuestDown && result.severity === 'critical' && isOnlyRisk(result)) return stake === 'data' ? 'copy' : stake;
+  // A missing copy ranks like lost data if the guest has lost both its backup and another safeguard.
+  return stake === 'copy' && reach === REACH.unprotected ? 'data' : stake;
 }
 
 /** For each VMID, the areas among `SAFEGUARDS` in which that guest has a warning or a critical finding. */
@@ -87,14 +108,14 @@ function findBrokenSafeguards(all: readonly CheckFinding[]): BrokenSafeguards {
 function reachOf(result: CheckFinding, brokenSafeguards: BrokenSafeguards, stoppedGuests: ReadonlySet<number>): number {
   const vmids = vmidsOf(result.finding.on);
   if (vmids.length === 0) return result.check.about === 'cluster' ? REACH.cluster : REACH.shared;
-  const inUse = vmids.filter((vmid) => !stoppedGuests.has(vmid));
-  if (inUse.length === 0) return REACH.idle;
+  const runningGuests = vmids.filter((vmid) => !stoppedGuests.has(vmid));
+  if (runningGuests.length === 0) return REACH.idle;
   // If this finding breaks a safeguard, look for those of its guests that have lost another one too.
-  const lossesByGuest = breaksSafeguard(result) ? inUse.flatMap((vmid) => brokenSafeguards.get(vmid) ?? []) : [];
-  const multipleLosses = lossesByGuest.filter((areas) => areas.size > 1);
-  if (multipleLosses.some((areas) => areas.has('backups'))) return REACH.unprotected;
-  if (inUse.length > 1) return REACH.shared;
-  return multipleLosses.length > 0 ? REACH.weakened : REACH.guest;
+  const brokenAreasPerGuest = breaksSafeguard(result) ? runningGuests.flatMap((vmid) => brokenSafeguards.get(vmid) ?? []) : [];
+  const withSeveralBroken = brokenAreasPerGuest.filter((areas) => areas.size > 1);
+  if (withSeveralBroken.some((areas) => areas.has('backups'))) return REACH.unprotected;
+  if (runningGuests.length > 1) return REACH.shared;
+  return withSeveralBroken.length > 0 ? REACH.weakened : REACH.guest;
 }
 
 /** Returns the critical findings that a guest is down or hangs, and all their causes. */
@@ -124,15 +145,6 @@ function isOnlyRisk(result: CheckFinding): boolean {
   return breaksSafeguard(result) && vmidsOf(finding.on).length > 0;
 }
 
-function atMostCopy(stake: Stake): Stake {
-  return stake === 'data' ? 'copy' : stake;
-}
-
 function breaksSafeguard({ check, severity }: CheckFinding): boolean {
   return severity !== 'info' && SAFEGUARDS.has(check.area);
-}
-
-/** Ranks a missing copy like lost data if the guest has lost both its backup and another safeguard. */
-function effectiveStake(stake: Stake, reach: number): Stake {
-  return stake === 'copy' && reach === REACH.unprotected ? 'data' : stake;
 }
