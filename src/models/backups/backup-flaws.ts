@@ -62,19 +62,21 @@ function fatalFlawOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; 
  * (`source: 'snapshot'`). Expects the newest first.
  */
 export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefined {
-  return [...groupBy(copies, ({ storage }) => storage).values()]
-    .flatMap((onStorage) => onStorage.find(({ unfinished }) => unfinished !== true) ?? [])
-    .find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
+  const byStorage = [...groupBy(copies, ({ storage }) => storage).values()];
+  const newestFinishedPerStorage = byStorage.flatMap(
+    (onStorage) => onStorage.find(({ unfinished }) => unfinished !== true) ?? [],
+  );
+  return newestFinishedPerStorage.find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
 }
 
 /** Returns the backup that is being written now, which looks like an interrupted one. Expects the newest first. */
 export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
-  // A backup that was listed by a dry run of pruning has already been matched to its task, which shows whether it is running.
+  // Some tokens can list backups only by a dry run of pruning. Those backups were matched to their tasks, which show what runs.
   if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
   // Otherwise an unfinished backup counts as running if the guest is locked for a backup, and it began less than a day ago.
-  if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return undefined;
-  return now - (newest.time ?? 0) < DAY ? newest : undefined;
+  const isMerelyUnfinished = newest?.unfinished === true && newest.hasDamagedManifest !== true;
+  return isMerelyUnfinished && lock === 'backup' && now - (newest.time ?? 0) < DAY ? newest : undefined;
 }
 
 /** Takes one guest's backups, newest first, and its lock. A backup that is still being written has no flaw. */
@@ -86,25 +88,26 @@ export function findBackupFlaws(allCopies: readonly BackupCopy[], lock: string |
     return flaw === undefined ? [] : [{ ...flaw, copy }];
   });
   const byKindAndStorage = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
-  const fatalFlaws = byKindAndStorage.map((group) => {
-    const [{ kind, why, copy }] = group;
-    const includesNewest = copy === copies[0];
-    const verb = group.length === 1 ? 'is' : 'are';
-    const opening = includesNewest ? 'newest backup is' : `${counted(group.length, 'older backup')} ${verb}`;
-    return { kind, copy, text: `${opening} unusable: ${why} (${placeAndTime(copy)})` };
+  const fatalFlaws = byKindAndStorage.map((alike) => {
+    const [{ kind, why, copy: newestAffected }] = alike;
+    const olderBackupsAre = `${counted(alike.length, 'older backup')} ${alike.length === 1 ? 'is' : 'are'}`;
+    const subject = newestAffected === copies[0] ? 'newest backup is' : olderBackupsAre;
+    return { kind, copy: newestAffected, text: `${subject} unusable: ${why} (${placeAndTime(newestAffected)})` };
   });
   const usableCopies = copies.filter((copy) => fatalFlawOf(copy, now) === undefined);
   return [...fatalFlaws, ...findShrinkage(usableCopies)];
 }
 
-export function describeBackupFlaws(allCopies: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+export function describeBackupFlaws(allCopies: readonly BackupCopy[], now: number, lock?: string): readonly string[] {
   return findBackupFlaws(allCopies, lock, now).map(({ text }) => text);
 }
 
 /** Compares the newest backup with the one before it on the same storage. */
 function findShrinkage([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
-  const previousSize = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
-  if (newest?.size === undefined || previousSize < MIN_COMPARED_BYTES || newest.size * SHRINK_FACTOR > previousSize) return [];
+  const previousSize = older.find(({ storage }) => storage === newest?.storage)?.size;
+  if (newest?.size === undefined || previousSize === undefined) return [];
+  const hasShrunk = previousSize >= MIN_COMPARED_BYTES && newest.size * SHRINK_FACTOR <= previousSize;
+  if (!hasShrunk) return [];
   const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(previousSize)} (${placeAndTime(newest)})`;
   return [{ kind: 'shrunk', copy: newest, text }];
 }

@@ -3,7 +3,7 @@ import { backup, D, guest, H, NOW } from '../../../test/support/backup-facts.ts'
 import { config, task } from '../../../test/support/health-facts.ts';
 import { historyOf } from '../../../test/support/last-runs.ts';
 import { isCopyOf, NO_CREATION_TIMES, otherGuestNameOn } from './copy.ts';
-import { loggedCreationOf } from './history/lineage.ts';
+import { ownBackupsBeginAt } from './history/lineage.ts';
 import { findOrphanBackups } from './orphans.ts';
 import { creationTimeOf } from './read-creation-times.ts';
 
@@ -24,11 +24,11 @@ test.each([
   ['a restored container, which keeps its older backups', ['vzrestore', 'vzdestroy', 'vzcreate'], 3_000],
 ])('when %s was created, going by the tasks', (_, types, birth) => {
   const tasks = types.map((type, index) => task(type, { id: '100', start: 5_000 - index * 1_000, state: 'ok' }));
-  expect(loggedCreationOf(historyOf(tasks), guest(), [3_500])).toBe(birth);
+  expect(ownBackupsBeginAt(historyOf(tasks), guest(), [3_500])).toBe(birth);
 });
 
 test('a deletion that failed is no sign of a new guest', () => {
-  expect(loggedCreationOf(historyOf([task('qmdestroy', { id: '100', state: 'failed' })]), guest(), [])).toBe(0);
+  expect(ownBackupsBeginAt(historyOf([task('qmdestroy', { id: '100', state: 'failed' })]), guest(), [])).toBe(0);
 });
 
 test.each([

@@ -10,8 +10,7 @@
  *     3, 4, 5, 6, 7, 8, 9            none                     too old, because they were nightly
  *     7, 14, 21                      none                     recent, because they are weekly
  *
- * Times and ages are in seconds, and lists have the newest first. `allowedAge(job)` is a job's interval with some slack: 36 hours
- * for a nightly job. `UNKNOWN_SCHEDULE` is eight days.
+ * Times and ages are in seconds, and lists have the newest first.
  */
 
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -24,6 +23,9 @@ import { rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
 import { findDisabledJobs } from './near-miss.ts';
+
+/** Eight days: a script that nothing is known about may run only weekly. */
+const MAX_GUESSED_AGE = UNKNOWN_SCHEDULE;
 
 /** The lowest limit, even for hourly backups, so that disabling a job for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
@@ -53,67 +55,63 @@ const WORKING_WEEK_PAUSES = [1, 1, 1, 1, WEEKEND_PAUSE_DAYS];
  */
 export function formerMaxAge(guest: Guest, usableCopies: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
   const newest = usableCopies[0]?.time;
-  if (newest === undefined) return UNKNOWN_SCHEDULE;
+  if (newest === undefined) return MAX_GUESSED_AGE;
   const deadlines = [...groupBy(usableCopies, ({ storage }) => storage)].map(([storage, copies]) => {
     const times = copies.flatMap(({ time }) => time ?? []);
+    // A job that names no storage may have written to this one.
     const storageJobs = jobs.filter((job) => job.storage === undefined || job.storage === storage);
     return (times[0] ?? 0) + maxAgeOnStorage(guest, times, storageJobs);
   });
   return Math.max(...deadlines) - newest;
 }
 
-/** Goes by a disabled job that fits the backups, or else by their pauses, or else by the jobs that may have made them. */
+/** Tries three clues to the former schedule, the most telling first. */
 function maxAgeOnStorage(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): number {
-  const byDisabledJob = maxAgeByDisabledJobs(times, findDisabledJobs(storageJobs, [guest]));
-  return byDisabledJob ?? clampMaxAge(maxAgeByPauses(times) ?? maxAgeByLikelyJobs(guest, times, storageJobs));
-}
-
-/**
- * Returns the guest's last successful backup task if it wrote outside the storages, as `vzdump --dumpdir` does, and the next one
- * isn't overdue.
- */
-export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
-  const successes = runs.filter(({ ok }) => ok);
-  const [last] = successes;
-  if (last?.isOutside !== true) return undefined;
-  return now - last.time <= clampMaxAge(maxAgeByPauses(successes.map(({ time }) => time))) ? last : undefined;
-}
-
-/**
- * Keeps a maximum age between 36 hours and eight days. An unknown one becomes eight days, because a script may run only weekly.
- */
-function clampMaxAge(age = UNKNOWN_SCHEDULE): number {
-  return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
-}
-
-/** Whether there are enough backups, over a long enough time, to show a schedule. */
-export function showsSchedule(times: readonly number[]): boolean {
-  return maxAgeByPauses(times) !== undefined;
-}
-
-/**
- * Returns the limit of the strictest job whose schedule fits most of the pauses, so that a few missed nights don't extend it.
- * Returns undefined if something other than these jobs seems to make the backups.
- */
-function maxAgeByDisabledJobs(times: readonly number[], disabledJobs: readonly BackupJob[]): number | undefined {
+  // A disabled job explains the backups. Its schedule is known rather than guessed, so its limit can exceed eight days.
   const pauses = listPauses(dropThinnedBackups(times));
-  const fitsMostPauses = (job: BackupJob): boolean =>
-    pauses.filter((pause) => fitsSchedule(pause, job)).length > pauses.length / 2;
-  const fittingJobs = disabledJobs.filter(fitsMostPauses);
-  if (fittingJobs.length === 0) return undefined;
-  const maxAge = Math.max(MIN_AGE_WITHOUT_JOB, Math.min(...fittingJobs.map(allowedAge)));
-  // A script that rests at weekends fits a nightly job on most days, but mustn't raise an alarm every Sunday.
-  const endsWorkingWeek = WORKING_WEEK_PAUSES.every((days, at) => Math.round((pauses[at] ?? 0) / DAY) === days);
-  const allowsWeekend = maxAge > WEEKEND_PAUSE_DAYS * DAY;
-  return endsWorkingWeek && !allowsWeekend ? undefined : maxAge;
+  const explainingJobs = findDisabledJobs(storageJobs, [guest]).filter((job) => fitsMostPauses(job, pauses));
+  if (explainingJobs.length > 0) {
+    const limit = Math.max(MIN_AGE_WITHOUT_JOB, strictestLimitOf(explainingJobs));
+    // A script that rests at weekends fits a nightly job on most days too. It is left to the next clue, which allows for that.
+    const wouldAlarmEverySunday = hasJustEndedWorkingWeek(pauses) && limit <= WEEKEND_PAUSE_DAYS * DAY;
+    if (!wouldAlarmEverySunday) return limit;
+  }
+
+  // No disabled job explains them, but there are enough backups to show a rhythm of their own.
+  const limitByRhythm = maxAgeByRhythm(times);
+  if (limitByRhythm !== undefined) return clampGuess(limitByRhythm);
+
+  // There are too few backups for that, so guess which job made them.
+  const suspectedJobs = guessFormerJobs(guest, times, storageJobs);
+  return suspectedJobs.length > 0 ? clampGuess(strictestLimitOf(suspectedJobs)) : MAX_GUESSED_AGE;
+}
+
+/** `allowedAge` is a job's interval with some slack: 36 hours for a nightly job. */
+function strictestLimitOf(jobs: readonly BackupJob[]): number {
+  return Math.min(...jobs.map(allowedAge));
+}
+
+/** Keeps a guessed limit between 36 hours and eight days. */
+function clampGuess(limit: number): number {
+  return Math.min(MAX_GUESSED_AGE, Math.max(MIN_AGE_WITHOUT_JOB, limit));
+}
+
+/** Most pauses are enough, so that a few missed nights don't rule the job out. */
+function fitsMostPauses(job: BackupJob, pauses: readonly number[]): boolean {
+  return pauses.filter((pause) => fitsSchedule(pause, job)).length > pauses.length / 2;
+}
+
+/** Whether the newest backups were made on five days in a row, after a weekend without any. */
+function hasJustEndedWorkingWeek(pauses: readonly number[]): boolean {
+  return WORKING_WEEK_PAUSES.every((days, at) => Math.round((pauses[at] ?? 0) / DAY) === days);
 }
 
 function listPauses(times: readonly number[]): readonly number[] {
   return times.slice(1).map((time, at) => (times[at] ?? time) - time);
 }
 
-/** Undefined if the backups are too few to show a schedule. */
-function maxAgeByPauses(times: readonly number[]): number | undefined {
+/** Returns the longest recent pause with some slack, or undefined if the backups are too few to show a rhythm. */
+function maxAgeByRhythm(times: readonly number[]): number | undefined {
   const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(dropThinnedBackups(times), offset));
   if (rhythms.some(({ interval }) => interval === undefined)) return undefined;
   return Math.max(...rhythms.map((rhythm) => rhythm.allowedAge));
@@ -131,21 +129,16 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
   return times.slice(0, lastUsualIndex + 2);
 }
 
-/**
- * Returns the maximum age by the strictest job that may have made these backups. Its schedule must allow the pause between
- * the last two. Jobs that still name the guest are preferred; others count only if that pause looks scheduled.
- */
-function maxAgeByLikelyJobs(
-  guest: Guest,
-  [newest = 0, previous]: readonly number[],
-  storageJobs: readonly BackupJob[],
-): number | undefined {
-  const pause = previous === undefined ? undefined : newest - previous;
-  const fittingJobs = storageJobs.filter((job) => (pause ?? 0) <= allowedAge(job));
-  const namingJobs = fittingJobs.filter((job) => namesGuest(job, guest));
-  const looksScheduled = (pause ?? 0) >= MIN_SCHEDULED_PAUSE;
-  const formerJobs = namingJobs.length === 0 && looksScheduled ? fittingJobs : namingJobs;
-  return formerJobs.length === 0 ? undefined : Math.min(...formerJobs.map(allowedAge));
+/** Returns the jobs that may have made these few backups. */
+function guessFormerJobs(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): readonly BackupJob[] {
+  const [lastPause] = listPauses(times);
+  // A nightly job can't have made two backups that lie a week apart.
+  const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
+  const jobsNamingGuest = possibleJobs.filter((job) => namesGuest(job, guest));
+  if (jobsNamingGuest.length > 0) return jobsNamingGuest;
+  // The guest may have been taken out of any of the jobs, unless its backups look as if they were made by hand.
+  const looksScheduled = lastPause !== undefined && lastPause >= MIN_SCHEDULED_PAUSE;
+  return looksScheduled ? possibleJobs : [];
 }
 
 /** Whether a job's selection has the guest, even if the job is disabled. */
@@ -154,4 +147,21 @@ export function namesGuest(job: BackupJob, guest: Guest): boolean {
   // A job that lists the guest or its pool names it, even if that job is limited to another node.
   const jobOnAnyNode = { ...job, node: undefined };
   return jobSelects(jobOnAnyNode, guest) === true;
+}
+
+/** Whether there are enough backups, over a long enough time, to show a schedule. */
+export function showsSchedule(times: readonly number[]): boolean {
+  return maxAgeByRhythm(times) !== undefined;
+}
+
+/**
+ * Applies such a limit to a guest that is saved outside the storages, as by `vzdump --dumpdir`, where no list shows its backups.
+ * Returns its last successful backup task if that wrote there, and the next one isn't overdue.
+ */
+export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
+  const successes = runs.filter(({ ok }) => ok);
+  const [last] = successes;
+  if (last?.isOutside !== true) return undefined;
+  const limit = clampGuess(maxAgeByRhythm(successes.map(({ time }) => time)) ?? MAX_GUESSED_AGE);
+  return now - last.time <= limit ? last : undefined;
 }

@@ -14,6 +14,8 @@ import type { ServerListing } from './servers/listing.ts';
 /**
  * @param coverage the guest's verdict, with its backups (`copies`) and the storages of its jobs (`targets`)
  * @param listing what the configured backup servers hold, if there are any
+ * @param searchGaps what the search for backups couldn't read: failed requests (`problems`), missing privileges (`hidden`), and
+ *   any other reason (`why`)
  */
 export async function backupGapsForGuest(
   call: Call,
@@ -26,8 +28,10 @@ export async function backupGapsForGuest(
   const backupsInAnswer = [judged, best].filter((copy) => copy !== undefined);
   const detailGaps = await hiddenDetails(call, backupsInAnswer);
   const serverGaps = listing?.gaps ?? NO_GAPS;
-  // If a fresh backup or a second copy wasn't found, any unread storage may hold it, so all gaps are kept.
-  if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...searchGaps, serverGaps, detailGaps);
+  const hasFreshBackup = restorable === 'fresh';
+  const isSecondCopyUnknown = safety?.hasSecond === 'unseen';
+  // Any unread storage may hold what wasn't found, so all gaps are kept.
+  if (!hasFreshBackup || isSecondCopyUnknown) return mergeGaps(...searchGaps, serverGaps, detailGaps);
 
   const guestStorages = new Set([...targets, ...copies].map(({ storage }) => storage));
   // `serverGaps.why` explains why some storages weren't matched to a backup server. Drop it unless the guest uses one of them.

@@ -60,6 +60,7 @@ export function findMirrors(
 ): { readonly mirrors: readonly GuestMirror[]; readonly unlistedTargets: readonly string[] } {
   const { listing } = facts;
   const originals = findOriginalGroups(guest, listing);
+  // `listing.copiesOf` gives the sync jobs and tape jobs that copy a group.
   const syncs = originals.flatMap((original) => listSyncedCopies(original, listing.copiesOf).map((sync) => ({ original, sync })));
   const syncedGroups = syncs.flatMap(({ sync }) => sync.group ?? []);
   return {
@@ -74,11 +75,11 @@ export function findMirrors(
 /** Returns the guest's group in each place that the cluster backs up to. */
 function findOriginalGroups(guest: GuestId, { backupTargets }: ServerListing): readonly ServerGroup[] {
   const name = groupNameFor(guest);
-  return backupTargets.flatMap(({ place, listed, mirrors }) => {
-    const original = listed?.groups.get(name);
+  return backupTargets.flatMap(({ place, listed: contents, mirrors: contentsOfMirrors }) => {
+    const original = contents?.groups.get(name);
     if (original !== undefined) return [original];
     // The original is gone or can't be listed. If a mirror has the group, an empty original lets the search reach it.
-    const syncedGroup = mirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
+    const syncedGroup = contentsOfMirrors.map(({ groups }) => groups.get(name)).find((group) => group !== undefined);
     return syncedGroup === undefined ? [] : [emptyGroupAt(place, syncedGroup)];
   });
 }
@@ -105,17 +106,19 @@ function toMirror(guest: GuestId, original: ServerGroup, sync: SyncedCopy, { lis
 
 function judgeSyncJob(sync: SyncedCopy): GuestMirror['state'] {
   const { job } = sync.route;
+  const leavesGuestOut = sync.isFiltered;
   if (sync.state === 'unseen') return 'unseen';
   // A job without a schedule is behind only if it has been used, includes the guest, and has left an outdated copy.
   if (!isScheduled(job)) {
     const hasRun = job.last !== undefined;
-    return hasRun && !sync.isFiltered && isTargetOutdated(sync) ? 'behind' : 'manual';
+    return hasRun && !leavesGuestOut && isTargetOutdated(sync) ? 'behind' : 'manual';
   }
-  if (sync.isFiltered) return 'filtered';
+  if (leavesGuestOut) return 'filtered';
   const hasMissedBackup = sync.isOverdue;
   return hasMissedBackup ? 'behind' : 'current';
 }
 
+/** A `SyncedCopy` can be `behind` through no fault of its job, whereas a `GuestMirror`'s state judges the job. */
 function isTargetOutdated({ state }: SyncedCopy): boolean {
   return state === 'behind';
 }

@@ -3,7 +3,8 @@ import { backup, guest, H, job, judge } from '../../../test/support/backup-facts
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseInventory } from '../../pve/inventory/parse-inventory.ts';
-import { parseIncludedVolumes, readLeftOut } from './read-left-out.ts';
+import { parseIncludedVolumes } from './job-volumes.ts';
+import { readLeftOut } from './read-left-out.ts';
 
 const timeout = new ApiError('timeout', 'No answer.');
 

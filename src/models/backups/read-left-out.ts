@@ -11,19 +11,17 @@
 
 import { capFor } from '../../api/call.ts';
 import { eachGuest, fanOut } from '../../api/fan-out.ts';
-import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
 import { capGaps } from '../../api/make-gaps.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
-import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { cleanText } from '../../redact/plain-text.ts';
 import { readExcludedFileSystems } from '../storage-map/read-excluded-file-systems.ts';
 import type { BackupHistory } from './history/history.ts';
+import { guestsWithMounts, parseIncludedVolumes } from './job-volumes.ts';
 import { isScratchPath, type LeftOut, leftOutByConfig, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
 import { allJobsSkip, readNodePatterns, withSkippedVolumes } from './skipped-volumes.ts';
@@ -49,38 +47,42 @@ export async function readLeftOut(
   jobs: readonly BackupJob[] | undefined,
   definitions: readonly StorageDefinition[],
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
+  // First ask the jobs.
   const enabledJobs = (jobs ?? []).filter((job) => job.enabled);
   const jobVolumes = await readJobVolumes(call, enabledJobs);
-  const { leftOut, vmidsWithMounts } = jobVolumes;
   const guestsWithoutAnswer = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
 
-  // A job lists a mount point as included even if an `exclude-path` of the job or the node skips it. So find the containers of
-  // which every job skips something other than scratch space.
-  const containers = guests.filter(({ vmid, node }) => vmidsWithMounts.has(vmid) && isOnline(nodes, node));
-  const patterns = await readNodePatterns(call, containers, enabledJobs);
-  const exclusions = { jobs: enabledJobs, nodePatterns: patterns.data };
-  const guestsWithSkippedPaths = guests
-    .filter(({ vmid }) => vmidsWithMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
-    .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
+  // A job lists a mount point as included even if an `exclude-path` of the job or the node skips it. So find the containers that
+  // seem to lack nothing, but of which every job skips something other than scratch space.
+  const containersWithMounts = guests.filter(({ vmid }) => jobVolumes.vmidsWithMounts.has(vmid));
+  const onlineContainers = containersWithMounts.filter(({ node }) => isOnline(nodes, node));
+  const nodePatterns = await readNodePatterns(call, onlineContainers, enabledJobs);
+  const excludedPaths = { jobs: enabledJobs, nodePatterns: nodePatterns.data };
+  const guestsWithSkippedPaths = containersWithMounts
+    .filter(({ vmid }) => !jobVolumes.leftOut.get(vmid)?.volumes.length)
+    .filter((guest) => allJobsSkip(excludedPaths, guest, (pattern) => !isScratchPath(pattern)));
 
-  // These guests count as unread until their configurations say more.
+  // Both kinds of guest count as unread until their configurations say more.
+  const byJobs = new Map(jobVolumes.leftOut);
   for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
-    leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
+    byJobs.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
+
+  // Then read the configurations, whose result replaces the jobs'.
   const isOnlyGuest = guests.length === 1;
   const guestsToRead = guests.filter(
-    (guest) => needsConfig(guest, leftOut.get(guest.vmid) ?? NOTHING_LEFT_OUT, isOnlyGuest) && isOnline(nodes, guest.node),
+    (guest) => needsConfig(guest, byJobs.get(guest.vmid) ?? NOTHING_LEFT_OUT, { isOnlyGuest }) && isOnline(nodes, guest.node),
   );
   const configs = await eachGuest(call, guestsToRead.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
-  const configured = configs.results.map(({ item, data }) => ({
-    guest: item,
-    config: withSkippedVolumes(data, item, exclusions),
+  const guestsWithConfig = configs.results.map(({ item: guest, data: config }) => ({
+    guest,
+    config: withSkippedVolumes(config, guest, excludedPaths),
   }));
-  for (const [vmid, byConfig] of await readLeftOutByConfigs(call, configured, definitions)) leftOut.set(vmid, byConfig);
+  const byConfigs = await readLeftOutByConfigs(call, guestsWithConfig, definitions);
   return withGaps(
-    leftOut,
+    new Map([...byJobs, ...byConfigs]),
     jobVolumes.gaps,
     configs.gaps,
-    patterns,
+    nodePatterns,
     capGaps(
       guestsToRead.length > capFor(call, MAX_CONFIGS),
       'the other guests',
@@ -90,8 +92,13 @@ export async function readLeftOut(
 }
 
 /** Whether the guest's configuration has to be read, given what the jobs say about its volumes. */
-function needsConfig({ type }: Guest, { volumes, included, isUnread }: LeftOut, isOnlyGuest: boolean): boolean {
+function needsConfig(
+  { type }: Guest,
+  { volumes, included, isUnread }: LeftOut,
+  { isOnlyGuest }: { isOnlyGuest: boolean },
+): boolean {
   if (isUnread === true || volumes.length > 0) return true;
+  // `included` is set only for a guest that a job has listed.
   const isVmInJob = type === 'qemu' && included !== undefined;
   // Only its configuration shows that a VM boots from a passed-through device. If there are several guests, that is checked only
   // for the VMs without a saved disk.
@@ -127,7 +134,8 @@ export async function readRearrangedGuests(
   leftOutByJobs: ReadonlyMap<number, LeftOut>,
 ): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
   const rearranged = guests.filter(({ vmid, node }) => {
-    const loggedVolumes = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.log?.volumes ?? [];
+    const lastSuccess = history.byGuest.get(vmid)?.find(({ ok }) => ok);
+    const loggedVolumes = lastSuccess?.log?.volumes ?? [];
     const included = leftOutByJobs.get(vmid)?.included ?? [];
     const hasMoved = loggedVolumes.some((old) =>
       included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key),
@@ -156,42 +164,4 @@ export async function readLeftOutByConfigs(
   return new Map(
     guests.map(({ guest, config }) => [guest.vmid, leftOutByConfig(guest, config, definitions, fileSystems.get(guest.vmid))]),
   );
-}
-
-/** Returns the VMIDs with a mount point among a job's volumes, whose ids look like `101:mp0`. */
-function guestsWithMounts(data: unknown): readonly number[] {
-  const volumes = rowsOf(rawOf(data)['children']).flatMap((guest) => rowsOf(guest['children']));
-  return volumes.flatMap(({ id }) => vmidOf(/^(\d+):mp/.exec(textOf(id) ?? '')?.[1]) ?? []);
-}
-
-/**
- * Parses a job's volumes into what it leaves out of each guest. The response is a tree of guests and their volumes:
- * `{ children: [{ id: 100, children: [{ id: '100:scsi1', included: 0 }] }] }`.
- */
-export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut> {
-  const guests = new Map<number, LeftOut>();
-  for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
-    const vmid = vmidOf(row['id']);
-    const allVolumes = rowsOf(row['children']).flatMap((volume) => parseVolume(volume) ?? []);
-    const volumes = allVolumes
-      .flatMap(({ isLeftOut, ...volume }) => (isLeftOut ? [volume] : []))
-      .sort((a, b) => compareKeys(a.key, b.key));
-    // A VM without volumes is kept, because it may boot from a passed-through device.
-    if (vmid === undefined || (allVolumes.length === 0 && row['type'] !== 'qemu')) continue;
-    // An EFI disk or a TPM state holds no user data.
-    const included = allVolumes
-      .filter(({ key, isLeftOut }) => !isLeftOut && !/^(?:efidisk|tpmstate)/.test(key))
-      .map(({ key, volume }) => ({ key, volume }));
-    const loss = included.length === 0 ? 'all' : 'some';
-    guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
-  }
-  return guests;
-}
-
-function parseVolume(row: Readonly<Record<string, unknown>>) {
-  const key = textOf(row['id'])?.split(':').at(-1);
-  if (key === undefined) return undefined;
-  const name = cleanText(textOf(row['name']) ?? '');
-  const bind = key.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
-  return { key: cleanText(key), volume: name || undefined, ...bind, isLeftOut: boolOf(row['included']) === false };
 }

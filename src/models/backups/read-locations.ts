@@ -54,7 +54,7 @@ export async function readLocations(
     fanOut(call, places, ({ node, storage }) => ({ node, storage }), readUnlessServerLists),
   ]);
   const readingByPlace = new Map(clusterLists.results.map(({ item, data }) => [item, data]));
-  const searched = {
+  const searched: SearchedStorages = {
     listing,
     readings: places
       .filter(({ storage }) => !isListedByServer(listing, storage))
@@ -78,7 +78,9 @@ async function addGroupSharing(
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {
   const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
   const reading = { ...listed, data: await markUnfinishedSnapshots(call, listed.data) };
-  if (reading.data.some(({ verification }) => verification === 'failed')) return markSyncedFailures(call, place, reading);
+  // Verifications come from a backup server, and stranded backups from a directory, so a storage needs at most one of these.
+  const hasFailedVerification = reading.data.some(({ verification }) => verification === 'failed');
+  if (hasFailedVerification) return markSyncedFailures(call, place, reading);
   if (place.isUnmounted !== true) return reading;
   // The shared storage isn't mounted on this node, so these backups are stranded on the node's root file system.
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
@@ -99,5 +101,6 @@ async function markSyncedFailures(call: Call, { storage }: StorageLocation, read
 
 /** Whether a configured backup server has listed this storage itself, so that the cluster needn't. */
 export function isListedByServer(listing: ServerListing | undefined, storage: string | undefined): boolean {
-  return listing?.joined.some((joined) => joined.storage === storage) ?? false;
+  const storagesOnServers = listing?.joined ?? [];
+  return storagesOnServers.some((listed) => listed.storage === storage);
 }

@@ -49,32 +49,35 @@ export function traceSnapshots(
   snapshots: readonly Backup[],
 ): readonly TracedSnapshot[] {
   const traced: TracedSnapshot[] = [];
-  // `listedSince` is infinite for a node whose tasks weren't read.
-  const isTaskListUnread = guest !== undefined && !Number.isFinite(history.listedSince.get(guest.node));
-  const isLockedByUnseenBackup = guest?.lock === 'backup' && isTaskListUnread;
-  let hasUsableSnapshot = false;
-  let hasNewerFailure = false;
   for (const snapshot of snapshots) {
     const runs = runsDuring(history, snapshot, guest);
-    let completion = judgeCompletion(snapshot, runs, guest);
-
-    // An untraced snapshot usually counts as finished. It is in doubt if the newer ones come from failed runs, or if it is the
-    // newest, and a task that can't be seen is backing the guest up now.
-    const isNewest = traced.length === 0;
-    const isDoubtful = hasNewerFailure || (isNewest && isLockedByUnseenBackup);
-    if (completion === 'untraced' && !hasUsableSnapshot && isDoubtful) completion = 'unconfirmed';
+    const byRuns = judgeCompletion(snapshot, runs, guest);
+    const completion = byRuns === 'untraced' && isUntracedInDoubt(traced, guest, history) ? 'unconfirmed' : byRuns;
     traced.push({ snapshot, completion, runs });
-
-    if (completion === 'whole' || completion === 'untraced') hasUsableSnapshot = true;
-    const mayHaveFailed = completion === 'failed' || completion === 'unconfirmed';
-    if (mayHaveFailed && runs.some(({ task }) => task.state !== 'running')) hasNewerFailure = true;
 
     // Once a usable snapshot is known, stop at a run that didn't succeed, unless this snapshot failed with it. Each such run
     // needs its log read, so a job that always fails on another guest would cost one log for every older snapshot.
-    const hasUnsuccessfulRun = !haveAllSucceeded(runs);
-    if (hasUsableSnapshot && hasUnsuccessfulRun && completion !== 'failed') break;
+    const needsLog = !haveAllSucceeded(runs);
+    if (needsLog && completion !== 'failed' && traced.some(isUsable)) break;
   }
   return traced;
+}
+
+function isUsable({ completion }: TracedSnapshot): boolean {
+  return completion === 'whole' || completion === 'untraced';
+}
+
+/** A snapshot that no visible run made usually counts as finished. These are the exceptions. */
+function isUntracedInDoubt(newer: readonly TracedSnapshot[], guest: Guest | undefined, { listedSince }: BackupHistory): boolean {
+  // It is the newest, and a task that can't be seen is backing the guest up now. `listedSince` is infinite for an unread node.
+  if (newer.length === 0) return guest?.lock === 'backup' && !Number.isFinite(listedSince.get(guest.node));
+  // None of the newer ones is usable, and their runs have failed, so this one's run may have failed too.
+  return !newer.some(isUsable) && newer.some(mayBeOfFailedRun);
+}
+
+function mayBeOfFailedRun({ completion, runs }: TracedSnapshot): boolean {
+  const hasRunEnded = runs.some(({ task }) => task.state !== 'running');
+  return hasRunEnded && (completion === 'failed' || completion === 'unconfirmed');
 }
 
 function haveAllSucceeded(runs: readonly BackupRun[]): boolean {
@@ -131,17 +134,22 @@ function mayHaveMade({ run, guestPart, namesSnapshot }: Candidate, snapshot: Bac
   return isOnlyRun || !namesOtherSnapshot;
 }
 
-/** Goes through the logs until one shows a success, or names the snapshot. Returns undefined if none mentions the guest. */
+/** Returns undefined if no run's log mentions the guest. */
 function judgeByLogs(candidates: readonly Candidate[]): Completion | undefined {
-  let completion: Completion | undefined;
-  for (const { run, guestPart, namesSnapshot } of candidates) {
-    if (guestPart === undefined) continue;
-    if (guestPart.result === 'ok' || guestPart.isSaved || hasSucceeded(run.task)) return 'whole';
-    const isStillWriting = guestPart.result === 'unfinished' && run.task.state === 'running';
-    completion = isStillWriting ? 'running' : 'failed';
-    if (namesSnapshot) break;
-  }
-  return completion;
+  const mentioningGuest = candidates.filter(({ guestPart }) => guestPart !== undefined);
+  // A log that names this very snapshot settles whose it is, so the runs after it are ignored.
+  const namingIndex = mentioningGuest.findIndex(({ namesSnapshot }) => namesSnapshot);
+  const considered = namingIndex === -1 ? mentioningGuest : mentioningGuest.slice(0, namingIndex + 1);
+  if (considered.some(hasSavedGuest)) return 'whole';
+  const last = considered.at(-1);
+  if (last === undefined) return undefined;
+  const isStillWriting = last.guestPart?.result === 'unfinished' && last.run.task.state === 'running';
+  return isStillWriting ? 'running' : 'failed';
+}
+
+/** `isSaved`: the backup was written whole, even if a later step failed. */
+function hasSavedGuest({ run, guestPart }: Candidate): boolean {
+  return guestPart?.result === 'ok' || guestPart?.isSaved === true || hasSucceeded(run.task);
 }
 
 /** Returns the guess from the first run that may have made the snapshot. */
@@ -163,6 +171,7 @@ function guessFromTask(run: BackupRun, guest: Guest | undefined): Completion {
   const isLogComplete = !lacksWholeLog(run) && task.state !== 'unknown';
   // The whole log is known and doesn't name the guest, so this run didn't back it up.
   if (isLogComplete && !isForThisGuestAlone) return 'untraced';
+  // A success counts if the run was for this guest, or at least on its node.
   if (hasSucceeded(task)) return isForThisGuestAlone || isOnGuestNode ? 'whole' : 'untraced';
   const isWriting = isForThisGuestAlone || (isOnGuestNode && guest?.lock === 'backup');
   return task.state === 'running' && isWriting ? 'running' : 'unconfirmed';

@@ -12,7 +12,7 @@
  *     shows unnamed pruning, keep-last=7      unsure
  *
  * A *run* here is one guest's result in one backup task. It has a fate only if it made a backup. A *removal* is a task that
- * deletes a volume or prunes a storage, and `records` holds the logs that have been read.
+ * deletes a volume or prunes a storage.
  */
 
 import { vmidOf } from '../../../api/lenient.ts';
@@ -36,6 +36,7 @@ export function withFates(runs: readonly GuestRun[], removals: readonly Task[], 
   if (removals.length === 0) return runs;
   const judgedRuns: GuestRun[] = [];
   for (const run of runs) {
+    // The runs that are judged so far are the later ones.
     const laterBackups = judgedRuns.filter(
       ({ fate, storage, task }) => fate !== undefined && isStoredOn(run, storage, task.node, sources),
     );
@@ -55,7 +56,8 @@ export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySource
   if (isForOtherGuest || !wasActiveAfter(task, run.time)) return false;
   // If the task's storage no longer exists, assume that it is the backup's storage under a former name.
   const isStorageGone = sources.definitions.every((definition) => definition.storage !== storage);
-  return isStoredOn(run, isStorageGone ? run.storage : storage, task.node, sources);
+  const storageToday = isStorageGone ? run.storage : storage;
+  return isStoredOn(run, storageToday, task.node, sources);
 }
 
 /** Whether the run's backup lies on this storage, as seen from this node. pve1's `local` isn't the same place as pve2's. */
@@ -72,10 +74,11 @@ function decideFate(
   run: GuestRun,
   laterBackups: readonly GuestRun[],
   removals: readonly Task[],
-  { records }: HistorySources,
+  { records: readLogs }: HistorySources,
 ): Pick<GuestRun, 'fate' | 'deletion'> {
-  const volumeOf = ({ upid }: Task): string | undefined => records.get(upid)?.volume;
+  const volumeOf = ({ upid }: Task): string | undefined => readLogs.get(upid)?.volume;
   const deletions = removals.filter((task) => isTaskType(task, 'delete-volume'));
+  // A deletion's log names this very backup.
   const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
   if (deletion !== undefined) return { fate: 'deleted', deletion };
   // A later backup still exists, so no verdict depends on this one. It counts as kept even if it was pruned, because its time
@@ -83,11 +86,12 @@ function decideFate(
   if (laterBackups.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
   const fateByPruning = judgePruning(run, laterBackups, removals);
   if (fateByPruning !== undefined) return { fate: fateByPruning };
+  // Nothing names this backup as removed, but the removal of an unidentified volume can still put it in doubt.
   const deletedVolumes = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
   const removedVolumes = [...deletedVolumes, ...listPrunedVolumes(laterBackups)];
   // The removal of a known later backup says nothing about this one.
   const isLaterBackup = (volume: string | undefined): boolean => laterBackups.some((laterRun) => isVolumeOf(laterRun, volume));
-  const mayBeGone = removedVolumes.some((volume) => !isLaterBackup(volume) && castsDoubt(volume, run));
+  const mayBeGone = removedVolumes.some((volume) => !isLaterBackup(volume) && mayHaveTakenBackup(volume, run));
   return { fate: mayBeGone ? 'unsure' : 'kept' };
 }
 
@@ -109,7 +113,7 @@ function judgePruning(
   return mayBePrunedByRun || mayBePrunedByHand ? 'unsure' : undefined;
 }
 
-/** The volumes that these runs' logs name as pruned. */
+/** The volumes that these runs' logs name as pruned. A string is one of the markers, and names none. */
 function listPrunedVolumes(runs: readonly GuestRun[]): readonly string[] {
   return runs.flatMap(({ log }) => (log === undefined || typeof log.pruned === 'string' ? [] : log.pruned));
 }
@@ -118,14 +122,16 @@ function isVolumeOf({ log }: GuestRun, volume: string | undefined): boolean {
   return volume?.endsWith(`/${log?.archive}`) === true;
 }
 
-/** Whether the removal of a volume puts this run's backup in doubt. */
-function castsDoubt(volume: string | undefined, { log }: GuestRun): boolean {
+/** Whether this run's backup may have gone with a removed volume. */
+function mayHaveTakenBackup(volume: string | undefined, { log }: GuestRun): boolean {
   // The deletion's log wasn't read or names no volume, so it may have been this very backup.
   if (volume === undefined) return true;
-  if (!volume.includes(':backup/')) return false;
+  const isBackupVolume = volume.includes(':backup/');
+  if (!isBackupVolume) return false;
+  // The run's log doesn't name its backup, so the two can't be told apart.
   if (log?.archive === undefined) return true;
   // If the volume is a newer backup, the run that made it wasn't read, and may have pruned this one.
-  const timeInName = (name: string): number => parseArchiveName(name, 0)?.time ?? 0;
+  const timeInName = (name: string): number => parseArchiveName(name)?.time ?? 0;
   return timeInName(volume) > timeInName(log.archive);
 }
 
@@ -135,7 +141,7 @@ function castsDoubt(volume: string | undefined, { log }: GuestRun): boolean {
  */
 export function parseArchiveName(
   name: string | undefined,
-  utcOffset: number,
+  utcOffset = 0,
 ): { readonly vmid: number; readonly time: number } | undefined {
   const [, vmid, day, clock, zone] = /(\d+)[-/](\d{4}.\d\d.\d\d)[-T](\d\d.\d\d.\d\d)(Z)?/.exec(name ?? '') ?? [];
   if (day === undefined || clock === undefined) return undefined;

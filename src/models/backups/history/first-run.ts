@@ -48,39 +48,43 @@ export function isExcludedBy(command: BackupCommand, vmid: number): boolean {
  * Whether the guest wasn't yet in the job's pool at its last run. The command names only the pool, so the evidence is a complete
  * log that doesn't mention the guest, from the node that the guest was on.
  *
- * @param last the job's last run on the guest's node
+ * @param lastOnNode the job's last run on the guest's node
  * @param runs the job's recent runs on all nodes
  */
-function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[], history: BackupHistory): boolean {
-  const lacksGuest = (run: BackupRun): boolean =>
-    hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
-  if (!lacksGuest(last)) return false;
+function wasOutsidePool(guest: Guest, lastOnNode: BackupRun, runs: readonly BackupRun[], history: BackupHistory): boolean {
+  const tasksWithResultForGuest = history.byGuest.get(guest.vmid)?.map(({ task }) => task) ?? [];
+  const provesGuestWasAbsent = (run: BackupRun): boolean =>
+    hasLoggedAllItsGuests(run) && !tasksWithResultForGuest.includes(run.task);
+  if (!provesGuestWasAbsent(lastOnNode)) return false;
   // This node's run lacks the guest, but the guest may have been on another node then.
-  const { start = 0 } = last.task;
-  const guestTasks = history.tasksByGuest.get(guest.vmid);
-  const hasMigratedSince = guestTasks?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, start));
-  if (hasMigratedSince) return false;
-  const guestStartedAt = history.now - (guest.uptime ?? 0);
-  if (guestStartedAt <= start) return true;
+  const { start: runStart = 0 } = lastOnNode.task;
+  if (hasMigratedSince(runStart, guest, history)) return false;
+  const hasBeenUpSinceRun = history.now - (guest.uptime ?? 0) <= runStart;
+  if (hasBeenUpSinceRun) return true;
   // The guest has started since, so HA may have moved it from any node without leaving a task. So every node's tasks must be
   // known back to that run, and each node's last run must lack the guest.
-  const areAllNodesListed = [...history.listedSince.values()].every((since) => since <= start);
+  const areAllNodesListed = [...history.listedSince.values()].every((completeSince) => completeSince <= runStart);
   const lastRunPerNode = [...groupBy(runs, ({ task }) => task.node).values()].map(([newest]) => newest);
-  return areAllNodesListed && lastRunPerNode.every(lacksGuest);
+  return areAllNodesListed && lastRunPerNode.every(provesGuestWasAbsent);
+}
+
+function hasMigratedSince(time: number, { vmid }: Guest, { tasksByGuest }: BackupHistory): boolean {
+  return tasksByGuest.get(vmid)?.some((task) => isTaskType(task, 'migrate') && wasActiveAfter(task, time)) ?? false;
 }
 
 /**
- * Returns the job's finished runs that are recent enough for its schedule, newest first. A run whose command is unknown
- * counts unless the job is known not to have been due.
+ * Returns the job's finished runs that are recent enough for its schedule, newest first. `derivedBy` caches them.
  */
 const listRecentRuns = derivedBy(({ runs, now }: BackupHistory, job: BackupJob): readonly BackupRun[] => {
   const since = now - allowedAge(job);
   const recent = runs.filter(({ task }) => task.state !== 'running' && wasActiveAfter(task, since));
   const possible = recent.filter(({ jobs }) => jobs.some(({ id }) => id === job.id));
-  return possible.filter(({ task, log }) => log?.command !== undefined || wasDue(job, task) !== false);
+  // A run whose command is unknown counts only if the job may have been due. `wasDue` is undefined for an unknown schedule.
+  const mayHaveBeenDue = ({ task }: BackupRun): boolean => wasDue(job, task) ?? true;
+  return possible.filter((run) => run.log?.command !== undefined || mayHaveBeenDue(run));
 });
 
 /** Whether a run tried every guest, and its log shows them all. The status `job errors` means that it did, but failed on some. */
-function hasReachedAllGuests(run: BackupRun): boolean {
+function hasLoggedAllItsGuests(run: BackupRun): boolean {
   return !lacksWholeLog(run) && (hasSucceeded(run.task) || hasJobErrors(run.task));
 }

@@ -23,7 +23,7 @@ import { findFailureStreak, jobRunsByNode } from './job-results.ts';
 const COUNTED_RUNS = 14;
 const MIN_STREAKS = 3;
 /** A day more than a week, so that a weekly rhythm counts. */
-const RECENT_S = 8 * DAY;
+const MAX_SECONDS_SINCE_FAILURE = 8 * DAY;
 
 /** The failures among a job's last runs on one node. */
 export interface RecentFailures {
@@ -60,7 +60,7 @@ function countFailures(
   if (lastFailure === undefined) return undefined;
 
   const isFailing = findFailureStreak(history, job, possibleRuns) !== undefined;
-  const isRecent = isFailing || wasActiveAfter(lastFailure.task, history.now - RECENT_S);
+  const isRecent = isFailing || wasActiveAfter(lastFailure.task, history.now - MAX_SECONDS_SINCE_FAILURE);
   const failsOften = isRecent && countStreaks(runs) >= MIN_STREAKS;
   return { job, failedRuns: [lastFailure, ...earlierFailures], runCount: countedRuns.length, failsOften };
 }
@@ -69,9 +69,10 @@ function countStreaks(runs: readonly BackupRun[]): number {
   // If the job is failing now, skip all but the first failure of that streak. Otherwise a long streak would push the earlier ones
   // out of the 14 runs, and look like an improvement.
   const lastSuccessIndex = runs.findIndex((run) => !hasFailed(run));
-  const judgedRuns = runs.slice(Math.max(0, lastSuccessIndex - 1)).slice(0, COUNTED_RUNS);
-  const streakEnds = judgedRuns.filter((run, index) => hasFailed(run) && !hasFailed(judgedRuns[index - 1]));
-  return streakEnds.length;
+  const skippedCount = Math.max(0, lastSuccessIndex - 1);
+  const failures = runs.slice(skippedCount, skippedCount + COUNTED_RUNS).map(hasFailed);
+  // Each streak is counted at its newest failure.
+  return failures.filter((isFailure, index) => isFailure && !failures[index - 1]).length;
 }
 
 /**
@@ -90,15 +91,25 @@ function selectOwnRuns(
   // If no log shows the job running at its scheduled time, as with one that is started by hand, the times say nothing.
   const keepsToSchedule = certainRuns.some((run) => hasCommand(run) && wasDue(job, run.task));
   if (!keepsToSchedule) return certainRuns;
-  // A run without a logged command may be that of a job which has since been disabled or removed. So it counts only if this job
-  // was due when it began.
+  const plausibleRuns = keepLoggedOrDue(history, job, node, possibleRuns);
+  return groupRunsByStart(plausibleRuns).flatMap(pickOwnRun);
+}
+
+/**
+ * A run without a logged command may be that of a job which has since been disabled or removed. So it is kept only if this job
+ * was due when it began.
+ */
+function keepLoggedOrDue(history: BackupHistory, job: BackupJob, node: string, runs: readonly BackupRun[]): readonly BackupRun[] {
   const nodeTasks = runsOn(history, node).map(({ task }) => task);
   const enabledJobs = history.jobs.filter(({ enabled }) => enabled);
-  const dueJobs = findDueJobs(nodeTasks, enabledJobs);
-  const plausibleRuns = possibleRuns.filter((run) => hasCommand(run) || dueJobs.get(run.task)?.includes(job));
-  const runByTask = new Map(plausibleRuns.map((run) => [run.task, run]));
-  const runsByStart = groupByStart([...runByTask.keys()]).map((tasks) => tasks.flatMap((task) => runByTask.get(task) ?? []));
-  return runsByStart.flatMap(pickOwnRun);
+  const dueJobsByTask = findDueJobs(nodeTasks, enabledJobs);
+  return runs.filter((run) => hasCommand(run) || dueJobsByTask.get(run.task)?.includes(job));
+}
+
+/** Groups the runs that started together. */
+function groupRunsByStart(runs: readonly BackupRun[]): readonly (readonly BackupRun[])[] {
+  const runByTask = new Map(runs.map((run) => [run.task, run]));
+  return groupByStart([...runByTask.keys()]).map((tasks) => tasks.flatMap((task) => runByTask.get(task) ?? []));
 }
 
 /**
@@ -121,8 +132,8 @@ function hasCommand({ log }: BackupRun): boolean {
   return log?.command !== undefined;
 }
 
-function hasFailed(run: BackupRun | undefined): boolean {
-  return run?.task.state === 'failed';
+function hasFailed(run: BackupRun): boolean {
+  return run.task.state === 'failed';
 }
 
 /** Such as `6 of the last 14 runs failed on pve1`. */

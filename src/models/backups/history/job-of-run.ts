@@ -16,22 +16,21 @@
 
 import { commaList } from '../../../api/lenient.ts';
 import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
-import { jobMaySelect } from '../../../pve/backups/job-coverage.ts';
-import { type BackupJob, targetStorageOn } from '../../../pve/backups/read-jobs.ts';
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
 import { retentionText } from '../../../pve/storage/read-storage.ts';
-import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
-import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
-import { DAY } from '../../../util/time/durations.ts';
+import type { Task } from '../../../pve/tasks/read-tasks.ts';
 import { longestPause } from '../../../util/time/schedule.ts';
 import { isTokenId } from '../../../util/words/user-id.ts';
-import { findRoutineRuns, isOnSchedule, isOtherJobsRun, wasDue } from './due-jobs.ts';
+import { findRoutineRuns, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupRun } from './history.ts';
+import { beganSoonAfter, type Candidate, jobsByTask, SCHEDULER_USER, toCandidate } from './jobs-by-task.ts';
 
 type Run = Omit<BackupRun, 'jobs'>;
 
-/** The scheduler runs jobs as this user, and never with a token. */
-const SCHEDULER_USER = 'root@pam';
+/** The ends of the scale of `selectionSimilarity`. */
+const NO_COMMON_GUESTS = 0;
+const SAME_GUESTS = 1;
 
 /** Adds to each run the jobs that it may belong to. Takes one node's runs, newest first, and that node's jobs and guests. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
@@ -49,15 +48,6 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   return runs.map((run) => loggedRunByTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobsByTask.get(run.task)));
 }
 
-/** Returns the runs whose command is known, each with the jobs that fit it. */
-function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): readonly BackupRun[] {
-  const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
-  return matchedRuns.map((run) => {
-    const confirmedJobs = run.jobs.filter((job) => !onlyResemblesJob(run, job, matchedRuns));
-    return createRun(run, confirmedJobs);
-  });
-}
-
 /**
  * Guesses the jobs of a run whose command isn't known. If it failed and several jobs fit, those that weren't due are dropped.
  *
@@ -68,12 +58,22 @@ function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): read
  */
 function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtStart: BackupRun['dueJobs']): BackupRun {
   const { task, log } = run;
+  // The time of day stands in only for a log that wasn't read.
   const dueJobs = log === undefined ? jobsDueAtStart : undefined;
   const possibleJobs = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
   const isAmbiguousFailure = task.state === 'failed' && possibleJobs.length > 1;
   const canScheduleDecide = isAmbiguousFailure && possibleJobs.some((job) => wasDue(job, task));
   const likelyJobs = canScheduleDecide ? possibleJobs.filter((job) => wasDue(job, task) !== false) : possibleJobs;
   return createRun(run, likelyJobs, dueJobs);
+}
+
+/** Returns the runs whose command is known, each with the jobs that fit it. */
+function matchLoggedRuns(runs: readonly Run[], jobs: readonly BackupJob[]): readonly BackupRun[] {
+  const matchedRuns = runs.flatMap((run) => (run.log?.command ? createRun(run, jobsByCommand(run, run.log.command, jobs)) : []));
+  return matchedRuns.map((run) => {
+    const confirmedJobs = run.jobs.filter((job) => !onlyResemblesJob(run, job, matchedRuns));
+    return createRun(run, confirmedJobs);
+  });
 }
 
 /** Lists the fields one by one: spreading would give each of thousands of runs its own object shape, which slows all access. */
@@ -99,23 +99,13 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
 function onlyResemblesJob(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
   // The scheduler's commands have the option `quiet`.
   const similarityIfScheduled = ({ log }: BackupRun): number =>
-    log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : 0;
+    log?.command?.options.has('quiet') ? selectionSimilarity(job, log.command) : NO_COMMON_GUESTS;
   const similarity = similarityIfScheduled(run);
-  const sharesOnlySomeGuests = similarity !== 0 && similarity !== 1;
+  const sharesOnlySomeGuests = similarity !== NO_COMMON_GUESTS && similarity !== SAME_GUESTS;
   if (!sharesOnlySomeGuests) return false;
-  const pause = longestPause(job.schedule ?? '') ?? 0;
-  return runs.some(
-    (other) => other.jobs.includes(job) && followsWithin(pause, run.task, other.task) && similarityIfScheduled(other) === 1,
-  );
-}
-
-/**
- * Whether the first task began together with the second, or less than `seconds` after it. The scheduler can start a task
- * late, so the period is shifted by that delay.
- */
-function followsWithin(seconds: number, { start = 0 }: Task, { start: earlier = 0 }: Task): boolean {
-  const apart = start - earlier + MAX_START_DELAY_S;
-  return apart >= 0 && apart < seconds;
+  const jobInterval = longestPause(job.schedule ?? '') ?? 0;
+  const isJobsRealRun = (other: BackupRun): boolean => other.jobs.includes(job) && similarityIfScheduled(other) === SAME_GUESTS;
+  return runs.some((other) => beganSoonAfter(run.task, other.task, jobInterval) && isJobsRealRun(other));
 }
 
 function keepHighestScoring(jobs: readonly BackupJob[], scoreOf: (job: BackupJob) => number): readonly BackupJob[] {
@@ -131,15 +121,16 @@ function keepHighestScoring(jobs: readonly BackupJob[], scoreOf: (job: BackupJob
 function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand): boolean {
   const { options, vmids } = command;
   const similarity = selectionSimilarity(job, command);
-  if (similarity === 0) return false;
+  if (similarity === NO_COMMON_GUESTS) return false;
   // The scheduler runs as root, and adds `--quiet 1`.
   const isScheduled = user === SCHEDULER_USER && options.get('quiet') === '1';
   if (isScheduled) return true;
+  // Neither the scheduler nor the web interface uses an API token.
   if (isTokenId(user)) return false;
   // The web interface's "Run now" starts a task through each node's API, and always sets `--all`, to 0 or 1.
   const isRunNow = options.has('all') && options.has('node');
   if (isRunNow) return true;
-  if (user !== SCHEDULER_USER || similarity < 1) return false;
+  if (user !== SCHEDULER_USER || similarity < SAME_GUESTS) return false;
   // What remains is root's own command for exactly the job's guests. Backups of one guest are made by hand every day, so there
   // every option must match. Any other command may leave out the job's options, as long as it contradicts none.
   const differences = differingOptions(job, command);
@@ -149,9 +140,9 @@ function mayBeRunOf(job: BackupJob, { user = '' }: Task, command: BackupCommand)
 
 /** From 0 if the job and the command select different guests, to 1 if they select the same. */
 function selectionSimilarity({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
-  if (selection.kind === 'pool') return selection.pool === options.get('pool') ? 1 : 0;
+  if (selection.kind === 'pool') return selection.pool === options.get('pool') ? SAME_GUESTS : NO_COMMON_GUESTS;
   if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
-  if (options.get('all') !== '1') return 0;
+  if (options.get('all') !== '1') return NO_COMMON_GUESTS;
   const excluded = commaList(options.get('exclude')).map(Number);
   // Both are for all guests, so compare their exclusions. `the rest` stands for the guests that both include, so that the score
   // is never 0.
@@ -175,66 +166,4 @@ function differingOptions(job: BackupJob, { options }: BackupCommand): readonly 
     ['remove', job.options?.some((option) => option.startsWith('remove=')) === true, options.has('remove')],
   ] as const;
   return compared.filter(([, configured, logged]) => configured !== logged).map(([key]) => key);
-}
-
-/** An enabled job that a run without a logged command may belong to. */
-interface Candidate {
-  readonly job: BackupJob;
-  /** The node's tasks whose logged commands fit the job, newest first. */
-  readonly loggedTasks: readonly Task[];
-  /** The VMIDs of the job's guests on the node, as text like a task's id. */
-  readonly vmids: readonly string[];
-}
-
-function toCandidate(job: BackupJob, loggedRuns: readonly BackupRun[], guests: readonly Guest[]): Candidate {
-  const loggedTasks = loggedRuns.filter(({ jobs }) => jobs.includes(job)).map(({ task }) => task);
-  const vmids = guests.filter((guest) => jobMaySelect(job, guest)).map(({ vmid }) => String(vmid));
-  return { job, loggedTasks, vmids };
-}
-
-/** Returns the jobs that fit a task's user, target and id. A job that logged another run at the same time is ruled out. */
-function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
-  if (task.user !== SCHEDULER_USER) return [];
-  const possibleCandidates = candidates.filter(({ job, loggedTasks }) => {
-    const hasOtherTarget = target !== undefined && target !== (job.directory ?? targetStorageOn(job, task.node));
-    if (hasOtherTarget) return false;
-    return loggedTasks.every((other) => !startedTogether(task, other));
-  });
-  const fittingCandidates = possibleCandidates.filter((candidate) => fitsTaskId(candidate, task));
-  if (fittingCandidates.length > 0 || task.id !== undefined) return fittingCandidates.map(({ job }) => job);
-  // The task was for several guests, but no job fits that. Any job with a guest on the node may have had more then.
-  return possibleCandidates.filter(({ vmids }) => vmids.length > 0).map(({ job }) => job);
-}
-
-/**
- * Whether the job's run would have had this task's id. The id is the VMID if the run had just one guest on the node, and is
- * missing otherwise.
- */
-function fitsTaskId(candidate: Candidate, task: Task): boolean {
-  return task.id === undefined ? fitsMultiGuestTask(candidate, task) : fitsSingleGuestTask(candidate, task);
-}
-
-/** Whether the job has several guests on the node today, or had at its previous run. */
-function fitsMultiGuestTask({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
-  if (job.selection.kind === 'all' || vmids.length > 1) return true;
-  const previousRun = findTaskBefore(task, loggedTasks);
-  return previousRun !== undefined && previousRun.id === undefined;
-}
-
-/** Whether the task's guest is the job's only one on the node today, or was at its previous run. */
-function fitsSingleGuestTask({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
-  const previousRun = findTaskBefore(task, loggedTasks);
-  if (previousRun !== undefined && looksManual(task, job, previousRun)) return false;
-  const isOnlyGuestToday = vmids.length === 1 && vmids[0] === task.id;
-  return isOnlyGuestToday || previousRun?.id === task.id;
-}
-
-/** Whether a task began off the schedule and before the job was due again, as a guest's "Backup now" would. */
-function looksManual(task: Task, job: BackupJob, previousRun: Task): boolean {
-  const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
-  return followsWithin(pause, task, previousRun) && !isOnSchedule(task, job);
-}
-
-function findTaskBefore(task: Task, newestFirst: readonly Task[]): Task | undefined {
-  return newestFirst.find((other) => newestTaskFirst(task, other) < 0);
 }

@@ -9,8 +9,7 @@
  *     101 is restored from June's backup    May, because it is the old guest again
  *     101 is restored from a backup of 102  August
  *
- * Times are in seconds since the epoch, and lists have the newest first. A result of 0 rules out no backup. `tasksByGuest` has
- * the tasks under each VMID, `runs` has the backup tasks, and `records` has the logs that have been read.
+ * Times are in seconds since the epoch, and lists have the newest first.
  */
 
 import type { Guest } from '../../../pve/inventory/inventory.ts';
@@ -19,86 +18,89 @@ import { isTaskType } from '../../../pve/tasks/task-types.ts';
 import { parseArchiveName } from './fates.ts';
 import type { BackupHistory } from './history.ts';
 
+/** As the time from which backups are a guest's own, this rules out none. */
+const SINCE_EVER = 0;
+
 /** A VMID's restores, whatever their result. */
 export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): readonly Task[] {
   return tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'restore')) ?? [];
 }
 
 /**
- * Returns when a task created the guest, or 0 if none is listed. It is also 0 after a restore, which can bring back an earlier
- * guest. This needs only the task list, whereas `loggedCreationOf` also follows the restores through their logs.
+ * Returns when a listed task created the guest. It is undefined after a restore, which can bring back an earlier guest. This
+ * needs only the task list, whereas `ownBackupsBeginAt` also follows the restores through their logs.
  */
-export function guestExistsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
+export function findCreateTaskTime({ tasksByGuest }: BackupHistory, vmid: number): number | undefined {
   const tasks = tasksByGuest.get(vmid) ?? [];
   const lastChange = tasks.find((task) => isTaskType(task, 'restore') || (isTaskType(task, 'create') && hasSucceeded(task)));
-  return isTaskType(lastChange, 'create') ? (lastChange?.start ?? 0) : 0;
+  return isTaskType(lastChange, 'create') ? lastChange?.start : undefined;
 }
 
 /**
- * Returns the time from which the backups under a VMID belong to the guest that `removal` removed, or 0 if unknown. That is when
- * the guest was created. A clone has no task under its own VMID, so for one the previous guest's removal counts instead.
+ * Returns the time from which the backups under a VMID belong to a guest that has been removed. That is when it was created. A
+ * clone has no task under its own VMID, so for one the previous guest's removal counts instead.
+ *
+ * @param removal undefined if the task that removed the guest isn't listed
  */
-export function removedGuestExistedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
+export function removedGuestsBackupsBeginAt({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
   const tasks = tasksByGuest.get(vmid) ?? [];
   const changes = tasks.filter(
     (task) => isTaskType(task, 'restore') || (isTaskType(task, 'create', 'destroy') && hasSucceeded(task)),
   );
-  const previousChange = removal === undefined ? changes[0] : changes[changes.indexOf(removal) + 1];
-  return isTaskType(previousChange, 'restore') ? 0 : (previousChange?.start ?? 0);
+  const changeBeforeRemoval = removal === undefined ? changes[0] : changes[changes.indexOf(removal) + 1];
+  // A restore may have brought back an earlier guest, and its backups with it.
+  if (isTaskType(changeBeforeRemoval, 'restore')) return SINCE_EVER;
+  return changeBeforeRemoval?.start ?? SINCE_EVER;
 }
 
 /**
- * Returns the tasks after which a VMID can be another guest's. Removals count, because a clone that follows has no task
- * under its VMID. A VM's creation (`qmcreate`) doesn't, because its configuration records that time.
+ * Returns the time from which the backups under a guest's VMID are its own, as far as the tasks show.
+ *
+ * @param backupTimes newest first
  */
-function listIdentityChanges({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
+export function ownBackupsBeginAt(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
+  const changes = listIdentityChanges(history, guest.vmid);
+  const findBackupTime = (restore: Task) => findRestoredBackupTime(history, restore, guest, backupTimes);
+  const originOfGuestAt = (time: number): number => traceOrigin(time, changes, findBackupTime);
+  const origin = originOfGuestAt(Number.POSITIVE_INFINITY);
+  // Another guest may have had the VMID between this one's removal and its restore. Then only the backups after that guest's last
+  // one count.
+  const otherGuestsLastBackup = backupTimes.find((time) => time >= origin && originOfGuestAt(time) !== origin);
+  return otherGuestsLastBackup === undefined ? origin : otherGuestsLastBackup + 1;
+}
+
+/** Returns the tasks after which a VMID can be another guest's. */
+function listIdentityChanges({ tasksByGuest, records: readLogs }: BackupHistory, vmid: number): readonly Task[] {
   const lifecycleTasks = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
-  return lifecycleTasks.filter((task, at) => {
+  return lifecycleTasks.filter((task, index) => {
+    // A removal counts, because a clone that follows has no task under its VMID. A VM's creation is left out, because its
+    // configuration records that time.
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
-    if (!isTaskType(task, 'restore')) return false;
-    // This restore is still running, or has failed. It counts only if its log names the archive. A failed one may have left the
-    // guest untouched, so the VMID must also have been free.
-    const previousSuccess = lifecycleTasks.slice(at).find(hasSucceeded);
-    const wasVmidFree = isTaskType(previousSuccess, 'destroy');
-    const isArchiveKnown = records.get(task.upid)?.volume !== undefined;
-    return isArchiveKnown && (task.state === 'running' || wasVmidFree);
+    // Of the tasks that are running or have failed, only a restore can count, and only if its log names the archive.
+    const isRestoreOfKnownArchive = isTaskType(task, 'restore') && readLogs.get(task.upid)?.volume !== undefined;
+    if (!isRestoreOfKnownArchive) return false;
+    if (task.state === 'running') return true;
+    // A failed restore may have left an existing guest untouched, so it counts only if the VMID was free.
+    const previousSuccess = lifecycleTasks.slice(index).find(hasSucceeded);
+    return isTaskType(previousSuccess, 'destroy');
   });
 }
 
 /**
- * Returns the time from which the backups under a guest's VMID are its own, or 0 if the tasks show no other guest.
- *
- * @param backupTimes newest first
- */
-export function loggedCreationOf(history: BackupHistory, guest: Guest, backupTimes: readonly number[]): number {
-  const changes = listIdentityChanges(history, guest.vmid);
-  const findBackupTime = (restore: Task) => findRestoredBackupTime(history, restore, guest, backupTimes);
-  const createdAt = traceCreation(Number.POSITIVE_INFINITY, changes, findBackupTime);
-  // Another guest may have had the VMID between this one's removal and its restore. Then only the backups after that guest's last
-  // one count.
-  const isOtherGuestsBackup = (time: number): boolean => traceCreation(time, changes, findBackupTime) !== createdAt;
-  const otherGuestsLastBackup = backupTimes.find((time) => time >= createdAt && isOtherGuestsBackup(time));
-  return otherGuestsLastBackup === undefined ? createdAt : otherGuestsLastBackup + 1;
-}
-
-/**
- * Returns when the guest that had the VMID at `time` was created, by going back through the changes. If 101 was created in
+ * Returns when the guest that had the VMID at `time` came into being, by going back through the changes. If 101 was created in
  * May, destroyed in July and restored in August from June's backup, the search jumps from August to June, and then finds May.
  *
  * @param findBackupTime gives the time of the backup that a restore used, or undefined if that is another guest's
  */
-function traceCreation(time: number, changes: readonly Task[], findBackupTime: (restore: Task) => number | undefined): number {
-  let searchBefore = time;
-  for (const change of changes) {
-    const { start = 0 } = change;
-    const isEarlier = start < searchBefore;
-    if (!isEarlier) continue;
-    const backupTime = isTaskType(change, 'restore') ? findBackupTime(change) : undefined;
-    const beginsNewGuest = backupTime === undefined;
-    if (beginsNewGuest) return start;
-    searchBefore = Math.min(backupTime, start);
-  }
-  return 0;
+function traceOrigin(time: number, changes: readonly Task[], findBackupTime: (restore: Task) => number | undefined): number {
+  const change = changes.find(({ start = 0 }) => start < time);
+  if (change === undefined) return SINCE_EVER;
+  const { start = 0 } = change;
+  const ownBackupTime = isTaskType(change, 'restore') ? findBackupTime(change) : undefined;
+  // Any change but a restore of the guest's own backup begins a new guest.
+  if (ownBackupTime === undefined) return start;
+  const olderChanges = changes.slice(changes.indexOf(change) + 1);
+  return traceOrigin(Math.min(ownBackupTime, start), olderChanges, findBackupTime);
 }
 
 /**
@@ -113,8 +115,10 @@ function findRestoredBackupTime(
 ): number | undefined {
   // A file's name has its node's local time. The offset is taken from the newest log that names a guest.
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
-  const archive = parseArchiveName(history.records.get(upid)?.volume, utcOffset);
-  if (archive !== undefined && archive.vmid !== guest.vmid) return undefined;
+  const volumeInRestoreLog = history.records.get(upid)?.volume;
+  const archive = parseArchiveName(volumeInRestoreLog, utcOffset);
+  const isOfOtherVmid = archive !== undefined && archive.vmid !== guest.vmid;
+  if (isOfOtherVmid) return undefined;
   const wasMadeByThisCluster = archive !== undefined && wasBackupRunningAt(history, archive.time);
   if (wasMadeByThisCluster) return archive.time;
   // The archive is unknown, or may be from another cluster's guest with this VMID. So compare the guest's name with that in the
@@ -123,7 +127,7 @@ function findRestoredBackupTime(
   const formerName = previousBackup?.log?.name;
   const hadOtherName = formerName !== undefined && guest.name !== undefined && formerName !== guest.name;
   if (hadOtherName) return undefined;
-  return archive?.time ?? backupTimes.find((time) => time < start) ?? 0;
+  return archive?.time ?? backupTimes.find((time) => time < start) ?? SINCE_EVER;
 }
 
 function wasBackupRunningAt({ runs }: BackupHistory, time: number): boolean {

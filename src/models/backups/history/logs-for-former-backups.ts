@@ -2,48 +2,45 @@
  * Chooses which logs to read in order to find the last backup of a guest that no job backs up now, or that has been removed.
  *
  * Only the log of a backup task (a *run*) says which guests it saved, and each log costs a request. Most such guests never had a
- * backup, so the runs are only sampled. Say that VM 101 was taken out of a nightly job 20 nights ago, that pve1 lists 90 nights
- * of runs, and that the storage gives no list of backups (`query.lacksList`):
- * - The sample goes back 0, 1, 2, 4, 8, 16 and 32 nights. The last of these is the first log that has 101.
- * - Its last backup must then lie between 16 and 32 nights ago, so the search bisects: 24 nights, then 20, and so on.
+ * backup, so the runs are only sampled. Say that VM 101 is in no job:
+ * - If the storages list their backups, only a few of the last eight days' logs are read, in case a script saves it.
+ * - If one gives no list (`query.lacksList`), the older logs are bisected too, for the last backup by its former job.
  *
- * A `Search` returns the runs whose logs it wants next, and is called again once some have been read (`history.records`). A
- * *batch* is the runs that began together. Lists of runs have the newest first.
+ * A `Search` returns the runs whose logs it wants next, and is called again once some have been read. Lists of runs have the
+ * newest first.
  */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/inventory.ts';
-import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
-import { isSameTimeOfDay, latestPerTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
+import { hasSucceeded, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { isMultiGuestBackup, isTaskType } from '../../../pve/tasks/task-types.ts';
 import { derive } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
-import { unique } from '../../../util/collections/unique.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
-import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
-import { awaitsFirstRun, isExcludedBy } from './first-run.ts';
+import { bisectForLastBackups } from './bisect-logs.ts';
+import { findDueJobs, isFrequent, wasDue } from './due-jobs.ts';
+import { awaitsFirstRun } from './first-run.ts';
+import type { GuestGroup } from './guest-groups.ts';
 import { type BackupHistory, hostNodesOf, ownRunsOf } from './history.ts';
-import { findLastRemoval, guestExistsSince } from './lineage.ts';
-import { endedBefore, endedSince, PATTERN_RUNS, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
-import { type GuestGroup, lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
+import { findCreateTaskTime, findLastRemoval } from './lineage.ts';
+import { endedSince, type Search, SPOT_CHECK_RUNS, tasksOf } from './log-search.ts';
+import { lastKeptBackupTime, searchDeletions } from './logs-for-guests.ts';
 
-/** The indexes in the list of batches, newest first, that are always sampled. */
-const SAMPLE_INDEXES = [0, 1, 2, 4, 8, 16, 32];
-/** Further positions to sample, as fractions of the list's length. */
-const SAMPLE_FRACTIONS = [0.5, 0.75, 1];
 /** How many recent runs, each at another time of day, are tried for a script's backups. */
-const MAX_SCRIPT_RUNS = 2 * PATTERN_RUNS;
+const MAX_SCRIPT_RUNS = 16;
+/** How many backup tasks for a single guest are tried. */
+const MAX_SINGLE_GUEST_RUNS = 8;
 /** How many of the runs just before a guest's removal are tried one by one. */
-const MAX_RUNS_BEFORE_REMOVAL = 3 * PATTERN_RUNS;
-/** How many batches before a recent backup are read to learn its schedule. */
-const BATCHES_FOR_SCHEDULE = 5;
-/** How many runs are followed up by bisection, of those that saved a guest and of those before its exclusion. */
-const MAX_BISECTIONS = 8;
+const MAX_RUNS_BEFORE_REMOVAL = 24;
 
-/** Searches for what a script has saved lately and, if backups can't be listed, for what a job used to save. */
+/**
+ * Searches for what a script has saved lately and, if backups can't be listed, for what a job used to save. It takes a group of
+ * guests with the runs that may have saved them.
+ */
 export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search {
   return (history) => {
     const unsavedGuests = guests.filter(
@@ -56,9 +53,10 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     // The storages' lists show any older backups.
     if (!query.lacksList) return scriptRuns;
+    // A task has an id, the VMID, only if it is for a single guest.
     const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
     const formerJobRuns = chooseRunsOfFormerJobs(unsavedGuests, multiGuestRuns, history);
-    return [...singleGuestRuns.slice(0, PATTERN_RUNS), ...scriptRuns, ...formerJobRuns];
+    return [...singleGuestRuns.slice(0, MAX_SINGLE_GUEST_RUNS), ...scriptRuns, ...formerJobRuns];
   };
 }
 
@@ -86,19 +84,20 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0) return listNewestRunsPerNode(history);
     const removedAt = findLastRemoval(history, vmid)?.start ?? history.now;
-    const hostNodes = hostNodesOf(history, vmid, undefined);
+    const hostNodes = hostNodesOf(history, vmid);
     const runsBeforeRemoval = tasksOf(history.runs).filter(
       (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
     // Look no further back than the guest's creation, or its last known backup that can be reached.
     const reachableResults = history.byGuest.get(vmid)?.filter(({ storage }) => !unreachableStorages.has(storage)) ?? [];
-    const since = Math.max(guestExistsSince(history, vmid), lastKeptBackupTime(reachableResults));
+    const since = Math.max(findCreateTaskTime(history, vmid) ?? 0, lastKeptBackupTime(reachableResults));
     const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
     const manualRuns = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
-    const deletions = searchDeletions(history, vmid)?.(history) ?? [];
+    const deletionSearch = searchDeletions(history, vmid);
+    const deletions = deletionSearch?.(history) ?? [];
     return [
       ...deletions,
-      ...manualRuns.slice(0, PATTERN_RUNS),
+      ...manualRuns.slice(0, MAX_SINGLE_GUEST_RUNS),
       ...runs.slice(0, MAX_RUNS_BEFORE_REMOVAL),
       ...bisectForLastBackups([vmid], runs, history),
     ];
@@ -147,79 +146,4 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
   const isOtherJobsTask = (task: Task): boolean =>
     jobs.some((job) => wasDue(job, task)) && excluding.every((job) => wasDue(job, task) === false);
   return runs.filter((task) => !isOtherJobsTask(task));
-}
-
-/**
- * Returns the next runs to read in search of the guests' last backups. It first samples the whole list. From a run that
- * saved a guest, or didn't exclude it yet, it then bisects towards the last such run. Each bisection costs a few more logs.
- */
-function bisectForLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
-  const vmidsWithoutBackup = vmids.filter((vmid) => findSavingRun(vmid, history) === undefined);
-  const savingRuns = unique(vmids.flatMap((vmid) => findSavingRun(vmid, history) ?? []));
-  const startingPoints = unique([
-    ...savingRuns.slice(0, MAX_BISECTIONS),
-    ...listRunsBeforeExclusions(vmidsWithoutBackup, runs, history).slice(0, MAX_BISECTIONS),
-  ]);
-  return [
-    ...(vmidsWithoutBackup.length > 0 ? sampleRuns(runs) : []),
-    ...startingPoints.flatMap((task) => nextBisectionBatch(task, runs, history)),
-    ...listRunsShowingSchedule(savingRuns, runs, history.now),
-  ];
-}
-
-/** The newest run for several guests that is known to have saved this one. Only a result with a backup has a `fate`. */
-function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefined {
-  return byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
-}
-
-/** Returns the runs just before the recent backups. They show the schedule, which decides when the next backup is overdue. */
-function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
-  return endedSince(now - UNKNOWN_SCHEDULE, savingRuns).flatMap((task) => {
-    const earlierBatches = batchesAtTimeOf(task, endedBefore(task.start ?? 0, runs));
-    return earlierBatches.slice(0, BATCHES_FOR_SCHEDULE).flat();
-  });
-}
-
-function listRunsBeforeExclusions(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
-  const readRuns = runs.filter(({ upid }) => history.records.has(upid));
-  return vmids.flatMap((vmid) => findRunBeforeExclusion(vmid, readRuns, history) ?? []);
-}
-
-/**
- * Finds the newest of the runs for all guests from before this one was excluded. If Monday's command has only `--all 1`, and
- * Tuesday's has `--all 1 --exclude 101`, it returns Monday's run.
- */
-function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { records }: BackupHistory): Task | undefined {
-  let wasExcludedLater = false;
-  for (const task of readRuns) {
-    const command = records.get(task.upid)?.command;
-    if (command?.options.get('all') !== '1') continue;
-    if (isExcludedBy(command, vmid)) wasExcludedLater = true;
-    else if (wasExcludedLater) return task;
-  }
-  return undefined;
-}
-
-/** Returns the batches that began at the same time of day as this run. */
-function batchesAtTimeOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
-  return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
-}
-
-/** Returns the batch halfway between a run and the nearest newer batch that has been read, among those at its time of day. */
-function nextBisectionBatch(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
-  const isNewer = (task: Task): boolean => newestTaskFirst(task, run) < 0 && !startedTogether(task, run);
-  const newerBatches = batchesAtTimeOf(run, runs).filter(([task]) => isNewer(task));
-  const nearestReadIndex = newerBatches.findLastIndex((batch) => batch.every(({ upid }) => records.has(upid)));
-  const unreadBatches = newerBatches.slice(nearestReadIndex + 1);
-  return unreadBatches[Math.floor(unreadBatches.length / 2)] ?? [];
-}
-
-/**
- * Picks the runs of about ten batches, ever further apart, down to the oldest. It takes at most three runs per batch on average.
- */
-function sampleRuns(runs: readonly Task[]): readonly Task[] {
-  const batches = groupByStart(runs);
-  const indexes = unique([...SAMPLE_INDEXES, ...SAMPLE_FRACTIONS.map((share) => Math.round(share * (batches.length - 1)))]);
-  const tasks = indexes.toSorted((a, b) => a - b).flatMap((index) => batches[index] ?? []);
-  return tasks.slice(0, SPOT_CHECK_RUNS * indexes.length);
 }

@@ -3,7 +3,7 @@
  *
  * A job starts one task on each node, called a *run*. The task list says whether a run failed, but only its log says which job
  * it belongs to, and each log costs a request. So logs are read in rounds. This file defines the searches. A `Search` looks at
- * the logs read so far and names the tasks whose logs it wants next. It is called again until it wants no more.
+ * the logs read so far and names the tasks whose logs it wants next. It is called again until it names no unread one.
  *
  * Say that pve1's last three runs failed. The first rounds read their logs, and find that they are the nightly job's. Further
  * rounds go back night by night, until they reach a success or have seen enough failures.
@@ -29,18 +29,21 @@ import {
   isReadRunOf,
   listPossibleRuns,
   orderDueFirst,
-  PATTERN_RUNS,
   type Search,
   SPOT_CHECK_RUNS,
   tasksOf,
 } from './log-search.ts';
 
+/** The logs of this many failed runs are enough to show that a failure lasts. */
+const MAX_FAILURE_LOGS = 8;
+
 /** Wants the log of the node's last run, if that is at most eight days old, and those of the last day's failures. */
 export function searchLatestRuns(node: string): Search {
   return (history) => {
-    const ended = endedSince(history.now - UNKNOWN_SCHEDULE, tasksOf(finishedRunsOn(history, node)));
-    const failed = endedSince(history.now - DAY, ended).filter(({ state }) => state === 'failed');
-    return [...ended.slice(0, 1), ...failed.slice(0, PATTERN_RUNS)];
+    const finished = tasksOf(finishedRunsOn(history, node));
+    const lastRun = endedSince(history.now - UNKNOWN_SCHEDULE, finished).slice(0, 1);
+    const failedInLastDay = endedSince(history.now - DAY, finished).filter(({ state }) => state === 'failed');
+    return [...lastRun, ...failedInLastDay.slice(0, MAX_FAILURE_LOGS)];
   };
 }
 
@@ -59,42 +62,42 @@ export function searchLastJobRun(job: BackupJob, node: string): Search {
  */
 export function searchJobFailures(job: BackupJob, node: string, vmid: number | undefined): Search {
   return (history) => {
-    // Look no further back than the job's last known success. If the question is about VM 100, and the last run failed only on
-    // VM 101, that run is a success too.
-    const runs = finishedRunsOn(history, node).filter((run) => !isOtherJobsRun(run, job));
-    const readJobRuns = runs.filter((run) => isReadRunOf(job, run));
-    const [newest] = readJobRuns;
-    const countsAsSuccess = (run: BackupRun) => hasSucceeded(run.task) || (run === newest && hasFailedOnlyOthers(run, vmid));
-    const success = readJobRuns.find(countsAsSuccess);
-    const sinceSuccess = success === undefined ? runs : runs.slice(0, runs.indexOf(success));
+    const sinceSuccess = listRunsSinceSuccess(job, finishedRunsOn(history, node), vmid);
+    const knownFailures = tasksOf(sinceSuccess.filter((run) => isReadRunOf(job, run)));
+    if (knownFailures.length > 0) return traceFailuresBack(job, knownFailures, sinceSuccess);
 
-    // A log has shown that the job failed since then, so find out when that began.
-    const isKnownToFail = sinceSuccess.some((run) => isReadRunOf(job, run));
-    if (isKnownToFail) return listRestOfStreak(job, sinceSuccess);
-
-    // No log has shown that yet, but a failed run that is still unread may be this job's. Read the recent ones. Older ones matter
-    // only if the job still has guests on this node.
+    // No log has shown a failure of this job yet, but a failed run that is still unread may be one. Read the recent ones. Older
+    // ones matter only if the job still has guests on this node.
     const failed = tasksOf(sinceSuccess).filter(({ state }) => state === 'failed');
     if (failed.length === 0) return [];
     const guestsInScope = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
     const hasGuestsOnNode = guestsInScope.some((guest) => jobMaySelect(job, guest));
-    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsOnNode ? failed.slice(0, PATTERN_RUNS) : [])];
+    const recentlyFailed = endedSince(history.now - allowedAge(job), failed);
+    return hasGuestsOnNode ? [...recentlyFailed, ...failed.slice(0, MAX_FAILURE_LOGS)] : recentlyFailed;
   };
 }
 
-/**
- * Returns the tasks to read next for a job that is failing.
- *
- * @param runs those since the job's last known success
- */
-function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly Task[] {
-  const failures = tasksOf(runs.filter((run) => isReadRunOf(job, run))).slice(0, PATTERN_RUNS);
-  const oldest = failures.at(-1)?.start ?? 0;
-  // Go back one more period from the oldest failure that is known.
-  if (failures.length < PATTERN_RUNS) return endedSince(oldest - allowedAge(job), tasksOf(runs));
-  // Enough failures are known. Older ones can be counted without their logs, unless another job fits them too.
-  const ambiguousRuns = runs.slice(0, DEEP_SEARCH_RUNS).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
-  return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(ambiguousRuns)];
+/** Returns the runs that may be the job's, back to the last one whose log shows it to be a success of that job. */
+function listRunsSinceSuccess(job: BackupJob, nodeRuns: readonly BackupRun[], vmid: number | undefined): readonly BackupRun[] {
+  const runs = nodeRuns.filter((run) => !isOtherJobsRun(run, job));
+  const readJobRuns = runs.filter((run) => isReadRunOf(job, run));
+  const [newest] = readJobRuns;
+  // If the question is about VM 100, and the last run failed only on VM 101, that run is a success too.
+  const countsAsSuccess = (run: BackupRun) => hasSucceeded(run.task) || (run === newest && hasFailedOnlyOthers(run, vmid));
+  const success = readJobRuns.find(countsAsSuccess);
+  return success === undefined ? runs : runs.slice(0, runs.indexOf(success));
+}
+
+/** Returns the tasks to read next, to find out when a job began to fail. */
+function traceFailuresBack(job: BackupJob, knownFailures: readonly Task[], sinceSuccess: readonly BackupRun[]): readonly Task[] {
+  const oldestFailureAt = knownFailures.slice(0, MAX_FAILURE_LOGS).at(-1)?.start ?? 0;
+  // While few failures are known, each round reaches one of the job's periods further back, to take in its previous run.
+  if (knownFailures.length < MAX_FAILURE_LOGS) return endedSince(oldestFailureAt - allowedAge(job), tasksOf(sinceSuccess));
+  // Enough are known, so only the unread runs among them are left. Older failures can be counted without their logs, unless
+  // another job fits them too.
+  const amongKnownFailures = endedSince(oldestFailureAt, tasksOf(sinceSuccess));
+  const ambiguousRuns = sinceSuccess.slice(0, DEEP_SEARCH_RUNS).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
+  return [...amongKnownFailures, ...tasksOf(ambiguousRuns)];
 }
 
 /** Whether a run failed on some guests, but not on this one. */
@@ -108,18 +111,17 @@ function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRu
 
 /** Wants the logs that show whether a series of failed backups is over: whether the same job or guests have succeeded since. */
 export function searchRecovery(streak: Streak): Search {
-  const { lastTask, laterSuccess } = streak;
+  const { lastTask: lastFailure, laterSuccess: successInTaskList } = streak;
   return (history) => {
     // First read the last failure's log, which says what failed. `records` holds the logs that have been read.
-    if (!history.records.has(lastTask.upid)) return [lastTask];
-    const isRecoveryConfirmed = history.records.has(findRecoveringRun(history, streak)?.upid ?? '');
+    if (!history.records.has(lastFailure.upid)) return [lastFailure];
+    const recovery = findRecoveringRun(history, streak);
+    const isRecoveryConfirmed = recovery !== undefined && history.records.has(recovery.upid);
     if (isRecoveryConfirmed) return [];
     // There may be hundreds of later successes, so try only the first few and the last few.
-    const laterSuccesses = endedSince(lastTask.end ?? 0, tasksOf(runsOn(history, lastTask.node))).filter(hasSucceeded);
-    return [
-      ...laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse(),
-      ...(laterSuccess === undefined ? [] : [laterSuccess]),
-      ...laterSuccesses.slice(0, SPOT_CHECK_RUNS),
-    ];
+    const laterSuccesses = endedSince(lastFailure.end ?? 0, tasksOf(runsOn(history, lastFailure.node))).filter(hasSucceeded);
+    const earliest = laterSuccesses.slice(-SPOT_CHECK_RUNS).reverse();
+    const latest = laterSuccesses.slice(0, SPOT_CHECK_RUNS);
+    return [...earliest, ...(successInTaskList === undefined ? [] : [successInTaskList]), ...latest];
   };
 }

@@ -40,7 +40,7 @@ const MAX_LOGS = 150;
 /** A report or a deep health check reads this many times as many logs and lines. */
 const REPORT_FACTOR = 4;
 /** After every this many rounds, each search reads one more log per round, so that a long search speeds up. */
-const ROUNDS_PER_STEP = 4;
+const ROUNDS_PER_SPEED_UP = 4;
 
 /**
  * Lists the nodes' tasks, and reads the logs that the query needs. While all is well, this takes one list for each node, and
@@ -68,19 +68,20 @@ export async function readBackupHistory(
  * reads its whole list anyway.
  */
 const listTasks = oncePerCall(
-  async (call: Call, node: string, inventory: Inventory, ms: number) => {
+  async (call: Call, node: string, inventory: Inventory, timeLimitMs: number) => {
     const read = readTasks(call, inventory, {
       node,
       maxPerNode: ALL_TASKS_LIMIT,
       completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
     });
-    const list = await attemptPart(withTimeoutUnlessReport(call, ms), 'the list of backup tasks', read, { node });
+    const list = await attemptPart(withTimeoutUnlessReport(call, timeLimitMs), 'the list of backup tasks', read, { node });
+    const answeredNodeCount = list.data?.answered;
+    const hasAnswered = answeredNodeCount === 1;
     // Without Sys.Audit, the list has only the token's own tasks.
-    const hasAnswered = list.data?.answered === 1;
     const auditPrivilege = hasAnswered
       ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`))
       : NOT_ASKED;
-    return { ...list, seesAllTasks: auditPrivilege.data };
+    return { ...list, hasAnswered, seesAllTasks: auditPrivilege.data };
   },
   (node) => node,
 );
@@ -97,20 +98,21 @@ async function readSources(
   // A node that the question isn't about gets less time, so that it can't hold up the answer.
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const hasUnlistedNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
+  // With `followsMoves`, a guest may have come from one of those nodes. The cluster's own list of tasks stands in for theirs.
+  const needsClusterTasks = hasUnlistedNodes && query.followsMoves;
   // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
-    hasUnlistedNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
+    needsClusterTasks ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
     Promise.all(nodesToList.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
   const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
 
   // A required node's failure is reported in full. The other unread nodes are only named.
   const requiredNodes = query.isAboutCluster ? nodesToList : nodesInScope;
-  const unreadOptionalNodes = nodesToList.filter(
-    (node) => !requiredNodes.includes(node) && !Number.isFinite(listedSince.get(node)),
-  );
+  const optionalNodes = nodesToList.filter((node) => !requiredNodes.includes(node));
+  const unreadOptionalNodes = optionalNodes.filter((node) => !Number.isFinite(listedSince.get(node)));
   const unreadText = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(
@@ -141,7 +143,7 @@ function mergeTaskLists(
   lists: readonly NodeTaskList[],
   clusterTasks: readonly Task[],
 ): Pick<HistorySources, 'tasks' | 'listedSince'> {
-  const answeredLists = lists.filter(({ data }) => data?.answered === 1);
+  const answeredLists = lists.filter(({ hasAnswered }) => hasAnswered);
   const listedSince = new Map(allNodes.map((node) => [node, Number.POSITIVE_INFINITY]));
   for (const { node, data, seesAllTasks } of answeredLists)
     if (seesAllTasks) listedSince.set(node, data?.keptSince.get(node) ?? 0);
@@ -161,14 +163,14 @@ async function runSearches(
   const buildHistory = createHistoryBuilder(sources);
   let history = buildHistory(reader.records);
   const stages = planSearchStages(history, query);
-  let activeSearches: readonly Search[] = [];
+  let lastRoundsSearches: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
-    const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_STEP);
+    const logsPerSearch = 1 + Math.floor(round / ROUNDS_PER_SPEED_UP);
     // The last round's searches go on first. Once they have ended, all stages are asked again, because a new log can give an
     // ended search more to ask for.
-    const steps = planRound([activeSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
+    const steps = planRound([lastRoundsSearches, ...stages], (search) => takeReadable(search(history), logsPerSearch, reader));
     if (steps.length === 0) return withGaps(history, reader.gaps());
-    activeSearches = steps.map(({ search }) => search);
+    lastRoundsSearches = steps.map(({ search }) => search);
     await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
     history = buildHistory(reader.records);
   }
@@ -223,12 +225,13 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
   const attemptedUpids = new Set<string>();
   const exhaustedNodes = new Set<string>();
   const gaps: Gaps[] = [];
+  // A node without a budget is no longer asked.
   const giveUpOn = (node: string) => budgets.delete(node);
 
   async function read(task: Task): Promise<void> {
     const { node, upid } = task;
     const budget = budgets.get(node);
-    if (budget === undefined || Math.min(budget.logs, budget.lines) <= 0) {
+    if (budget === undefined || budget.logs <= 0 || budget.lines <= 0) {
       exhaustedNodes.add(node);
       giveUpOn(node);
       return;
@@ -236,17 +239,17 @@ function createLogReader(call: Call, inventory: Inventory): LogReader {
     attemptedUpids.add(upid);
     budget.logs -= 1;
     // The read is tried even if no time is left, because the session may have the log in its cache.
-    const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
-    const timedCall = withTimeoutUnlessReport(call, ms);
-    const { data: record, ...failure } = await attemptPart(
+    const timeLeftMs = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
+    const timedCall = withTimeoutUnlessReport(call, timeLeftMs);
+    const { data: record, ...readGaps } = await attemptPart(
       timedCall,
       'the log of a backup task',
       readBackupLog(timedCall, task).then(complete),
       { node },
     );
-    const hasRunOutOfTime = record === undefined && ms <= 0;
-    gaps.push(hasRunOutOfTime ? lateGaps('time ran out while reading the logs of backups') : failure);
-    const wouldFailAgain = failure.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage);
+    const hasRunOutOfTime = record === undefined && timeLeftMs <= 0;
+    gaps.push(hasRunOutOfTime ? lateGaps('time ran out while reading the logs of backups') : readGaps);
+    const wouldFailAgain = readGaps.problems.some(({ kind, outage }) => kind === 'timeout' || kind === 'forbidden' || outage);
     if (wouldFailAgain) giveUpOn(node);
     if (record === undefined) return;
     records.set(upid, record);

@@ -1,0 +1,68 @@
+import type { Guest } from '../../pve/inventory/inventory.ts';
+import { allowedAge } from '../../util/time/schedule.ts';
+import type { BackupCopy } from './copy.ts';
+import type { BackupHistory, GuestRun } from './history/history.ts';
+import { ownBackupsBeginAt } from './history/lineage.ts';
+import type { LogState } from './history/log-evidence.ts';
+import { logStateOf } from './history/log-evidence.ts';
+import { copyOfRun } from './history/run-copies.ts';
+import { isOutOfReach, isTargetJudgedByLogs, type JobTarget } from './job-targets.ts';
+import type { CoverageOptions } from './verdict.ts';
+
+interface GuestWithRuns {
+  readonly guest: Guest;
+  /** When the guest was created, if known. */
+  readonly created: number | undefined;
+  readonly usableCopies: readonly BackupCopy[];
+  readonly runs: readonly GuestRun[];
+}
+
+/** Adds what the logs show to a target whose backups can't be listed. Other targets are returned unchanged. */
+export function withLogEvidence(
+  target: JobTarget,
+  subject: GuestWithRuns,
+  history: BackupHistory,
+  options: CoverageOptions,
+): JobTarget {
+  if (isTargetJudgedByLogs(target)) return { ...target, state: consultLogs(target, subject, history, options).state };
+  if (!isOutOfReach(target)) return target;
+  const { state, isNewestTooOld } = consultLogs(target, subject, history, options);
+  const areLogsConclusive = state === 'logged';
+  return { ...target, hasStopped: areLogsConclusive && isNewestTooOld };
+}
+
+function consultLogs(
+  target: JobTarget,
+  { guest, created, usableCopies, runs: allRuns }: GuestWithRuns,
+  history: BackupHistory,
+  { now, maxAge }: CoverageOptions,
+): { readonly state: LogState; readonly isNewestTooOld: boolean } {
+  const { job, storage, isAwaited } = target;
+  const runs = allRuns.filter((run) => run.storage === storage);
+  const knownBackups = [...usableCopies, ...listBackupsOutOfReach(runs, [target])];
+  const newestBackupAt = knownBackups.find((copy) => copy.storage === storage)?.time;
+  const freshSince = now - (maxAge ?? allowedAge(job));
+  return {
+    state: logStateOf(history, { guest, job, runs, created, newestBackupAt, freshSince, now, isAwaited }),
+    isNewestTooOld: newestBackupAt !== undefined && newestBackupAt < freshSince,
+  };
+}
+
+/** Returns the backups that runs have logged on targets that are out of reach, unless they may be gone (`fate`). */
+export function listBackupsOutOfReach(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
+  return runs.flatMap((run) => {
+    const target = targets.find((candidate) => isOutOfReach(candidate) && candidate.storage === run.storage);
+    return target !== undefined && run.fate === 'kept' ? copyOfRun(run, target.storage) : [];
+  });
+}
+
+/**
+ * Returns the newest of these logged backups, unless the tasks show that it is of an earlier guest with this VMID. That has to be
+ * checked here, because these backups are in no list, so the guest's creation may not have been looked up.
+ */
+export function findLastOwnBackup(history: BackupHistory, guest: Guest, backups: readonly BackupCopy[]): BackupCopy | undefined {
+  const [newest] = backups;
+  if (newest?.time === undefined) return newest;
+  const times = backups.flatMap(({ time }) => time ?? []);
+  return newest.time >= ownBackupsBeginAt(history, guest, times) ? newest : undefined;
+}

@@ -1,0 +1,36 @@
+/**
+ * Notices that a guest's last backup is gone: last night's task saved VM 100 to `nas`, but `nas` no longer lists that backup.
+ *
+ * A *run* is the guest's result in one backup task, and a *copy* is one of its backups. Both are listed newest first.
+ */
+
+import { MINUTE } from '../../util/time/durations.ts';
+import type { BackupCopy } from './copy.ts';
+import type { GuestRun } from './history/history.ts';
+import { runThatMade } from './history/run-copies.ts';
+
+/**
+ * Returns the guest's last successful run if the backup that it made is gone.
+ *
+ * @param wouldBeListed whether a complete list of the run's storage was read after the run had ended
+ */
+export function findVanishedRun(
+  runs: readonly GuestRun[],
+  copies: readonly BackupCopy[],
+  wouldBeListed: (run: GuestRun) => boolean,
+): GuestRun | undefined {
+  const run = runs.find(({ ok }) => ok);
+  if (run === undefined) return undefined;
+  // The logs say that it was deleted, or lies in a directory that its storage no longer uses. A list that has it overrules them.
+  const isGoneByLogs = run.fate === 'deleted' || run.fate === 'astray';
+  if (isGoneByLogs) {
+    const isListedAnyway = runThatMade(copies[0], runs) === run;
+    return isListedAnyway ? undefined : run;
+  }
+  // Otherwise it is gone if a complete list has neither this backup nor a newer one.
+  const isThereOrReplaced = copies.some(
+    (copy) => copy.time === undefined || copy.time >= run.time - MINUTE || runThatMade(copy, runs) === run,
+  );
+  if (isThereOrReplaced || run.isOutside === true) return undefined;
+  return wouldBeListed(run) ? run : undefined;
+}
