@@ -7,9 +7,6 @@
  *     bridge:vmbr0   net0 VLAN 20        would lose network access
  *     mapping:gpu    hostpci0            would lose hostpci0 and fail to restart
  *     node:pve1      runs on this node   would be down; you can start it on another node
- *
- * `facts.loss` is set only if the target is a node. It predicts that node's failure: how each of its guests can be recovered, and
- * which storages go down with it.
  */
 
 import { formatBytes, inSentence } from '../../answer/units.ts';
@@ -20,24 +17,27 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { isActive, statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { guestsOnStorages } from '../storage-map/storage-map.ts';
 import { isEssentialDiskOrBindMount } from './guest-dependencies.ts';
 import { type Dependent, isVlanZone } from './impact.ts';
 import { describeRecovery } from './loss-text.ts';
 import type { Replica } from './model.ts';
+import type { NodeLoss } from './node-loss.ts';
 import type { ImpactFacts } from './read-impact-facts.ts';
 
 /**
  * Describes how a guest depends on the target, or returns undefined if it doesn't. A node's own guests need no `config`.
  */
 export function dependentGuest(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent | undefined {
-  const { target, loss } = facts;
-  if (guest.node === loss?.node) return dependenceOnNode(facts, guest);
+  // `nodeLoss` is set only if the target is a node, and predicts that node's failure.
+  const { target, loss: nodeLoss } = facts;
+  if (nodeLoss !== undefined && guest.node === nodeLoss.node) return dependenceOnOwnNode(nodeLoss, guest);
   if (config === undefined) return undefined;
-  if (loss !== undefined) {
+  if (nodeLoss !== undefined) {
     // The guest is on another node, but may use a storage that the lost node serves.
-    const lostStorages = loss.lostStorages.map(({ storage }) => storage);
+    const lostStorages = nodeLoss.lostStorages.map(({ storage }) => storage);
     return dependenceOnStorages(facts, lostStorages, guest, config);
   }
   if (target.kind === 'storage') return dependenceOnStorages(facts, [target.id], guest, config);
@@ -56,13 +56,16 @@ function dependenceOnStorages(
   guest: Guest,
   config: GuestConfig,
 ): Dependent | undefined {
-  const map = { configs: [{ guest, config }], definitions: facts.storages ?? [] };
-  const [use] = guestsOnStorages(map, storages);
+  const guestAndStorages = { configs: [{ guest, config }], definitions: facts.storages ?? [] };
+  const [use] = guestsOnStorages(guestAndStorages, storages);
   if (use === undefined) return undefined;
-  const why = [...use.disks.map(describeDisk), ...use.snippets.map((key) => `${key} (snippet)`)];
-  if (facts.target.kind === 'node')
-    why.unshift(`uses ${storages.filter((storage) => guestsOnStorages(map, [storage]).length > 0).join(', ')}`);
-  return toDependent(guest, why, effectWithoutStorage(guest, config, use.disks, use.snippets));
+  const { disks, snippets } = use;
+  const why = [...disks.map(describeDisk), ...snippets.map((key) => `${key} (snippet)`)];
+  const effect = effectWithoutStorage(guest, config, disks, snippets);
+  if (facts.target.kind !== 'node') return toDependent(guest, why, effect);
+  // The question named a node, so the row must also say which of its storages the guest uses.
+  const usedStorages = storages.filter((storage) => guestsOnStorages(guestAndStorages, [storage]).length > 0);
+  return toDependent(guest, [`uses ${usedStorages.join(', ')}`, ...why], effect);
 }
 
 function describeDisk(disk: GuestDisk): string {
@@ -118,65 +121,79 @@ function bootDisk(config: GuestConfig): string | undefined {
 }
 
 function dependenceOnMapping(mapping: string, guest: Guest, config: GuestConfig): Dependent | undefined {
-  const claims = claimedDevices(config).filter((dependency) => dependency.mapping === mapping);
-  if (claims.length === 0) return undefined;
-  const keys = claims.map((dependency) => dependency.key);
+  const mappedDevices = claimedDevices(config).filter((device) => device.mapping === mapping);
+  if (mappedDevices.length === 0) return undefined;
+  const keys = mappedDevices.map((device) => device.key);
   const effect = isActive(guest) ? `would lose ${keys.join(', ')} and fail to restart` : 'would fail to start';
   return toDependent(guest, keys, effect);
 }
 
 function dependenceOnNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Dependent | undefined {
+  const describeConnection = facts.target.kind === 'vlan' ? describeCardOnVlan : describeCardOnBridge;
   const connections = config.nics.flatMap((nic) => {
-    const route = describeRoute(facts, nic);
-    return route === undefined ? [] : [{ nic, route }];
+    const text = describeConnection(facts, nic);
+    return text === undefined ? [] : [{ nic, text }];
   });
   if (connections.length === 0) return undefined;
-  const why = connections.map(
-    ({ nic, route }) => `${nic.key}${route === '' ? '' : ` ${route}`}${nic.linkDown ? ' (link down)' : ''}`,
-  );
-  const nics = connections.map(({ nic }) => nic);
-  return toDependent(guest, why, effectWithoutNetwork(facts, guest, config, nics));
+  const why = connections.map(({ nic, text }) => (nic.linkDown ? `${text} (link down)` : text));
+  const connectedNics = connections.map(({ nic }) => nic);
+  return toDependent(guest, why, effectWithoutNetwork(facts, guest, config, connectedNics));
+}
+
+/** A card is on the target VLAN by its own tag, through a VNet with that tag, or as a trunk. Returns undefined if it isn't. */
+function describeCardOnVlan(facts: ImpactFacts, nic: GuestNic): string | undefined {
+  const vlan = Number(facts.target.id);
+  const bridge = nic.bridge ?? 'no bridge';
+  if (nic.vlan === vlan) return `${nic.key} on ${bridge}`;
+  const { vnet, zone } = findVnetAndZone(facts, nic);
+  const isOnTaggedVnet = vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan;
+  if (isOnTaggedVnet) return `${nic.key} via VNet ${vnet.id}`;
+  const isInTrunk = nic.trunks !== undefined && holdsVlan(nic.trunks, vlan);
+  return isInTrunk ? `${nic.key} (trunk) on ${bridge}` : undefined;
 }
 
 /**
- * Describes how an interface connects to the target: `VLAN 20`, `via VNet office`, or an empty string if directly and
- * untagged. Returns undefined if it doesn't connect.
+ * A card is on the target bridge or VNet directly, or on a VNet whose zone runs over that bridge. Returns undefined if it isn't.
  */
-function describeRoute({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
-  const vnet = vnets?.find((entry) => entry.id === nic.bridge);
-  const zone = vnet === undefined ? undefined : zones?.find((entry) => entry.id === vnet.settings.get('zone'));
-  // A card can be on a VLAN in three ways: by its own tag, through a VNet with that tag, or as a trunk that includes it.
-  if (target.kind === 'vlan') {
-    const vlan = Number(target.id);
-    if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
-    if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `via VNet ${vnet.id}`;
-    const isInTrunk = nic.trunks !== undefined && holdsVlan(nic.trunks, vlan);
-    return isInTrunk ? `(trunk) on ${nic.bridge ?? 'no bridge'}` : undefined;
-  }
-  // The target is a bridge or VNet. A card is attached to it directly, or to a VNet whose zone runs over that bridge.
-  if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
+function describeCardOnBridge(facts: ImpactFacts, nic: GuestNic): string | undefined {
+  const { target } = facts;
+  if (nic.bridge === target.id) return nic.vlan === undefined ? nic.key : `${nic.key} VLAN ${nic.vlan}`;
+  const { vnet, zone } = findVnetAndZone(facts, nic);
   const isZoneOnBridge = target.kind === 'bridge' && zone?.settings.get('bridge') === target.id;
-  return vnet !== undefined && isZoneOnBridge ? `via VNet ${vnet.id}` : undefined;
+  return vnet !== undefined && isZoneOnBridge ? `${nic.key} via VNet ${vnet.id}` : undefined;
 }
 
-function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {
+/** A card's `bridge` setting can also name a VNet. */
+function findVnetAndZone({ vnets, zones }: ImpactFacts, nic: GuestNic): { vnet?: SdnObject; zone?: SdnObject } {
+  const vnet = vnets?.find(({ id }) => id === nic.bridge);
+  if (vnet === undefined) return {};
+  return { vnet, zone: zones?.find(({ id }) => id === vnet.settings.get('zone')) };
+}
+
+function effectWithoutNetwork(
+  { target }: ImpactFacts,
+  guest: Guest,
+  config: GuestConfig,
+  connectedNics: readonly GuestNic[],
+): string {
   if (guest.template) return 'no immediate effect, but new clones would be affected';
   // A guest can't start without its bridge, whereas a missing VLAN only stops its traffic.
   if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : 'would fail to start';
-  const lostNics = nics.filter((nic) => !nic.linkDown);
+  const lostNics = connectedNics.filter((nic) => !nic.linkDown);
   if (lostNics.length === 0) return 'no effect: link down';
-  const remainingNics = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
+  const remainingNics = config.nics.filter((nic) => !nic.linkDown && !connectedNics.includes(nic));
   if (remainingNics.length === 0) return 'would lose network access';
   return `would lose ${lostNics.map((nic) => nic.key).join(', ')} but keep ${remainingNics.map((nic) => nic.key).join(', ')}`;
 }
 
-function dependenceOnNode({ loss }: ImpactFacts, guest: Guest): Dependent | undefined {
-  const recovery = loss?.recoveries.find((entry) => entry.guest === guest);
-  if (loss === undefined || recovery === undefined) return undefined;
+function dependenceOnOwnNode({ recoveries, model }: NodeLoss, guest: Guest): Dependent | undefined {
+  // The prediction of whether, and how, the guest can be started on another node.
+  const recovery = recoveries.find((entry) => entry.guest === guest);
+  if (recovery === undefined) return undefined;
   const why = [
     `${relationToNode(guest)} this node`,
     ...(guest.haState === undefined ? [] : [`HA: ${guest.haState}`]),
-    ...(loss.model.replicas.get(guest.vmid) ?? []).map(describeReplica),
+    ...(model.replicas.get(guest.vmid) ?? []).map(describeReplica),
   ];
   return toDependent(guest, why, describeRecovery(recovery));
 }
@@ -186,8 +203,8 @@ function relationToNode({ status }: Guest): string {
   return status === 'running' ? 'runs on' : 'hosted on';
 }
 
-function describeReplica({ job: { target = '?' }, state, recovery }: Replica): string {
-  if (recovery !== undefined) return `not synced to ${target} since HA recovered it`;
+function describeReplica({ job: { target = '?' }, state, recovery: pastHaRecovery }: Replica): string {
+  if (pastHaRecovery !== undefined) return `not synced to ${target} since HA recovered it`;
   if (state === undefined) return `replication to ${target}, state unknown`;
   return neverSynced(state) ? `replication to ${target} never succeeded` : `replica on ${target}`;
 }

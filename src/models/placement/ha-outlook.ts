@@ -21,7 +21,7 @@ const OUTCOME_PHRASES: readonly (readonly [RecoveryOutcome, (guests: string) => 
 ];
 
 export function haOutlookOf(review: HaReview): HaOutlook {
-  const { model, losses, recoveries } = review;
+  const { model, clustersWithoutNode, recoveries } = review;
   if (model.hosts.size < 2) return { clauses: ['there is no other node to recover on'], hindrances: new Map() };
   const failureClause = (nodes: readonly { readonly node: string }[], effect: string): readonly string[] => {
     const names = nodes.map(({ node }) => node);
@@ -29,8 +29,8 @@ export function haOutlookOf(review: HaReview): HaOutlook {
   };
   const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
   const strayVmids = findStrayGuests(review).map(({ guest }) => guest.vmid);
-  const quorumLosses = losses.filter(({ quorum }) => quorum === 'lost');
-  const cephStalls = losses.filter(({ ceph }) => ceph?.isCertain === true);
+  const quorumLosses = clustersWithoutNode.filter(({ quorum }) => quorum === 'lost');
+  const cephStalls = clustersWithoutNode.filter(({ ceph }) => ceph?.isCertain === true);
   const strayVerb = strayVmids.length === 1 ? 'is' : 'are';
   const outcomes = OUTCOME_PHRASES.flatMap(([outcome, phrase]) => {
     const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);

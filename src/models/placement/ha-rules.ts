@@ -8,54 +8,29 @@
  *     pve3                    pve3, or none if the rule is strict
  *
  * Groups (before 9.0) and such node affinity rules mean the same, so both become a `NodeRule`. Resource affinity rules keep
- * guests together or apart, and narrow the choice further.
+ * guests together or apart, and narrow the choice further. `compileHa` indexes the rules and HA's status.
  *
  * A *resource* is a guest under HA, and its `sid` is an id such as `vm:100`. A *bundle* is a set of resources that are kept
  * together. HA's *managers* are the master, which decides, and each node's LRM, which starts and stops the guests there.
  */
 
 import { byText } from '../../api/lenient.ts';
-import {
-  type HaOverview,
-  type HaResource,
-  type HaRule,
-  type HaStatus,
-  type NodeAffinityRule,
-  silentFor,
-} from '../../pve/ha/read-ha.ts';
+import { type HaOverview, type HaResource, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
-import { isUnknownRule, ruleStatus } from './rule-status.ts';
+import { compileConstraints, type HaConstraints, type NodeRule } from './ha-constraints.ts';
 
-export interface NodeRule {
-  /** `rule web` or `group prod`. */
-  readonly name: string;
-  /** True if the resource may run only on the listed nodes. */
-  readonly strict: boolean;
-  readonly priorities: ReadonlyMap<string, number>;
-  /**
-   * Whether HA moves a resource back to a preferred node. Only a group sets it: with rules, each resource has its own setting.
-   */
-  readonly failback?: boolean;
-}
-
-/** What binds a resource. Resources that are kept together share all of it. */
-export interface HaConstraints {
-  readonly nodeRule: NodeRule | undefined;
-  /** The resources that are kept together, including this one. */
-  readonly together: readonly string[];
-  /** The resources to keep away from, each with the rule that says so. */
-  readonly apart: ReadonlyMap<string, string>;
-  /** A further rule that may bind it, but has a setting that we can't evaluate. */
-  readonly unknownRule: HaRule | undefined;
-}
+export { type HaConstraints, hostsOf, type NodeRule, withoutPriority } from './ha-constraints.ts';
 
 export interface HaModel {
   readonly status: HaStatus;
   /** The resources that HA manages, by vmid, in the order in which it recovers them. */
   readonly resources: ReadonlyMap<number, HaResource>;
-  /** By `sid`; undefined if the rules or groups weren't read. */
+  /**
+   * By `sid`, the rules that bind a resource: its `nodeRule`, the resources that it is kept `together` with or `apart` from, and
+   * any `unknownRule` that we can't evaluate. Undefined if the rules or groups weren't read.
+   */
   readonly constraints: ReadonlyMap<string, HaConstraints> | undefined;
   /** By `sid`, the node of each resource that HA counts as active. A stopped one, for example, isn't. */
   readonly active: ReadonlyMap<string, string>;
@@ -78,9 +53,9 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   const status = ha?.status;
   if (ha === undefined || status === undefined) return undefined;
   const managed = status.resources.filter(({ state, requested }) => state !== 'ignored' && requested !== 'ignored');
-  const silentManagers = status.managers.filter(
-    (manager) => silentFor(manager, status, (readAt - clockAhead) * 1000) !== undefined,
-  );
+  const readAtMs = (readAt - clockAhead) * 1000;
+  // `silentFor` returns a duration only for a manager whose heartbeat is overdue.
+  const silentManagers = status.managers.filter((manager) => silentFor(manager, status, readAtMs) !== undefined);
   const nodesInMaintenance = findNodesInMaintenance(status, nodes);
   const usableNodes = nodes.filter(
     ({ node, status: nodeStatus, haState }) => nodeStatus === 'online' && haState !== 'fence' && !nodesInMaintenance.has(node),
@@ -112,118 +87,14 @@ function activeNodesBySid(resources: readonly HaResource[]): ReadonlyMap<string,
   return activeNodes;
 }
 
-function compileConstraints(
-  { rules = [], groups = [] }: HaOverview,
-  resources: readonly HaResource[],
-  nodes: readonly Node[],
-): ReadonlyMap<string, HaConstraints> {
-  const rulesInForce = rules.filter((rule) => ruleStatus(rule) === 'enabled' && !isUnknownRule(rule));
-  const unknownRules = rules.filter(isUnknownRule);
-  const nodeRules = nodeRulesBySid(rulesInForce, groups, resources, nodes);
-  const resourceRules = rulesInForce.filter((rule) => rule.type === 'resource-affinity');
-  const bundles = bundlesOf(resourceRules.filter(({ affinity }) => affinity === 'together'));
-  const bundleOf = (sid: string): readonly string[] => bundles.get(sid) ?? [sid];
-  const apartRules = resourceRules.filter(({ affinity }) => affinity === 'apart');
-  const separations = separationsBySid(apartRules, bundleOf);
-  return new Map(
-    resources.map(({ sid }) => [
-      sid,
-      {
-        nodeRule: bundleOf(sid).flatMap((member) => nodeRules.get(member) ?? [])[0],
-        together: bundleOf(sid),
-        apart: separations.get(sid) ?? new Map(),
-        unknownRule: unknownRules.find((rule) => mayBind(rule, bundleOf(sid))),
-      },
-    ]),
-  );
-}
-
-/** Returns each resource's node affinity rule or, failing that, its group. */
-function nodeRulesBySid(
-  rules: readonly HaRule[],
-  groups: NonNullable<HaOverview['groups']>,
-  resources: readonly HaResource[],
-  nodes: readonly Node[],
-): ReadonlyMap<string, NodeRule> {
-  const nodeRules = new Map<string, NodeRule>();
-  const rulesByGroup = new Map<string, NodeRule>();
-  for (const { group, nodes: members, restricted, noFailback } of groups)
-    rulesByGroup.set(group, { ...createNodeRule(`group ${group}`, members, restricted), failback: !noFailback });
-  for (const { sid, group = '' } of resources) {
-    const rule = rulesByGroup.get(group);
-    if (rule !== undefined) nodeRules.set(sid, rule);
-  }
-  for (const rule of rules) {
-    if (rule.type !== 'node-affinity') continue;
-    const compiled = createNodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
-    for (const sid of rule.resources) nodeRules.set(sid, compiled);
-  }
-  return nodeRules;
-}
-
-/**
- * Returns, for each resource, those that it must keep away from. Keeping two resources apart keeps their whole bundles apart: if
- * `vm:100` goes with `vm:101` and must avoid `vm:200`, then `vm:101` must avoid it too.
- */
-function separationsBySid(
-  rules: readonly HaRule[],
-  bundleOf: (sid: string) => readonly string[],
-): ReadonlyMap<string, HaConstraints['apart']> {
-  const separations = new Map<string, Map<string, string>>();
-  for (const { rule, resources } of rules) {
-    const pairs = resources.flatMap((first) => resources.filter((sid) => sid !== first).map((second) => ({ first, second })));
-    for (const { first, second } of pairs) {
-      for (const sid of bundleOf(first)) {
-        const avoided = separations.get(sid) ?? new Map<string, string>();
-        for (const partner of bundleOf(second)) avoided.set(partner, rule);
-        separations.set(sid, avoided);
-      }
-    }
-  }
-  return separations;
-}
-
-/**
- * Returns the nodes on which a rule wants its resources, such as `pve1:2` and `pve2`. A negative rule lists the nodes to avoid,
- * so it wants all the others.
- */
-export function hostsOf({ nodes, isNegative }: NodeAffinityRule, allNodes: readonly Node[]): readonly string[] {
-  if (!isNegative) return nodes;
-  const avoided = nodes.map(withoutPriority);
-  return allNodes.map(({ node }) => node).filter((node) => !avoided.includes(node));
-}
-
-/** Whether a rule may apply to a bundle. A rule that names no resources must select them in a way that we don't know. */
-function mayBind({ resources }: HaRule, bundle: readonly string[]): boolean {
-  return resources.length === 0 || resources.some((sid) => bundle.includes(sid));
-}
-
 export function constraintsOf(ha: HaModel | undefined, vmid: number): HaConstraints | undefined {
-  return ha?.constraints?.get(ha.resources.get(vmid)?.sid ?? '');
+  const resource = ha?.resources.get(vmid);
+  return resource && ha?.constraints?.get(resource.sid);
 }
 
 /** Whether all the rules that bind an HA guest were read, and can be evaluated. */
 export function isPredictable(constraints: HaConstraints | undefined): boolean {
   return constraints !== undefined && constraints.unknownRule === undefined;
-}
-
-/** Merges rules that share a resource, and returns each resource's bundle. */
-function bundlesOf(rules: readonly HaRule[]): ReadonlyMap<string, readonly string[]> {
-  const bundles = new Map<string, readonly string[]>();
-  for (const { resources } of rules) {
-    const merged = [...new Set(resources.flatMap((sid) => bundles.get(sid) ?? sid))].sort(byText);
-    for (const sid of merged) bundles.set(sid, merged);
-  }
-  return bundles;
-}
-
-function createNodeRule(name: string, nodes: readonly string[], strict: boolean): NodeRule {
-  return { name, strict, priorities: new Map(nodes.map((entry) => [withoutPriority(entry), Number(entry.split(':')[1] ?? 0)])) };
-}
-
-/** Removes the priority: `pve1:2` becomes `pve1`. */
-export function withoutPriority(entry: string): string {
-  return entry.split(':')[0] ?? entry;
 }
 
 /** Of the nodes that the rule allows, returns those with the highest priority. HA never falls back to the others. */
@@ -258,8 +129,9 @@ export function narrowToBundleNode(
 ): readonly string[] {
   if (constraints === undefined || constraints.together.length < 2) return nodes;
   const memberCount = (node: string): number => constraints.together.filter((sid) => nodeOf(sid) === node).length;
-  const [fullest] = nodes.filter((node) => memberCount(node) > 0).sort((a, b) => memberCount(b) - memberCount(a) || byText(a, b));
-  return fullest === undefined ? nodes : [fullest];
+  const nodesWithMembers = nodes.filter((node) => memberCount(node) > 0);
+  const [nodeWithMostMembers] = nodesWithMembers.sort((a, b) => memberCount(b) - memberCount(a) || byText(a, b));
+  return nodeWithMostMembers === undefined ? nodes : [nodeWithMostMembers];
 }
 
 /**
@@ -269,6 +141,7 @@ export function narrowToBundleNode(
 export function countsAsLoad({ resources, active, status }: HaModel, guest: Guest): boolean {
   const resource = resources.get(guest.vmid);
   if (resource !== undefined) return active.has(resource.sid);
+  // Only those releases report `armed`.
   const canBeDisarmed = status.armed !== undefined;
   return canBeDisarmed && isActive(guest);
 }
@@ -278,7 +151,7 @@ export function isRequestedToRun({ requested, state }: HaResource): boolean {
   return !['stopped', 'disabled'].includes(requested ?? state);
 }
 
-/** Whether HA moves a resource back to the nodes that its rule prefers. */
+/** Whether HA moves a resource back to the nodes that its rule prefers. It does by default. */
 export function failsBack(rule: NodeRule, resource: HaResource): boolean {
   return rule.failback ?? resource.failback ?? true;
 }
@@ -289,8 +162,9 @@ export function failsBack(rule: NodeRule, resource: HaResource): boolean {
  */
 export function betterNodes({ constraints, usable, active }: HaModel, { sid, node }: HaResource): readonly string[] {
   const resourceConstraints = constraints?.get(sid);
-  if (resourceConstraints?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];
-  if (resourceConstraints.unknownRule !== undefined) return [];
+  if (resourceConstraints?.nodeRule === undefined || !isPredictable(resourceConstraints)) return [];
+  const isOnUsableNode = node !== undefined && usable.includes(node);
+  if (!isOnUsableNode) return [];
   const isOnPreferredNode = preferredNodes(resourceConstraints.nodeRule, usable).includes(node);
   return isOnPreferredNode ? [] : allowedNodes(resourceConstraints, usable, (other) => active.get(other));
 }

@@ -4,9 +4,7 @@
  * - a `Departure`: pve1 is in maintenance mode, and HA tries to migrate VM 101 away. If that VM has a USB device passed through,
  *   every attempt fails: `usb0: passed through without a mapping`
  *
- * Both start from an `HaReview`, which holds the `model` of the cluster and the predicted recoveries of each online node's HA
- * guests. An *obstacle* is a reason why a guest can't, or may not, run on another node. The LRM is HA's service on each node, and
- * the *master* is the node whose manager decides.
+ * An *obstacle* is a reason why a guest can't, or may not, run on another node. HA's *master* is the node whose manager decides.
  */
 
 import { findLrm, heartbeatAge } from '../../pve/ha/read-ha.ts';
@@ -17,14 +15,16 @@ import type { HaReview } from './ha-review.ts';
 import type { HaModel } from './ha-rules.ts';
 import { storagesServedFrom } from './lost-storages.ts';
 import { type Model, otherHosts } from './model.ts';
-import { clusterWithout, moveOptions } from './move-options.ts';
+import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
 import { ignoringObstacles, predictRecovery } from './node-loss.ts';
 import { staysDown } from './obstacles/storage-servers.ts';
 import { storageStateOn } from './obstacles/target.ts';
 import { isHaMove } from './spread.ts';
 import { detailsOf } from './verdict.ts';
 
-/** HA recovers a guest about two minutes after its node's loss, or three if that was the master. After this, something is stuck. */
+/**
+ * HA recovers a guest about two minutes after its node's loss, or three if that was the master. After this, something is stuck.
+ */
 const MAX_RECOVERY_DELAY_S = 5 * MINUTE;
 
 const MOVING_STATES: ReadonlySet<string> = new Set(['migrate', 'relocate']);
@@ -53,15 +53,17 @@ function findDueRecovery(model: Model, ha: HaModel, node: string): DueRecovery |
   const wasMaster = ha.status.managers.some((manager) => manager.role === 'master' && manager.node === node);
   // If the master was lost, another node will take its place, so the missing master mustn't count as an obstacle.
   const modelAfterTakeover = wasMaster ? { ...model, ha: { ...ha, hasMaster: true } } : model;
-  const recoverable = listRecoverableGuests(modelAfterTakeover, node);
-  const guests = recoverable.filter((guest) => mayHaveDisksElsewhere(model, guest));
-  const stranded = recoverable.filter((guest) => !guests.includes(guest) && sharedStoragesFor(model, guest).length > 0);
-  if (guests.length === 0 && stranded.length === 0) return undefined;
+  const haGuests = listGuestsThatHaWouldTry(modelAfterTakeover, node);
+  const restarting = haGuests.filter((guest) => mayHaveDisksElsewhere(model, guest));
+  const withoutDisks = haGuests.filter((guest) => !restarting.includes(guest));
+  // A guest is stranded by storages that are down. If the cluster has no shared storage for it at all, it is in neither list.
+  const stranded = withoutDisks.filter((guest) => sharedStoragesFor(model, guest).length > 0);
+  if (restarting.length === 0 && stranded.length === 0) return undefined;
   const downStorages = unique(stranded.flatMap((guest) => sharedStoragesFor(model, guest)));
-  return { node, guests, stranded, downStorages, wasMaster };
+  return { node, guests: restarting, stranded, downStorages, wasMaster };
 }
 
-/** Goes by the last heartbeat of the node's LRM. */
+/** Goes by the last heartbeat of the node's LRM, which is HA's service on that node. */
 function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean {
   const lrm = findLrm(status.managers, node);
   const age = lrm && heartbeatAge(lrm, status, nowMs);
@@ -72,7 +74,7 @@ function wasJustLost({ status }: HaModel, node: string, nowMs: number): boolean 
  * Returns the node's guests that HA would try to restart, going by quorum, HA's state and its rules. A guest's configuration
  * can't be read while its node is offline, so that obstacle is ignored.
  */
-function listRecoverableGuests(model: Model, node: string): readonly Guest[] {
+function listGuestsThatHaWouldTry(model: Model, node: string): readonly Guest[] {
   const cluster = clusterWithout(model, node);
   const haGuests = [...cluster.moves.values()].filter(isHaMove).map(({ guest }) => guest);
   return haGuests.filter((guest) => {
@@ -114,24 +116,31 @@ export function isMoving({ state }: { readonly state: string }): boolean {
 /** A guest that HA is moving, or has to move because its node is in maintenance mode. */
 export interface Departure {
   readonly guest: Guest;
-  /** What makes every such migration fail, if its configuration shows that. */
+  /** The text of the obstacles that make every such migration fail; undefined if none is known. */
   readonly obstacles: string | undefined;
 }
 
-export function findDepartures({ model, losses, recoveries }: HaReview): readonly Departure[] {
-  return recoveries.flatMap(({ guest }) => {
-    const resource = model.ha?.resources.get(guest.vmid);
-    const cluster = losses.find(({ node }) => node === guest.node);
-    if (resource === undefined || cluster === undefined) return [];
+export function findDepartures({ model, clustersWithoutNode, recoveries }: HaReview): readonly Departure[] {
+  // The review has an entry in `recoveries` for each guest that HA keeps running on an online node.
+  const haGuests = recoveries.map(({ guest }) => guest);
+  return haGuests.flatMap((guest) => {
+    const haState = model.ha?.resources.get(guest.vmid)?.state;
+    const clusterWithoutItsNode = clustersWithoutNode.find(({ node }) => node === guest.node);
+    if (haState === undefined || clusterWithoutItsNode === undefined) return [];
     // HA sets a guest back to "started" between two attempts.
-    const mustLeave = resource.state === 'started' && model.ha?.inMaintenance.has(guest.node) === true;
-    if (!isMoving(resource) && !mustLeave) return [];
-    // A VM migrates live, unless it is being relocated. A container never does.
-    const way = guest.type === 'qemu' && resource.state !== 'relocate' ? 'live' : 'offline';
-    // A running migration locks the guest itself, and that lock is no obstacle.
-    const unlocked = guest.lock === 'migrate' ? { ...guest, lock: undefined } : guest;
-    // `general` has the obstacles that hold for every target node.
-    const blockers = moveOptions(cluster, unlocked, 'migration').general.filter((obstacle) => obstacle[way] === 'no');
-    return [{ guest, obstacles: detailsOf(blockers) || undefined }];
+    const mustLeave = haState === 'started' && model.ha?.inMaintenance.has(guest.node) === true;
+    const isDeparting = isMoving({ state: haState }) || mustLeave;
+    return isDeparting ? [{ guest, obstacles: whyEveryMigrationFails(clusterWithoutItsNode, guest, haState) }] : [];
   });
+}
+
+function whyEveryMigrationFails(cluster: ClusterWithoutNode, guest: Guest, haState: string): string | undefined {
+  // A VM migrates live, unless it is being relocated. A container never does.
+  const way = guest.type === 'qemu' && haState !== 'relocate' ? 'live' : 'offline';
+  // A running migration locks the guest itself, and that lock is no obstacle.
+  const unlockedGuest = guest.lock === 'migrate' ? { ...guest, lock: undefined } : guest;
+  const { general: obstaclesOnEveryTarget } = moveOptions(cluster, unlockedGuest, 'migration');
+  // An obstacle has a verdict for each way to migrate. `no` means that it rules that way out.
+  const blockers = obstaclesOnEveryTarget.filter((obstacle) => obstacle[way] === 'no');
+  return detailsOf(blockers) || undefined;
 }

@@ -4,8 +4,7 @@
  * - for the whole node (`describeLoss`): `HA can't recover 100, 103, 108; 3 others would stop`
  *
  * A `Recovery` is the prediction for one guest. Its `obstacles` are the reasons why the guest can't, or may not, start on another
- * node, and the *decisive* ones are the worst of them. Its `options` are the nodes that HA may choose. A node that is *fenced*
- * resets itself.
+ * node. Each has a topic (`what`) and a sentence, and the *decisive* ones are the worst of them.
  */
 
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
@@ -16,12 +15,12 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import type { CephStall } from './ceph-loss.ts';
 import { ignoringObstacles, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
-import { decisiveObstaclesFor, detailsOf, isSlightRisk } from './verdict.ts';
+import { decisiveObstaclesFor, detailsOf, isSlightRisk, type Obstacle } from './verdict.ts';
 
 /** How many guests or nodes a clause names. */
 const MAX_NAMES = 3;
 
-/** Whether the loss takes a running guest away, or one that HA keeps running. */
+/** Whether the loss takes a running guest away, or one that HA keeps running and has a node for. */
 function goesDown({ guest, options: nodesThatHaMayChoose }: Recovery): boolean {
   return isActive(guest) || nodesThatHaMayChoose.length > 0;
 }
@@ -29,10 +28,10 @@ function goesDown({ guest, options: nodesThatHaMayChoose }: Recovery): boolean {
 /** Says first that the guest stops, and then whether and how it can start elsewhere. */
 export function describeRecovery(prediction: Recovery): string {
   // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
-  const recovery = ignoringObstacles(prediction, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
+  const recovery = ignoringObstacles(prediction, isLostQuorum);
   const losesQuorum = recovery.obstacles.length < prediction.obstacles.length;
   const quorumClause = losesQuorum ? 'once quorum is restored, ' : '';
-  const { guest, isHa, replica } = recovery;
+  const { guest, isHa: isManagedByHa, replica } = recovery;
   const stopClause = describeStop(recovery);
   const decisiveObstacles = decisiveObstaclesFor(recovery.obstacles, 'recovery');
   const why = `(${detailsOf(decisiveObstacles)})`;
@@ -44,17 +43,22 @@ export function describeRecovery(prediction: Recovery): string {
       // The guest could start, but the other node's bridge lacks its VLAN, or has no port.
       if (decisiveObstacles.every(({ what }) => what === 'VLAN'))
         return `${stopClause}; elsewhere it would have no network ${why}`;
-      return isHa ? `${stopClause}; HA can't start it elsewhere ${why}` : `${stopClause} until the node is back ${why}`;
+      return isManagedByHa ? `${stopClause}; HA can't start it elsewhere ${why}` : `${stopClause} until the node is back ${why}`;
     case 'unknown':
-      return `${stopClause}; can't tell whether ${isHa ? 'HA can start it' : 'it can start'} elsewhere ${why}`;
+      return `${stopClause}; can't tell whether ${isManagedByHa ? 'HA can start it' : 'it can start'} elsewhere ${why}`;
     case 'no memory':
     case 'may fail':
       return `${stopClause}; ${quorumClause}it may fail to start elsewhere ${why}`;
     case 'stale replica':
     case 'restarts':
+      // A template isn't started. If nothing hinders it and it needs no replica, the other nodes can reach its disks.
       if (guest.template && replica === undefined) return `${stopClause}; its disks are on shared storage`;
       return `${stopClause}; ${quorumClause}${describeRestart(recovery)}`;
   }
+}
+
+function isLostQuorum({ what, recovery: verdict }: Obstacle): boolean {
+  return what === 'quorum' && verdict === 'no';
 }
 
 function describeStop(recovery: Recovery): string {
@@ -63,8 +67,9 @@ function describeStop(recovery: Recovery): string {
 }
 
 /** For example, `you can start it on another node`. If the guest would start from a replica, it adds that replica's age. */
-function describeRestart({ isHa, options, replica, obstacles }: Recovery): string {
-  const start = `${isHa ? 'HA' : 'you'} can start it on ${options.length === 1 ? options[0] : 'another node'}`;
+function describeRestart({ isHa, options: nodesThatHaMayChoose, replica, obstacles }: Recovery): string {
+  const where = nodesThatHaMayChoose.length === 1 ? nodesThatHaMayChoose[0] : 'another node';
+  const start = `${isHa ? 'HA' : 'you'} can start it on ${where}`;
   if (replica === undefined) return start;
   const age = formatDuration(replica.age);
   const risks = new Set(obstacles.map(({ what }) => what));
@@ -90,26 +95,22 @@ function listVmids(recoveries: readonly Recovery[]): string {
   return shortList(vmids, MAX_NAMES);
 }
 
-/**
- * Sums up the loss of a node in a few clauses. Returns undefined if there is nothing to say, but guests may be hidden.
- *
- * @param running the cluster's running tasks
- */
-export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): string | undefined {
-  const { node, quorum, fenced, ceph, lostStorages, recoveries, model } = loss;
+/** Sums up the loss of a node in a few clauses. */
+export function describeLoss(loss: NodeLoss, runningTasks: readonly Task[] = []): string | undefined {
+  const { node, quorum, fenced, ceph: cephStall, lostStorages, recoveries, model } = loss;
   const unknownCount = recoveries.filter((recovery) => recovery.guest.status === 'unknown' && !goesDown(recovery)).length;
-  const parts = [
+  const abortedTasks = runningTasks.filter((task) => task.node === node && !isTaskType(task, 'console'));
+  const clauses = [
     ...describeGuests(loss),
     ...(unknownCount === 0 ? [] : [`${counted(unknownCount, 'guest')} in an unknown state`]),
     ...(quorum === 'lost' ? [describeQuorumLoss(fenced)] : []),
     ...(quorum === 'unknown' ? ["can't tell whether quorum holds"] : []),
-    ...(ceph === undefined ? [] : [describeStall(ceph)]),
+    ...(cephStall === undefined ? [] : [describeStall(cephStall)]),
     ...(lostStorages.length === 0 ? [] : [describeLostStorages(lostStorages)]),
-    ...running
-      .filter((task) => task.node === node && !isTaskType(task, 'console'))
-      .map((task) => `the ${actionName(task)}${task.id ? ` of ${task.id}` : ''} would be aborted`),
+    ...abortedTasks.map((task) => `the ${actionName(task)}${task.id ? ` of ${task.id}` : ''} would be aborted`),
   ];
-  if (parts.length > 0) return parts.join('; ');
+  if (clauses.length > 0) return clauses.join('; ');
+  // If guests may be hidden from the token, "nothing" could be false, so the text is left out.
   return model.facts.allGuests ? 'nothing would stop' : undefined;
 }
 
@@ -117,20 +118,25 @@ function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
   const goingDown = recoveries.filter(goesDown);
   // HA restarts nothing without quorum. `not needed` means that there is no other node.
   const canHaAct = quorum !== 'lost' && quorum !== 'not needed';
-  const recoveredByHa = goingDown.filter(({ isHa }) => canHaAct && isHa);
-  const byOutcome = groupBy(recoveredByHa, outcomeOf);
-  const notRecovered = goingDown.filter(({ isHa }) => !(canHaAct && isHa));
-  const runningCount = notRecovered.filter(({ guest }) => guest.status === 'running').length;
-  const haltedCount = notRecovered.length - runningCount;
+  const leftToHa = canHaAct ? goingDown.filter(({ isHa }) => isHa) : [];
+  const others = canHaAct ? goingDown.filter(({ isHa }) => !isHa) : goingDown;
+  const byOutcome = groupBy(leftToHa, outcomeOf);
+  const haClauses = HA_CLAUSES.flatMap(([outcome, describe]) => {
+    const withOutcome = byOutcome.get(outcome);
+    return withOutcome === undefined ? [] : [describe(withOutcome)];
+  });
+  const runningCount = others.filter(({ guest }) => guest.status === 'running').length;
+  const haltedCount = others.length - runningCount;
   // After a clause about HA's guests, the rest are "3 others".
-  const noun = recoveredByHa.length === 0 ? 'guest' : 'other';
+  const noun = leftToHa.length === 0 ? 'guest' : 'other';
   return [
-    ...HA_CLAUSES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
+    ...haClauses,
     ...(runningCount === 0 ? [] : [`${counted(runningCount, noun)} would stop`]),
     ...(haltedCount === 0 ? [] : [`${counted(haltedCount, 'paused or waiting guest')} would be down`]),
   ];
 }
 
+/** @param fenced the other nodes that HA would make reset themselves */
 export function describeQuorumLoss(fenced: readonly string[]): string {
   if (fenced.length === 0) return 'quorum would be lost';
   const nodes = fenced.length > MAX_NAMES ? `${fenced.length} other nodes` : fenced.join(' and ');

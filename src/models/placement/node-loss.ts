@@ -2,16 +2,10 @@
 
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
+import { bestDestination, haDestination } from './destinations.ts';
 import { nodesFencedWithout } from './fencing.ts';
 import { type Model, otherHosts } from './model.ts';
-import {
-  bestDestination,
-  type ClusterWithoutNode,
-  clusterWithout,
-  haDestination,
-  type MoveOptions,
-  moveOptions,
-} from './move-options.ts';
+import { type ClusterWithoutNode, clusterWithout, type MoveOptions, moveOptions } from './move-options.ts';
 import { replicaUsed } from './obstacles/replication.ts';
 import { isHaMove } from './spread.ts';
 import { decisiveObstaclesFor, type MoveVerdict, type Obstacle, verdictOf } from './verdict.ts';

@@ -47,40 +47,38 @@ export async function readFailedStarts(
   guests: readonly Guest[],
 ): Promise<Reading<ReadonlyMap<number, FailedStart>>> {
   if (guests.length === 0) return withGaps(new Map());
-  const list = await attemptReading(() => readTasks(call, inventory, { node, maxPerNode: ALL_TASKS_LIMIT }));
-  const tasks = list.data?.tasks ?? [];
+  const taskRead = await attemptReading(() => readTasks(call, inventory, { node, maxPerNode: ALL_TASKS_LIMIT }));
+  const tasks = taskRead.data?.tasks ?? [];
   const boot = findBootPeriod(inventory, node, tasks);
   const tasksByGuest = groupBy(tasks, taskVmid);
   const failures = guests.flatMap((guest) => {
     const guestTasks = tasksByGuest.get(guest.vmid) ?? [];
     const failedLastStart = isActive(guest) ? undefined : findFailedLastStart(guest, guestTasks);
-    const task = failedLastStart ?? findFailedStartAtBoot(guestTasks, boot);
-    return task === undefined ? [] : [{ guest, task, wasAtBoot: failedLastStart === undefined }];
+    if (failedLastStart !== undefined) return [{ guest, task: failedLastStart, wasAtBoot: false }];
+    const failedStartAtBoot = findFailedStartAtBoot(guestTasks, boot);
+    return failedStartAtBoot === undefined ? [] : [{ guest, task: failedStartAtBoot, wasAtBoot: true }];
   });
-  const causes = await readCauses(
-    call,
-    failures.map(({ task }) => task),
-    inventory.guests,
-    MAX_LOGS,
-  );
+  const failedTasks = failures.map(({ task }) => task);
+  const causes = await readCauses(call, failedTasks, inventory.guests, MAX_LOGS);
   const entries = failures.map(({ guest, task, wasAtBoot }): [number, FailedStart] => [
     guest.vmid,
     { start: task.start, why: causes.data.get(task.upid) ?? task.status, wasAtBoot },
   ]);
-  return withGaps(new Map(entries), list, causes);
+  return withGaps(new Map(entries), taskRead, causes);
 }
 
 /** Returns the time from the node's last boot until it had started its guests. Undefined if its uptime is unknown. */
 function findBootPeriod({ nodes, readAt }: Inventory, node: string, tasks: readonly Task[]): Period | undefined {
   const uptime = nodes.find((entry) => entry.node === node)?.uptime;
   if (uptime === undefined) return undefined;
-  const from = readAt - uptime;
+  const bootTime = readAt - uptime;
+  const beganInFirstHour = ({ start }: Task): boolean => start !== undefined && start >= bootTime && start < bootTime + HOUR;
   // The boot starts the guests in a `startall` task. That is the first one within an hour; a later one is an administrator's.
-  const startAll = tasks.findLast(
-    ({ type, start = 0 }) => isTaskType({ type }, 'start-all') && start >= from && start < from + HOUR,
-  );
+  const oldestFirst = tasks.toReversed();
+  const startAll = oldestFirst.find((task) => isTaskType({ type: task.type }, 'start-all') && beganInFirstHour(task));
   // With or without that task, the period lasts at least five minutes (`SAME_BOOT`).
-  return { from, to: Math.max(from + SAME_BOOT, startAll?.end ?? 0) };
+  const earliestEnd = bootTime + SAME_BOOT;
+  return { from: bootTime, to: Math.max(earliestEnd, startAll?.end ?? earliestEnd) };
 }
 
 /**
@@ -90,6 +88,10 @@ function findBootPeriod({ nodes, readAt }: Inventory, node: string, tasks: reado
  */
 function findFailedStartAtBoot(tasks: readonly Task[], boot: Period | undefined): Task | undefined {
   if (boot === undefined) return undefined;
-  const firstStart = tasks.findLast(({ type, start = 0 }) => isTaskType({ type }, 'start') && start >= boot.from);
-  return firstStart?.state === 'failed' && (firstStart.start ?? 0) <= boot.to ? firstStart : undefined;
+  const oldestFirst = tasks.toReversed();
+  const firstStart = oldestFirst.find(
+    ({ type, start }) => isTaskType({ type }, 'start') && start !== undefined && start >= boot.from,
+  );
+  const beganDuringBoot = firstStart?.start !== undefined && firstStart.start <= boot.to;
+  return beganDuringBoot && firstStart.state === 'failed' ? firstStart : undefined;
 }

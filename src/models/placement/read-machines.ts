@@ -26,10 +26,12 @@ import { applyPending } from './pending-changes.ts';
 /** Whether the nodes' releases must be known to judge the guests' machine versions. */
 export function machinesNeedReleases(facts: PlacementFacts, guests: readonly Guest[], moving: readonly Guest[]): boolean {
   if (onlineNodes(facts.inventory).length < 2) return false;
-  return listPins(facts, guests).length > 0 || listUnpinnedRunning(facts, moving).length > 0;
+  return listPinnedVersions(facts, guests).length > 0 || listUnpinnedRunning(facts, moving).length > 0;
 }
 
 /**
+ * Reads the versions that nodes offer, and those that VMs run with.
+ *
  * @param guests the guests to judge
  * @param moving those of them that are to be migrated
  */
@@ -42,18 +44,23 @@ export async function readMachines(
   const olderNodes = (node: string): readonly string[] => listOlderNodes(facts, node);
   const unpinnedVms = listUnpinnedRunning(facts, moving);
   const newerSources = unique(unpinnedVms.map(({ node }) => node)).filter((node) => olderNodes(node).length > 0);
-  const targetsToAsk = unique([...listNodesThatMayLack(facts, listPins(facts, guests)), ...newerSources.flatMap(olderNodes)]);
-  const [targets, sources] = await Promise.all([
-    readByNode(call, targetsToAsk, readMachineVersions),
+
+  // First, ask the nodes which versions they offer.
+  const targetsOfPinnedVms = listNodesThatMayLack(facts, listPinnedVersions(facts, guests));
+  const targetsOfUnpinnedVms = newerSources.flatMap(olderNodes);
+  const [offeredByTargets, offeredBySources] = await Promise.all([
+    readByNode(call, unique([...targetsOfPinnedVms, ...targetsOfUnpinnedVms]), readMachineVersions),
     readByNode(call, newerSources, readMachineVersions),
   ]);
-  const offered = new Map([...targets.data, ...sources.data]);
+  const offered = new Map([...offeredByTargets.data, ...offeredBySources.data]);
 
+  // Then ask the unpinned VMs which version they run with, but only where their node may offer one that a target lacks.
   const sourcesWithMore = newerSources.filter((node) => olderNodes(node).some((target) => mayOfferMore(offered, node, target)));
   const vmsToAsk = unpinnedVms.filter(({ node }) => sourcesWithMore.includes(node));
-  const running = await readRunningVersions(call, vmsToAsk);
-  // A source's own list only saves requests for its VMs, so it is no gap if that can't be read.
-  return withGaps({ offered, running: running.data }, targets, running);
+  const runningVersions = await readRunningVersions(call, vmsToAsk);
+
+  // The gaps of `offeredBySources` are left out. Those lists only save requests: an unread one is taken to offer more.
+  return withGaps({ offered, running: runningVersions.data }, offeredByTargets, runningVersions);
 }
 
 /** Returns the other online nodes that may have an older QEMU than this one: their release is older, or either is unknown. */
@@ -61,13 +68,16 @@ function listOlderNodes({ inventory, releases }: PlacementFacts, node: string): 
   return onlineNodes(inventory).filter((other) => other !== node && mayLagBehind(releases?.get(other), releases?.get(node)));
 }
 
-/** Returns the nodes that may lack a pinned version: their release may have dropped it, or they lag behind and may not have it yet. */
+/**
+ * Returns the nodes that may lack a pinned version: their release may have dropped it, or they lag behind and may not have it
+ * yet.
+ */
 function listNodesThatMayLack(facts: PlacementFacts, pins: readonly MachinePin[]): readonly string[] {
   const online = onlineNodes(facts.inventory);
-  const lagging = unique(online.flatMap((node) => listOlderNodes(facts, node)));
+  const laggingNodes = unique(online.flatMap((node) => listOlderNodes(facts, node)));
   return [
     ...online.filter((node) => pins.some((pin) => mayBeDropped(pin, facts.releases?.get(node) ?? facts.release))),
-    ...lagging.filter((node) => pins.some((pin) => mayBeTooNew(pin, facts.releases?.get(node)))),
+    ...laggingNodes.filter((node) => pins.some((pin) => mayBeTooNew(pin, facts.releases?.get(node)))),
   ];
 }
 
@@ -78,14 +88,15 @@ async function readRunningVersions(call: Call, vms: readonly Guest[]): Promise<R
   return withGaps(new Map(vms.map(({ vmid }) => [vmid, parseMachineVersion(machineByVmid.get(vmid))])), statuses.gaps);
 }
 
-/** The versions that the guests start with, now or with their pending changes. */
-function listPins(facts: PlacementFacts, guests: readonly Guest[]): readonly MachinePin[] {
-  const starts = configuredGuests({ facts }, guests).flatMap((current) => [current, applyPending(current, facts.pending)]);
-  return starts.flatMap(({ config }) => machinePinOf(config) ?? []);
+/** The versions that the pinned VMs start with, now or with their pending changes. */
+function listPinnedVersions(facts: PlacementFacts, guests: readonly Guest[]): readonly MachinePin[] {
+  const nowAndPending = configuredGuests({ facts }, guests).flatMap((current) => [current, applyPending(current, facts.pending)]);
+  return nowAndPending.flatMap(({ config }) => machinePinOf(config) ?? []);
 }
 
 /** The running VMs whose configuration doesn't name the version that they run with. */
 function listUnpinnedRunning(facts: PlacementFacts, moving: readonly Guest[]): readonly Guest[] {
+  // An *implicit* pin is one that Proxmox VE chooses, as it does for an older Windows VM that names no version.
   const namesVersion = (config: GuestConfig): boolean => machinePinOf(config)?.isImplicit === false;
   return configuredGuests({ facts }, moving)
     .filter(({ guest, config }) => guest.type === 'qemu' && isActive(guest) && !namesVersion(config))

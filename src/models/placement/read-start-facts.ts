@@ -40,9 +40,9 @@ const MAX_OTHER_VMS = 40;
 type ConfiguredGuest = ConfigScan['configs'][number];
 
 /**
- * Reads the data that could explain why a stopped guest can't start: the storages, the guest's disks and images, and the log of its
- * last start if that failed. If the guest needs PCI devices, also reads the node's devices, the mappings, and the configurations of
- * the VMs running on that node.
+ * Reads the data that could explain why a stopped guest can't start: the storages, the guest's disks and images, and the log of
+ * its last start if that failed. If the guest needs PCI devices, also reads the node's devices, the mappings, and the
+ * configurations of the VMs running on that node.
  *
  * Source: GET /storage, .../storage/{storage}/content (disks need VM.Config.Disk), .../tasks/{upid}/log, .../config.
  */
@@ -67,6 +67,10 @@ export async function readStartFacts(
     causes: failedStart === undefined ? NOT_ASKED : readCauses(call, [failedStart], inventory.guests),
   });
   const { definitions, missingDisks, missingImages, taken, caches, causes } = data;
+  // `gather` has merged the gaps of all reads. Only this read's own gaps show whether the list of storages is complete.
+  const areAllStoragesListed = (await definitionsRead).coverage === 'complete';
+  // If the log wasn't read or shows no cause, the task's status stands in for it.
+  const failure = failedStart && { start: failedStart.start, why: causes?.get(failedStart.upid) ?? failedStart.status };
   return withGaps(
     {
       guest,
@@ -74,13 +78,10 @@ export async function readStartFacts(
       node,
       zfsCaches: caches,
       lost: [...missingDisks, ...(missingImages.lostImages.get(guest.vmid) ?? [])],
-      definitions: (await definitionsRead).coverage === 'complete' ? definitions : undefined,
+      definitions: areAllStoragesListed ? definitions : undefined,
       storages: mergeStorages(inventory, definitions ?? []),
       taken,
-      failure:
-        failedStart === undefined
-          ? undefined
-          : { start: failedStart.start, why: causes?.get(failedStart.upid) ?? failedStart.status },
+      failure,
     },
     gaps,
   );
@@ -89,13 +90,15 @@ export async function readStartFacts(
 /** Finds a guest's own disks that are missing from their storages. */
 async function readMissingDisks(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   const { vmid } = guest;
-  const needed = config.disks.filter(isEssentialDisk);
-  if (needed.length > 0 && !(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`))) {
+  const essentialDisks = config.disks.filter(isEssentialDisk);
+  if (essentialDisks.length > 0 && !(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`))) {
     const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
     return withGaps([], { ...NO_GAPS, hidden: [hidden] });
   }
   // The storage is asked only for this guest's volumes, so only those named after it, such as `vm-100-disk-0`, can be checked.
-  const ownDisks = needed.filter((disk) => volumeName(disk.volume).includes(`-${vmid}-`)).map((disk) => ({ guest, disk }));
+  const ownDisks = essentialDisks
+    .filter((disk) => volumeName(disk.volume).includes(`-${vmid}-`))
+    .map((disk) => ({ guest, disk }));
   const { data, ...gaps } = await readMissingVolumes(call, inventory, ownDisks, {
     content: guest.type === 'qemu' ? 'images' : 'rootdir',
     vmid,
@@ -140,31 +143,33 @@ async function readMissingVolumes(
   volumes: readonly UsedVolume[],
   query: { readonly content: string; readonly vmid?: number },
 ): Promise<Reading<Record<'missing' | 'unchecked', readonly UsedVolume[]>>> {
-  const available = new Map(
-    inventory.storages.flatMap((row) => (row.status === 'available' ? [[`${row.node}/${row.storage}`, row]] : [])),
-  );
+  // The inventory has a row for each storage on each node.
+  const availableRows = inventory.storages.filter(({ status }) => status === 'available');
+  const rowByNodeAndStorage = new Map(availableRows.map((row) => [`${row.node}/${row.storage}`, row]));
   const checkableVolumes = volumes.flatMap((volume) => {
-    const row = available.get(`${volume.guest.node}/${volume.disk.storage}`);
+    const row = rowByNodeAndStorage.get(`${volume.guest.node}/${volume.disk.storage}`);
     return row === undefined ? [] : [{ ...volume, row }];
   });
+  // Each group takes one request: a shared storage is listed once, and a local one once per node.
+  const volumeGroups = groupBy(checkableVolumes, ({ row }) => (row.shared ? row.storage : `${row.node}/${row.storage}`));
   const listings = await fanOut(
     call,
-    // A shared storage is listed once, and a local one once per node.
-    [...groupBy(checkableVolumes, ({ row }) => (row.shared ? row.storage : row)).values()],
+    [...volumeGroups.values()],
     ([{ row }]) => ({ node: row.node, storage: row.storage }),
-    async (storageVolumes) => {
-      const { node, storage } = storageVolumes[0].row;
+    async (group) => {
+      const { node, storage } = group[0].row;
       const { data } = await call.get('/nodes/{node}/storage/{storage}/content', { node, storage }, query);
       const listedNames = new Set(parseVolumes(data).map(({ volid }) => volumeName(volid)));
-      return storageVolumes.filter(({ disk }) => !listedNames.has(volumeName(disk.volume)));
+      return group.filter(({ disk }) => !listedNames.has(volumeName(disk.volume)));
     },
   );
-  // `left` has the storages that the call had no time for.
-  const unreadStorages = listings.left.map(([{ row }]) => row.storage);
+  const { results, left: groupsWithoutTime } = listings;
+  const unreadStorages = groupsWithoutTime.map(([{ row }]) => row.storage);
   const timeoutGaps = unreadGaps(unreadStorages.length > 0, `storage ${shortList(unreadStorages)} could not be read in time`);
-  const checked = new Set(listings.results.flatMap(({ item }) => item));
+  const missing = results.flatMap(({ data: unlistedVolumes }) => unlistedVolumes);
+  const checked = new Set(results.flatMap(({ item: group }) => group));
   const unchecked = checkableVolumes.filter((volume) => !checked.has(volume));
-  return withGaps({ missing: listings.results.flatMap(({ data }) => data), unchecked }, listings.gaps, timeoutGaps);
+  return withGaps({ missing, unchecked }, listings.gaps, timeoutGaps);
 }
 
 /** Reads the configurations of the node's other running VMs, and finds this guest's PCI devices that they hold. */
@@ -180,8 +185,8 @@ async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventor
 }
 
 /**
- * Finds PCI devices that a guest needs but one of `others` is using. Ignores mediated devices, because guests can share the card.
- * Sends no request unless two guests of the node have such devices.
+ * Finds PCI devices that a guest needs but one of `others` is using. Ignores mediated devices (vGPUs and the like), because
+ * guests can share the card. Sends no request unless two guests of the node have such devices.
  */
 export async function readDevicesInUse(
   call: Call,
@@ -200,8 +205,8 @@ export async function readDevicesInUse(
     pci: attemptReading(async () => withGaps(await readPciDevices(call, guest.node))),
     mappings: attemptReading(() => readMappings(call)),
   });
-  const entries = (data.mappings ?? []).filter((entry) => entry.node === guest.node);
-  const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, data.pci ?? []);
+  const nodeMappings = (data.mappings ?? []).filter((entry) => entry.node === guest.node);
+  const addresses = (device: ClaimedDevice) => addressesOf(device, nodeMappings, data.pci ?? []);
   const taken = neededDevices.flatMap((device) => {
     const neededAddresses = addresses(device);
     const holder = heldDevices.find((other) => addresses(other.device).some((address) => neededAddresses.includes(address)));
@@ -217,15 +222,15 @@ function isExclusive({ key, device }: ClaimedDevice): boolean {
 
 /** Returns the PCI addresses that a guest's device takes, directly or through a mapping. */
 function addressesOf(
-  claim: ClaimedDevice,
-  entries: readonly MappingEntry[],
-  pci: Parameters<typeof pciDevicesAt>[1],
+  device: ClaimedDevice,
+  nodeMappings: readonly MappingEntry[],
+  nodePciDevices: Parameters<typeof pciDevicesAt>[1],
 ): readonly string[] {
-  const { mapping } = claim;
-  const paths =
-    mapping === undefined ? [hostAddressOf(claim)] : entries.filter(({ id }) => id === mapping).flatMap(({ path }) => path ?? []);
+  const { mapping } = device;
+  const mappedPaths = nodeMappings.filter(({ id }) => id === mapping).flatMap(({ path }) => path ?? []);
+  const paths = mapping === undefined ? [hostAddressOf(device)] : mappedPaths;
   // If a mapping lists several devices, the guest can use any free one, so no conflict is reported.
-  return paths.length > 1
-    ? []
-    : paths.flatMap((path) => pciDevicesAt(path, pci).flatMap((matches) => matches.map((pciDevice) => pciDevice.address)));
+  if (paths.length > 1) return [];
+  // A path such as `01:00` stands for all the functions of that card: `0000:01:00.0`, `0000:01:00.1` and so on.
+  return paths.flatMap((path) => pciDevicesAt(path, nodePciDevices).flat()).map(({ address }) => address);
 }

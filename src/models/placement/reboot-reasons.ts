@@ -1,5 +1,5 @@
 /**
- * Lists the reasons against a reboot. The plan's `safe`, its `ready` and its first lines all follow from this one list.
+ * Lists the reasons against a node's reboot, from its predicted effects. The answer's verdict `safe` follows from this one list.
  *
  * Suppose that VM 100 isn't set to start at boot, and that a disk move of VM 101 is running:
  *
@@ -43,22 +43,25 @@ export function listReasonsAgainst(effects: RebootEffects): readonly RebootReaso
 }
 
 function listDangers(effects: RebootEffects): readonly RebootReason[] {
-  const { model, quorum, ceph: stall, cephDamage, lostStorages, stalled, steps, findings } = effects;
-  const harmful = findings.filter(({ isHarmful }) => isHarmful);
-  const otherHarm = harmful.filter(({ finding }) => finding.cutsOffNode !== true);
+  const { model, quorum, ceph: stall, cephDamage, lostStorages, stalled: stalledGuests, steps, findings } = effects;
+  // `findings` are the health checks' findings that matter at boot, and `steps` has the plan for each of the node's guests.
+  const harmfulFindings = findings.filter(({ isHarmful }) => isHarmful);
+  const isNodeCutOff = harmfulFindings.some(({ finding }) => finding.cutsOffNode === true);
+  const otherHarm = harmfulFindings.filter(({ finding }) => finding.cutsOffNode !== true);
+  // The plan says `stop it first` if HA would try to move a guest, and get stuck or harm it.
   const stuck = steps.filter(({ action }) => action === 'stop it first');
   const stayingOff = steps.filter(({ staysOff }) => staysOff !== undefined);
 
   const dangers: RebootReason[] = [];
-  if (harmful.some(({ finding }) => finding.cutsOffNode === true)) dangers.push({ kind: 'node is cut off', isCertain: true });
+  if (isNodeCutOff) dangers.push({ kind: 'node is cut off', isCertain: true });
   if (quorum === 'lost') dangers.push({ kind: 'quorum is lost', isCertain: true });
   if (stall?.isCertain === true) dangers.push({ kind: 'Ceph stalls', stall, isCertain: true });
   if (cephDamage !== undefined) dangers.push({ kind: 'Ceph is damaged', isCertain: true });
-  if (stalled.length > 0) {
-    // It isn't always certain that a storage goes down with the node.
+  if (stalledGuests.length > 0) {
+    // Guests of other nodes have disks on a storage that this node serves. It isn't always certain that this goes down with it.
     const surelyLost = lostStorages.filter(({ isCertain }) => isCertain);
-    const isCertain = guestsWithDisksOn(model, stalled, surelyLost).length > 0;
-    dangers.push({ kind: 'other guests stall', guests: stalled, isCertain });
+    const isCertain = guestsWithDisksOn(model, stalledGuests, surelyLost).length > 0;
+    dangers.push({ kind: 'other guests stall', guests: stalledGuests, isCertain });
   }
   if (stuck.length > 0) dangers.push({ kind: 'HA gets stuck', steps: stuck, isCertain: true });
   if (stayingOff.length > 0) dangers.push({ kind: 'guests stay off', steps: stayingOff, isCertain: true });
@@ -68,17 +71,21 @@ function listDangers(effects: RebootEffects): readonly RebootReason[] {
 
 function listDoubts(effects: RebootEffects): readonly Reason[] {
   const { model, quorum, ceph: stall, steps, reversedJobs, leavingNodes, neededSilentNodes, transfers } = effects;
-  const { poolFaults, writeStops, unread, isCutShort } = effects;
+  const { poolFaults, writeStops, unread: guestsWithUnreadConfig, isCutShort: areChecksIncomplete } = effects;
+  // These guests run now, but failed to start at the last boot.
   const failedBefore = steps.filter(({ guest, failedStart }) => failedStart !== undefined && isActive(guest));
-  const stepsOfHa = steps.filter(({ isHaActing }) => isHaActing);
-  const unpredictable = stepsOfHa.filter(({ action }) => action === "can't tell");
-  const withoutVnet = stepsOfHa.filter(mayLackVnet);
+  const stepsWithHaActing = steps.filter(({ isHaActing }) => isHaActing);
+  const unpredictable = stepsWithHaActing.filter(({ action }) => action === "can't tell");
+  const withoutVnet = stepsWithHaActing.filter(mayLackVnet);
 
   const doubts: Reason[] = [];
+  // A replication job from or to the node would overwrite newer data.
   if (reversedJobs.length > 0) doubts.push({ kind: 'newer data is overwritten', jobs: reversedJobs });
+  // The plan counts on other nodes that may be shutting down, or that don't respond.
   if (leavingNodes.length > 0) doubts.push({ kind: 'nodes are leaving', nodes: leavingNodes });
   if (neededSilentNodes.length > 0) doubts.push({ kind: 'nodes are silent', nodes: neededSilentNodes });
   if (transfers.length > 0) doubts.push({ kind: 'transfers run', tasks: transfers });
+  // The node's ZFS pools have damaged data, lack a disk or have stopped.
   if (poolFaults.length > 0) doubts.push({ kind: 'pools have faults', findings: poolFaults });
   if (quorum === 'unknown') doubts.push({ kind: 'quorum is unknown' });
   if (stall?.isCertain === false) doubts.push({ kind: 'Ceph stalls', stall });
@@ -86,8 +93,8 @@ function listDoubts(effects: RebootEffects): readonly Reason[] {
   if (failedBefore.length > 0) doubts.push({ kind: 'guests failed to start', steps: failedBefore });
   if (unpredictable.length > 0) doubts.push({ kind: 'HA is unpredictable', steps: unpredictable });
   if (withoutVnet.length > 0) doubts.push({ kind: 'VNet may be missing', steps: withoutVnet });
-  if (unread.length > 0) doubts.push({ kind: 'guests are unread', guests: unread });
-  if (isCutShort) doubts.push({ kind: 'checks are incomplete' });
+  if (guestsWithUnreadConfig.length > 0) doubts.push({ kind: 'guests are unread', guests: guestsWithUnreadConfig });
+  if (areChecksIncomplete) doubts.push({ kind: 'checks are incomplete' });
   if (!model.facts.allGuests) doubts.push({ kind: 'guests are hidden' });
   return doubts;
 }

@@ -8,15 +8,22 @@
  *     VM 100, 8 GiB, HA   pve2      it has the fewest guests      no
  *     VM 101, 8 GiB       pve3      it has the most free memory   yes
  *
- * HA's rules can restrict a guest to some nodes, and keep it together with other guests or apart from them. `constraints`
- * holds those rules.
+ * HA's rules (a guest's `constraints`) can restrict it to some nodes, keep it apart from other guests, or keep it together with
+ * them in a *bundle*.
  */
 
 import { byText } from '../../api/lenient.ts';
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import { allowedNodes, type HaModel, isPredictable, isRequestedToRun, narrowToBundleNode } from './ha-rules.ts';
+import {
+  allowedNodes,
+  type HaConstraints,
+  type HaModel,
+  isPredictable,
+  isRequestedToRun,
+  narrowToBundleNode,
+} from './ha-rules.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 
 export interface Move {
@@ -48,8 +55,8 @@ export function lacksMemory({ freeMemoryIfShort }: Move): boolean {
  */
 interface ReceivingNode {
   readonly host: Host;
-  free: number;
-  guests: number;
+  freeMemory: number;
+  guestCount: number;
 }
 
 /**
@@ -65,7 +72,7 @@ export function distributeGuests(model: Model, lostNode: string, memoryOf = assi
   const receivers = new Map(
     otherHosts(model, lostNode).map((host): [string, ReceivingNode] => [
       host.node,
-      { host, free: host.freeMemory ?? Number.POSITIVE_INFINITY, guests: host.load },
+      { host, freeMemory: host.freeMemory ?? Number.POSITIVE_INFINITY, guestCount: host.load },
     ]),
   );
   const haMoves = ha === undefined ? [] : placeHaGuests(ha, lostNode, guests, receivers, memoryOf);
@@ -77,6 +84,8 @@ export function distributeGuests(model: Model, lostNode: string, memoryOf = assi
   return moves;
 }
 
+type NodeLookup = (sid: string) => string | undefined;
+
 /** Places HA's guests one by one, as HA would. Rules name a guest by its `sid`, such as `vm:100`. */
 function placeHaGuests(
   ha: HaModel,
@@ -86,35 +95,58 @@ function placeHaGuests(
   memoryOf: (guest: Guest) => number,
 ): readonly Move[] {
   const usableNodes = ha.usable.filter((node) => node !== lostNode);
-  const order = weighsMemory(ha) ? byFreeShare : byGuestCount;
-  // By `sid`, the nodes that the guests placed so far go to.
-  const newNodes = new Map<string, string>();
-  const nodeBeforeLoss = (sid: string) => ha.active.get(sid);
-  const nodeNow = (sid: string) => newNodes.get(sid) ?? nodeBeforeLoss(sid);
+  const leastLoadedFirst = weighsMemory(ha) ? byFreeShare : byGuestCount;
+  const newNodeBySid = new Map<string, string>();
+  // A guest is on its new node once this loop has placed it, and otherwise where it is active now.
+  const plannedNodeOf: NodeLookup = (sid) => newNodeBySid.get(sid) ?? ha.active.get(sid);
   const moves: Move[] = [];
   for (const { guest, resource } of listGuestsToRecover(ha, guests)) {
     const constraints = ha.constraints?.get(resource.sid);
-    // A guest's *bundle* is the guests that a rule keeps it together with. If some already run on an allowed node, it joins them.
-    const options = narrowToBundleNode(constraints, allowedNodes(constraints, usableNodes, nodeNow), nodeBeforeLoss);
-    // It also follows those that this loop has just placed. That doesn't narrow `options`, because their node depends on the load.
-    const todaysOptions = narrowToBundleNode(constraints, options, nodeNow);
+    const options = listNodesThatRulesAllow(ha, constraints, usableNodes, plannedNodeOf);
+    const candidates = followPlacedPartners(constraints, options, plannedNodeOf);
     // HA breaks a tie by comparing the names as text, so pve10 comes before pve2.
-    const candidates = todaysOptions.toSorted(byText).map((node) => receivers.get(node));
+    const candidateReceivers = candidates.toSorted(byText).flatMap((node) => receivers.get(node) ?? []);
     // If its rules weren't read or can't be evaluated, it could go anywhere, so no node is charged with its memory.
-    const receiver = isPredictable(constraints) ? pickBest(candidates, order) : undefined;
-    if (receiver !== undefined) newNodes.set(resource.sid, receiver.host.node);
+    const receiver = isPredictable(constraints) ? pickBest(candidateReceivers, leastLoadedFirst) : undefined;
+    if (receiver !== undefined) newNodeBySid.set(resource.sid, receiver.host.node);
     moves.push(placeGuest(guest, memoryOf(guest), receiver, options));
   }
   return moves;
 }
 
+/**
+ * Returns the nodes that HA may choose for a guest. It avoids the guests that it is kept apart from, including those that were
+ * just placed. If members of its bundle were already running on one of those nodes, it joins them.
+ */
+function listNodesThatRulesAllow(
+  { active: nodesBeforeLoss }: HaModel,
+  constraints: HaConstraints | undefined,
+  usableNodes: readonly string[],
+  plannedNodeOf: NodeLookup,
+): readonly string[] {
+  const allowed = allowedNodes(constraints, usableNodes, plannedNodeOf);
+  return narrowToBundleNode(constraints, allowed, (sid) => nodesBeforeLoss.get(sid));
+}
+
+/**
+ * If a member of the guest's bundle was just placed on pve2, the guest goes there too. This narrows only today's choice, and not
+ * the move's `options`: under another load, the whole bundle could go to pve3.
+ */
+function followPlacedPartners(
+  constraints: HaConstraints | undefined,
+  options: readonly string[],
+  plannedNodeOf: NodeLookup,
+): readonly string[] {
+  return narrowToBundleNode(constraints, options, plannedNodeOf);
+}
+
 /** Returns the guest's move, and updates the receiver: it has one more guest, and less memory if that guest fits. */
 function placeGuest(guest: Guest, memory: number, receiver: ReceivingNode | undefined, options?: readonly string[]): Move {
   if (receiver === undefined) return { guest, options, node: undefined, freeMemoryIfShort: undefined };
-  const fits = memory <= receiver.free;
-  receiver.guests += 1;
-  if (fits) receiver.free -= memory;
-  return { guest, options, node: receiver.host.node, freeMemoryIfShort: fits ? undefined : receiver.free };
+  const fits = memory <= receiver.freeMemory;
+  receiver.guestCount += 1;
+  if (fits) receiver.freeMemory -= memory;
+  return { guest, options, node: receiver.host.node, freeMemoryIfShort: fits ? undefined : receiver.freeMemory };
 }
 
 export function assignedMemory(guest: Guest): number {
@@ -136,28 +168,28 @@ function listGuestsToRecover(ha: HaModel, guests: readonly Guest[]): readonly { 
  * above CPU, so the model lets memory alone decide.
  */
 function weighsMemory({ status }: HaModel): boolean {
+  // With such a scheduler (CRS), the master's status reads like `active - static load CRS`.
   return status.managers.some((manager) => manager.role === 'master' && manager.status.includes('load CRS'));
 }
 
 function byGuestCount(a: ReceivingNode, b: ReceivingNode): number {
-  return a.guests - b.guests;
+  return a.guestCount - b.guestCount;
 }
 
 function byFreeMemory(a: ReceivingNode, b: ReceivingNode): number {
-  return b.free - a.free;
+  return b.freeMemory - a.freeMemory;
 }
 
 function byFreeShare(a: ReceivingNode, b: ReceivingNode): number {
-  return b.free / (b.host.maxMem ?? 1) - a.free / (a.host.maxMem ?? 1);
+  return b.freeMemory / (b.host.maxMem ?? 1) - a.freeMemory / (a.host.maxMem ?? 1);
 }
 
 /** Returns the receiver that sorts first in this order. On a tie, the earlier one wins. */
 function pickBest(
-  receivers: readonly (ReceivingNode | undefined)[],
+  receivers: readonly ReceivingNode[],
   order: (a: ReceivingNode, b: ReceivingNode) => number,
 ): ReceivingNode | undefined {
   let best: ReceivingNode | undefined;
-  for (const receiver of receivers)
-    if (receiver !== undefined && (best === undefined || order(receiver, best) < 0)) best = receiver;
+  for (const receiver of receivers) if (best === undefined || order(receiver, best) < 0) best = receiver;
   return best;
 }
