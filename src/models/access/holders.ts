@@ -104,6 +104,7 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
   const everybody = (facts.users ?? []).flatMap((user) => principalsOf(user, facts.now));
   const rank = (holder: Holder): number => (holder.level === 'locked out' ? LOCKED_OUT_RANK : LEVEL_RANK[holder.level]);
   return everybody
+    .filter(({ id }) => privilege === undefined || resolution.privileges(id, path).has(privilege))
     .flatMap((principal) => holderAt(resolution, principal, path, privilege) ?? [])
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
 }
@@ -112,8 +113,11 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
 export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[] {
   const resolution = resolutionOf(facts);
   const pathsWithEntries = ({ rolesFrom }: Principal): readonly string[] => {
+    // root@pam needs no entries to do everything.
     if (rolesFrom === ROOT) return ['/'];
-    const entries = [...ownEntries(facts.acl, rolesFrom), ...groupEntries(facts.acl, rolesFrom === user.user ? user.groups : [])];
+    // A token with its own roles gets none from its user's groups.
+    const groups = rolesFrom === user.user ? user.groups : [];
+    const entries = [...ownEntries(facts.acl, rolesFrom), ...groupEntries(facts.acl, groups)];
     return [...new Set(entries.map((row) => normalAclPath(row.path) ?? row.path))].sort(byText);
   };
   return principalsOf(user, facts.now).flatMap((principal) =>
@@ -122,16 +126,18 @@ export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[
 }
 
 /**
- * Describes a principal's access to a path. Returns undefined if it lacks `privilege`, or has neither a relevant privilege nor
- * NoAccess there.
+ * Describes a principal's access to a path. Returns undefined if it has neither a relevant privilege nor NoAccess there.
+ *
+ * @param askedPrivilege counts as relevant, whatever the path
  */
-function holderAt(resolution: Resolution, principal: Principal, path: string, privilege?: string): Holder | undefined {
-  const held = resolution.privileges(principal.id, path);
+function holderAt(resolution: Resolution, principal: Principal, path: string, askedPrivilege?: string): Holder | undefined {
+  const propagatesByPrivilege = resolution.privileges(principal.id, path);
+  const relevant = [...propagatesByPrivilege.keys()]
+    .filter((name) => isRelevant(name, path) || name === askedPrivilege)
+    .sort(byText);
   const grants = principal.rolesFrom === ROOT ? [] : resolution.roles(principal.rolesFrom, path);
-  if (privilege !== undefined && !held.has(privilege)) return undefined;
-  const relevant = [...held.keys()].filter((name) => isRelevant(name, path) || name === privilege).sort(byText);
-  const hasNoAccessRole = grants.some((grant) => grant.role === NO_ACCESS);
-  if (relevant.length === 0 && !hasNoAccessRole) return undefined;
+  const isLockedOut = relevant.length === 0 && grants.some((grant) => grant.role === NO_ACCESS);
+  if (relevant.length === 0 && !isLockedOut) return undefined;
   // root@pam holds every privilege, so its list shows what could be held here.
   const possible = [...resolution.privileges(ROOT, '/').keys()].filter((name) => isRelevant(name, path));
   const through = describeGrantSource(principal.rolesFrom, grants);
@@ -139,13 +145,12 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
     principal: principal.id,
     kind: principal.kind,
     path,
-    level: relevant.length === 0 ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
+    level: isLockedOut ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
     roles: grants.map((grant) => grant.role).sort(byText),
     through: principal.rolesFrom === principal.id ? through : `same as its owner: ${through}`,
     may: describeAbilities(relevant, possible),
     privileges: relevant,
-    // `held` says of each privilege whether it propagates.
-    inherits: relevant.some((name) => held.get(name) === true),
+    inherits: relevant.some((name) => propagatesByPrivilege.get(name) === true),
     blocked: principal.blocked,
   };
 }
@@ -154,6 +159,13 @@ function holderAt(resolution: Resolution, principal: Principal, path: string, pr
 const MAX_EXCEPTIONS = 2;
 /** That wording is used only for a holder of at least this many privileges. */
 const MIN_HELD_FOR_EXCEPTIONS = 7;
+
+const PRIVILEGE_FAMILIES = [
+  { prefix: 'VM.', what: 'guests' },
+  { prefix: 'Datastore.', what: 'storages' },
+  { prefix: 'Sys.', what: 'nodes' },
+] as const;
+
 /** A family with fewer privileges than this is listed action by action. */
 const MIN_FAMILY_PRIVILEGES = 3;
 
@@ -165,6 +177,7 @@ const MIN_FAMILY_PRIVILEGES = 3;
  */
 function describeAbilities(held: readonly string[], possible: readonly string[]): readonly string[] {
   const missing = possible.filter((name) => !held.includes(name));
+  // A single privilege is named, even if it is all that there is.
   if (missing.length === 0 && held.length > 1) return ['everything'];
   // If all the privileges in a family (such as `VM.*`) are held, summarise them ("fully manage guests") instead of listing each
   // action.
@@ -175,22 +188,20 @@ function describeAbilities(held: readonly string[], possible: readonly string[])
   const remaining = held.filter((name) => !wholeFamilies.some(({ prefix }) => name.startsWith(prefix)));
   const words = [...wholeFamilies.map(({ what }) => `fully manage ${what}`), ...verbsOf(remaining)];
   const lacksOnlyFew = missing.length <= MAX_EXCEPTIONS && held.length >= MIN_HELD_FOR_EXCEPTIONS;
+  // A single phrase, such as `fully manage guests`, is short enough as it is.
   return lacksOnlyFew && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
-
-const PRIVILEGE_FAMILIES = [
-  { prefix: 'VM.', what: 'guests' },
-  { prefix: 'Datastore.', what: 'storages' },
-  { prefix: 'Sys.', what: 'nodes' },
-] as const;
 
 /** Says where roles come from: `permission on /vms`, `group admins on /`, or `permission on /vms, this path only`. */
 function describeGrantSource(principal: string, grants: readonly RoleGrant[]): string {
   if (principal === ROOT) return 'root@pam can do everything';
   const words = grants.map((grant) => {
     const source = grant.group === undefined ? 'permission' : `group ${grant.group}`;
-    const pathOnly = grant.propagates || grant.pool !== undefined ? '' : ', this path only';
-    const viaPool = grant.pool === undefined || grant.from === `/pool/${grant.pool}` ? '' : `, via pool ${grant.pool}`;
+    const isForThisPathOnly = !grant.propagates && grant.pool === undefined;
+    const pathOnly = isForThisPathOnly ? ', this path only' : '';
+    // The role reaches the object through its pool, but was given on another path, such as `/pool`.
+    const isViaPool = grant.pool !== undefined && grant.from !== `/pool/${grant.pool}`;
+    const viaPool = isViaPool ? `, via pool ${grant.pool}` : '';
     return `${source} on ${grant.from}${pathOnly}${viaPool}`;
   });
   return [...new Set(words)].join('; ');

@@ -43,14 +43,15 @@ export async function resolveAclPath(call: Call, on: string, inventory: Inventor
 /** Returns the path of the one guest, node, storage or pool with this name. Throws if there is none, or several. */
 async function resolveName(call: Call, given: string, inventory: Inventory): Promise<string> {
   // A disabled storage can have permissions too, so its name is accepted.
-  const disabled = await readDisabledStorages(call);
-  const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabled.data]);
+  const disabledStorages = await readDisabledStorages(call);
+  const storages = new Set([...inventory.storages.map((entry) => entry.storage), ...disabledStorages.data]);
   const names = [
     ...inventory.guests.flatMap((guest) => guest.name ?? []),
     ...inventory.nodes.map((entry) => entry.node),
     ...storages,
     ...inventory.pools,
   ];
+  // Correct the case: `PVE1` becomes `pve1`.
   const name = speltAs(given, names);
   const candidates = [
     ...inventory.guests.filter((guest) => guest.name === name).map((guest) => `/vms/${guest.vmid}`),
@@ -58,15 +59,15 @@ async function resolveName(call: Call, given: string, inventory: Inventory): Pro
     ...(storages.has(name) ? [`/storage/${name}`] : []),
     ...inventory.pools.filter((pool) => pool === name).map((pool) => `/pool/${pool}`),
   ];
-  const [first, ...others] = candidates;
-  if (first !== undefined && others.length === 0) return first;
-  if (first !== undefined)
+  if (candidates.length > 1)
     throw new ApiError('bad-argument', `on: ${JSON.stringify(given)} could be ${candidates.join(' or ')}.`, {
       hint: 'Give one of these paths.',
     });
+  const [onlyCandidate] = candidates;
+  if (onlyCandidate !== undefined) return onlyCandidate;
   // If the storage list couldn't be read, report that error rather than "not found", because the name could belong to a disabled
   // storage.
-  const [failure] = disabled.problems;
+  const [failure] = disabledStorages.problems;
   if (failure !== undefined) throw errorOf(failure, 'The storage list');
   throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });
 }
@@ -76,19 +77,26 @@ async function resolveName(call: Call, given: string, inventory: Inventory): Pro
  * permissions inherited from it are missing.
  */
 export async function guestCoverageAt(call: Call, path: string, inventory: Inventory): Promise<Gaps> {
-  const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
-  if (Number.isNaN(vmid) || inventory.guests.some((guest) => guest.vmid === vmid)) return NO_GAPS;
-  const coverage = await guestCoverage(call);
+  const vmid = vmidAt(path);
+  if (vmid === undefined || inventory.guests.some((guest) => guest.vmid === vmid)) return NO_GAPS;
+  const guestListGaps = await guestCoverage(call);
   // The token sees all guests, so this one isn't hidden: it doesn't exist.
-  if (coverage.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
-  return mergeGaps(coverage, {
+  if (guestListGaps.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
+  return mergeGaps(guestListGaps, {
     ...NO_GAPS,
     coverage: 'unknown',
     why: [`guest ${vmid} is not visible, so permissions from its pool are not included`],
   });
 }
 
+/** Returns 100 for `/vms/100`, and undefined for a path that isn't a guest's. */
+function vmidAt(path: string): number | undefined {
+  const digits = /^\/vms\/(\d+)$/.exec(path)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
+
 interface PoolMembership {
+  /** The pools that contain the object, by its ACL path. */
   readonly poolsOf: ReadonlyMap<string, readonly string[]>;
   readonly gaps: Gaps;
   /** The pools whose members weren't read. */
@@ -97,28 +105,27 @@ interface PoolMembership {
 
 /** Finds the pools that contain an object. Guests are looked up in the inventory; others take one request per pool. */
 export async function readPoolMembership(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
-  const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
+  const vmid = vmidAt(path);
   if (vmid !== undefined) {
-    const pool = inventory.guests.find((guest) => guest.vmid === Number(vmid))?.pool;
+    const pool = inventory.guests.find((guest) => guest.vmid === vmid)?.pool;
     return { poolsOf: new Map(pool === undefined ? [] : [[path, [pool]]]), gaps: NO_GAPS, unread: [] };
   }
   const containsObject = membershipTest(path);
+  // Other objects, such as nodes, are in no pool.
   if (containsObject === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
-  const pools = await readPools(call);
-  const selected = pools.data.slice(0, MAX_POOLS);
-  const members = await Promise.all(
-    selected.map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools.data))) })),
+  const { data: pools, ...poolListGaps } = await readPools(call);
+  const readings = await Promise.all(
+    pools
+      .slice(0, MAX_POOLS)
+      .map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools))) })),
   );
-  const containing = members
-    .filter((result) => result.data !== undefined && containsObject(result.data))
-    .map((result) => result.pool);
+  const containing = readings.filter(({ data: members }) => members !== undefined && containsObject(members));
+  const skipped = pools.slice(MAX_POOLS);
+  const failed = readings.filter(({ data: members }) => members === undefined);
   return {
-    poolsOf: new Map([[path, containing]]),
-    gaps: mergeGaps(pools, ...members),
-    unread: [
-      ...pools.data.slice(MAX_POOLS).map((entry) => entry.pool),
-      ...members.filter((result) => result.data === undefined).map((result) => result.pool),
-    ],
+    poolsOf: new Map([[path, containing.map(({ pool }) => pool)]]),
+    gaps: mergeGaps(poolListGaps, ...readings),
+    unread: [...skipped, ...failed].map(({ pool }) => pool),
   };
 }
 
@@ -131,5 +138,6 @@ function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefi
   if (storage !== undefined) return (pool) => pool.storages.includes(storage);
   const [, vnet, tag = ''] = VNET_PATH.exec(path) ?? [];
   if (vnet === undefined) return undefined;
+  // A pool has either this very VNet and tag, or the VNet with any tag (`*`).
   return (pool) => pool.networks.includes(`vnet/${vnet}${tag}`) || pool.networks.includes(`vnet/${vnet}/*`);
 }

@@ -1,0 +1,59 @@
+import type { AccessToken, AccessUser } from '../../pve/access/read-access.ts';
+import { isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
+import { groupEntries, ownEntries } from './acl-entries.ts';
+import type { AccessFacts } from './holders.ts';
+import { type Resolution, ROOT } from './permission-resolution.ts';
+import { enabledFactorsOf } from './second-factors.ts';
+
+/**
+ * Returns the ACL paths to check for a user or token: `/`, plus every path with an entry for the user, their groups or the token.
+ */
+export function pathsToCheck({ acl }: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
+  const tokenEntries = token === undefined ? [] : ownEntries(acl, token.id);
+  const entries = [...ownEntries(acl, user.user), ...groupEntries(acl, user.groups), ...tokenEntries];
+  return [...new Set(['/', ...entries.map((row) => row.path)])];
+}
+
+/**
+ * Paths on which administrator privileges amount to full control. Anyone who can grant permissions, open a node shell or modify
+ * users can obtain every other privilege.
+ */
+const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
+
+/**
+ * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `has admin rights` is downgraded
+ * to `can make changes`.
+ */
+export function highestLevel(
+  facts: AccessFacts,
+  resolution: Resolution,
+  user: AccessUser,
+  token?: AccessToken,
+): Level | undefined {
+  const levels = pathsToCheck(facts, user, token).flatMap((path) => {
+    const level = levelOf(relevantPrivileges(resolution, token?.id ?? user.user, path));
+    const isLimitedAdmin = level === 'has admin rights' && !FULL_CONTROL_PATHS.test(path);
+    return isLimitedAdmin ? 'can make changes' : (level ?? []);
+  });
+  return levels.sort((a, b) => LEVEL_RANK[a] - LEVEL_RANK[b])[0];
+}
+
+export function relevantPrivileges(resolution: Resolution, id: string, path: string): readonly string[] {
+  return [...resolution.privileges(id, path).keys()].filter((privilege) => isRelevant(privilege, path));
+}
+
+/**
+ * Whether the user seems to exist only to own tokens, as the guides of Terraform and of monitoring tools recommend. The API
+ * doesn't show whether a user has a password, so any sign of a person counts against it: a name, an address or a second
+ * factor.
+ */
+export function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessUser): boolean {
+  if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
+  // The users of any other realm come from a directory or an identity provider, where they have a login.
+  if (user.realm !== 'pve' && user.realm !== 'pam') return false;
+  const hasSecondFactor = user.legacyKeys || enabledFactorsOf(facts.tfa ?? [], user).length > 0;
+  if (hasSecondFactor) return false;
+  // Some token must be as powerful as the user, because privileges that no token has can only be used by logging in.
+  const level = highestLevel(facts, resolution, user);
+  return user.tokens.some((token) => highestLevel(facts, resolution, user, token) === level);
+}
