@@ -9,7 +9,7 @@
  * 5. the other stopped groups, and then the remaining originals
  * 6. groups in a sync job's target, which are probably copies
  *
- * If all groups fit in the overview's *sample* (see `SAMPLE_LIMITS`), their order stays as it is.
+ * The overview reads only a *sample*: the first groups, up to `SAMPLE_LIMITS`. If all fit in it, their order stays as it is.
  */
 
 import { parseUpid } from '../../pbs/api/upid.ts';
@@ -26,6 +26,8 @@ import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './re
 
 /** How much the overview reads of a large server. Each group costs a request. */
 const SAMPLE_LIMITS = { groups: 80, snapshots: 4_000 };
+/** Weekly backups look stopped on most days, so stopped groups take at most a quarter of a sample ahead of the preferred ones. */
+const MAX_URGENT_STOPPED = SAMPLE_LIMITS.groups / 4;
 const MAX_LOGS = 7;
 /** A group whose last backup is between these ages, in seconds, looks as if its backups stopped lately. */
 const STOPPED_MIN_AGE = 2 * DAY;
@@ -44,24 +46,21 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   if (fitsSample(groups)) return groups;
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
   const failures = await Promise.all([...survey.servers.values()].map(readFailedGroups));
-  const failedVerifications = new Set(failures.flatMap(({ listed }) => listed));
-  const mentionedInFailures = new Set(failures.flatMap(({ mentioned }) => mentioned));
+  const onClosingLists = new Set(failures.flatMap(({ onClosingList }) => onClosingList));
+  const inIdsOrErrors = new Set(failures.flatMap(({ inIdOrErrors }) => inIdOrErrors));
   const hasFailedVerification = (group: ServerGroup): boolean =>
-    failedVerifications.has(`${group.server} ${placeText(group)} ${groupName(group)}`);
+    onClosingLists.has(`${group.server} ${placeText(group)} ${groupName(group)}`);
   const hasFailedTask = (group: ServerGroup): boolean =>
-    mentionedInFailures.has(`${group.server} ${group.datastore} ${groupName(group)}`);
-  const originals = groups.filter((group) => routes.every((route) => syncSourceOf(route, group) === undefined));
-  const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
-    lastFinished === undefined || (now - lastFinished > STOPPED_MIN_AGE && now - lastFinished < STOPPED_MAX_AGE);
-  // Weekly backups look stopped on most days, so stopped groups take at most a quarter of a sample ahead of the preferred
-  // ones.
-  const stopped = originals.filter(hasStopped);
+    inIdsOrErrors.has(`${group.server} ${group.datastore} ${groupName(group)}`);
+  const isInSyncTarget = (group: ServerGroup): boolean => routes.some((route) => syncSourceOf(route, group) !== undefined);
+  const originals = groups.filter((group) => !isInSyncTarget(group));
+  const stopped = originals.filter((group) => seemsStopped(group, now));
   // A group can be in several of these lists. The set keeps it at its first position.
   return [
     ...new Set([
       ...groups.filter(hasFailedVerification),
       ...groups.filter(hasFailedTask),
-      ...stopped.slice(0, SAMPLE_LIMITS.groups / 4),
+      ...stopped.slice(0, MAX_URGENT_STOPPED),
       ...preferred.flatMap((key) => byKey.get(key) ?? []),
       ...stopped,
       ...originals,
@@ -70,46 +69,56 @@ export async function readUrgentFirst(survey: Survey, preferred: readonly string
   ];
 }
 
+/** Whether a group shows no finished backup, or its backups seem to have stopped lately. */
+function seemsStopped({ lastFinished }: ServerGroup, now: number): boolean {
+  if (lastFinished === undefined) return true;
+  const age = now - lastFinished;
+  return age > STOPPED_MIN_AGE && age < STOPPED_MAX_AGE;
+}
+
 /** The first groups that the overview can afford. */
 export function sampleOf(groups: readonly ServerGroup[]): readonly ServerGroup[] {
   return fitsSample(groups) ? groups : withinBudget(groups.slice(0, SAMPLE_LIMITS.groups), SAMPLE_LIMITS.snapshots);
 }
 
 function fitsSample(groups: readonly ServerGroup[]): boolean {
-  return countOf(groups) <= SAMPLE_LIMITS.snapshots && planSnapshotRequests(groups, groups).length <= SAMPLE_LIMITS.groups;
+  const snapshotCount = countOf(groups);
+  if (snapshotCount > SAMPLE_LIMITS.snapshots) return false;
+  const requestsToReadAll = planSnapshotRequests(groups, groups);
+  return requestsToReadAll.length <= SAMPLE_LIMITS.groups;
 }
 
 /** The groups that a server's failed tasks name. */
 interface FailedGroups {
-  /** Those on a verification's closing list, which has their namespaces: `pbs main/office vm/100`. */
-  readonly listed: readonly string[];
-  /** Those in a task's id or in a verification's errors, which have none: `pbs main vm/100`. */
-  readonly mentioned: readonly string[];
+  /** Those listed at the end of a verification's log, with their namespaces: `pbs main/office vm/100`. */
+  readonly onClosingList: readonly string[];
+  /** Those in a task's id or in a verification's errors, without their namespaces: `pbs main vm/100`. */
+  readonly inIdOrErrors: readonly string[];
 }
 
 /** Finds the groups that a server's failed tasks name. It reads the logs of a few failed verifications for that. */
 async function readFailedGroups({ server, call, rights, problemTasks, verifyJobs = [] }: ServerSurvey): Promise<FailedGroups> {
-  const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
-  const verifications = failed.filter(({ type }) => type.startsWith('verif')).map(({ upid }) => upid);
+  const failedTasks = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
+  const failedVerificationIds = failedTasks.filter(({ type }) => type.startsWith('verif')).map(({ upid }) => upid);
   // Add each verify job's last run if it failed, because a monthly job's can be older than the tasks that were listed.
-  const failedJobRuns = verifyJobs.flatMap(({ last }) => (outcomeOf(last?.status) === 'failed' ? (last?.upid ?? []) : []));
-  const upids = seesAllTasks(rights) ? unique([...verifications, ...failedJobRuns]) : [];
+  const failedJobRunIds = verifyJobs.flatMap(({ last }) => (outcomeOf(last?.status) === 'failed' ? (last?.upid ?? []) : []));
+  const upids = seesAllTasks(rights) ? unique([...failedVerificationIds, ...failedJobRunIds]) : [];
   // Ignore a log that can't be read. It changes only the order, and the answer says which groups it left unread.
   const { data: logs } = await readLogs(call, upids.slice(0, MAX_LOGS));
   const inErrors = [...logs.values()].flatMap(reasonsOf).flatMap((line) => {
     const [, datastore, group] = VERIFY_LINE.exec(line) ?? [];
     return group === undefined ? [] : [`${datastore} ${group}`];
   });
-  const inTaskIds = failed.map((task) => `${datastoreOf(task)} ${groupOf(task)}`);
+  const inTaskIds = failedTasks.map((task) => `${datastoreOf(task)} ${groupOf(task)}`);
   const withServer = (name: string): string => `${server} ${name}`;
   return {
-    listed: [...logs].flatMap(([upid, log]) => listFailedGroups(upid, log)).map(withServer),
-    mentioned: [...inTaskIds, ...inErrors].map(withServer),
+    onClosingList: [...logs].flatMap(([upid, log]) => parseClosingList(upid, log)).map(withServer),
+    inIdOrErrors: [...inTaskIds, ...inErrors].map(withServer),
   };
 }
 
 /** Names the groups on a verification's closing list, such as `main/office vm/100`. */
-function listFailedGroups(upid: string, { lines }: TaskLog): readonly string[] {
+function parseClosingList(upid: string, { lines }: TaskLog): readonly string[] {
   const task = parseUpid(upid);
   const datastore = task && datastoreOf(task);
   if (datastore === undefined) return [];

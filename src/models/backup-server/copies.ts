@@ -27,6 +27,9 @@ import { filterVerdicts } from './group-filter.ts';
 import { isKnownAt, type ListedServer } from './read-servers.ts';
 import { groupKey, type ServerGroup, type Survey } from './read-survey.ts';
 
+/** Eight days: the time that a job of unknown schedule is given, which is also enough for a weekly one. */
+const WEEKLY_ALLOWANCE = UNKNOWN_SCHEDULE;
+
 /** The copy of a group that one sync job has made, or should have made. */
 export interface SyncedCopy {
   readonly route: CopyRoute;
@@ -38,6 +41,7 @@ export interface SyncedCopy {
    * - `unseen`: the target can't be read, or what it holds under this name may be another guest's
    */
   readonly state: 'current' | 'behind' | 'missing' | 'waiting' | 'filtered' | 'unseen';
+  /** Whether the job skips the group, by its filter or its `encrypted-only`. An earlier copy may still exist. */
   readonly isFiltered: boolean;
   /** Whether the job is to blame for the state `behind` or `missing`. One that is new, or has only just begun, isn't. */
   readonly isOverdue: boolean;
@@ -80,7 +84,8 @@ export function knownGroupsOf({
     groups: [...servers.values()].flatMap(({ groups }) => groups),
     tapeJobs: new Map([...servers].map(([name, { tapeJobs }]) => [name, tapeJobs])),
     isKnown(end) {
-      const server = servers.get(end.server ?? '');
+      // A remote that isn't a configured server has no `server`.
+      const server = end.server === undefined ? undefined : servers.get(end.server);
       return server !== undefined && isKnownAt(server, end);
     },
   };
@@ -105,9 +110,8 @@ export function createCopyFinder(
   const byKey = new Map(groups.map((group) => [groupKey(group), group]));
   const names = [...new Set(groups.map(groupName))];
   const jobs = [...routes.map(({ job }) => job), ...[...tapeJobs.values()].flat()];
-  const verdictsByJob = new Map(
-    jobs.map((job) => [job, job.filters.length === 0 ? undefined : filterVerdicts(job.filters, names)]),
-  );
+  const filteringJobs = jobs.filter((job) => job.filters.length > 0);
+  const verdictsByJob = new Map(filteringJobs.map((job) => [job, filterVerdicts(job.filters, names)]));
   const facts: CopyFacts = {
     now,
     routes,
@@ -122,7 +126,7 @@ export function createCopyFinder(
       const place = syncTargetOf(route, group);
       if (place === undefined) return [];
       const copy = judgeCopy(facts, route, place, group);
-      return [{ ...copy, isOverdue: isOverdue(copy.state, route.job, now) }];
+      return [{ ...copy, isOverdue: isJobToBlame(copy.state, route.job, now) }];
     }),
     tapes: (tapeJobs.get(group.server) ?? []).filter((job) => covers(job, group) && facts.selects(job, group) !== false),
     origin: findOrigin(facts, group),
@@ -131,37 +135,40 @@ export function createCopyFinder(
 
 /** Judges what one sync job has made of a group at its target `place`. */
 function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original: ServerGroup): Omit<SyncedCopy, 'isOverdue'> {
-  const { now, snapshots, isKnown } = facts;
   const { job } = route;
   const isSelected = facts.selects(job, original);
   const obstacle = isSelected === false ? undefined : findObstacle(facts, job, original);
   const isFiltered = isSelected === false || obstacle === 'unencrypted';
-  const targetGroup = facts.groupAt(place, original);
-  const isAmbiguous = targetGroup !== undefined && mayBeAnotherGuests(facts, route, original, targetGroup);
-  const group = isAmbiguous ? undefined : targetGroup;
+  const groupAtTarget = facts.groupAt(place, original);
+  const isAmbiguous = groupAtTarget !== undefined && mayBeAnotherGuests(facts, route, original, groupAtTarget);
+  const copy = isAmbiguous ? undefined : groupAtTarget;
   // Ignore snapshots that are dated in the future. They would make the copy look current, while the job skips all real ones as
   // older.
-  const newest = group && newestUsableTime(facts, group, ({ time }) => time <= now + DAY);
+  const copiedTime = copy && newestUsableTime(facts, copy, ({ time }) => time <= facts.now + DAY);
   // Nothing falls due for a job that skips the group, so an earlier copy is compared with the newest original.
   const dueTime = isFiltered ? newestUsableTime(facts, original) : newestDueTime(facts, job, original);
-  const copy = { route, place, isFiltered, obstacle, group, newest };
+  const hasUnreadSnapshots = copy !== undefined && !facts.snapshots.has(copy);
 
-  // There is a usable copy, so the question is whether it is new enough.
-  if (newest !== undefined) {
-    const isBehind = newest < (dueTime ?? 0) || isStalled(facts, job, original, newest);
-    if (!isBehind) return { ...copy, state: 'current' };
+  function stateOfUsableCopy(time: number): SyncedCopy['state'] {
+    const lacksDueBackup = dueTime !== undefined && time < dueTime;
+    const isBehind = lacksDueBackup || isStalled(facts, job, original, time);
+    if (!isBehind) return 'current';
     // An old server's list of groups can understate the last backup, and the snapshots that would show it weren't read.
-    const mayHaveUnreadNewer = group?.mayHaveNewer === true && !snapshots.has(group);
-    return { ...copy, state: mayHaveUnreadNewer ? 'unseen' : 'behind' };
+    return hasUnreadSnapshots && copy.mayHaveNewer === true ? 'unseen' : 'behind';
   }
-  // No usable copy was seen. The rest decides whether there should be one, and whether it could have been overlooked.
-  if (isFiltered) return { ...copy, state: 'filtered' };
-  const isTargetUnread = !isKnown(place);
-  if (isTargetUnread) return { ...copy, state: lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen' };
-  const mayHaveUnreadUsable = group !== undefined && group.count > 1 && !snapshots.has(group);
-  if (isAmbiguous || mayHaveUnreadUsable) return { ...copy, state: 'unseen' };
-  const isCopyExpected = dueTime !== undefined && isSelected === true;
-  return { ...copy, state: isCopyExpected ? 'missing' : 'waiting' };
+
+  function stateWithoutUsableCopy(): SyncedCopy['state'] {
+    if (isFiltered) return 'filtered';
+    // The target can't be read, but the source alone may show that the job has nothing new to take.
+    if (!facts.isKnown(place)) return lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen';
+    // The group at the target may be this guest's after all, or have a usable snapshot among those that weren't read.
+    if (isAmbiguous || (hasUnreadSnapshots && copy.count > 1)) return 'unseen';
+    const isCopyExpected = dueTime !== undefined && isSelected === true;
+    return isCopyExpected ? 'missing' : 'waiting';
+  }
+
+  const state = copiedTime === undefined ? stateWithoutUsableCopy() : stateOfUsableCopy(copiedTime);
+  return { route, place, isFiltered, obstacle, group: copy, newest: copiedTime, state };
 }
 
 /**
@@ -209,30 +216,36 @@ function hasJobsOwner(job: SyncJob, group: ServerGroup): boolean {
  */
 function isStalled(facts: CopyFacts, job: SyncJob, original: ServerGroup, copiedTime: number): boolean {
   const snapshots = facts.snapshots.get(original) ?? [];
-  const areAllOriginalsNewer = (snapshots.at(-1)?.time ?? 0) > copiedTime;
+  const oldestOriginal = snapshots.at(-1);
+  const isCopiedBackupPruned = oldestOriginal !== undefined && oldestOriginal.time > copiedTime;
   // A single waiting backup isn't enough: if backups are rare, it may just not have been verified yet.
   const waitingSnapshots = snapshots.filter((snapshot) => isUsable(snapshot) && snapshot.time > copiedTime);
-  const isPilingUp = job.verifiedOnly && waitingSnapshots.length > 1;
-  const lastVerifiedAt = snapshots.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0);
-  const lastProgressAt = Math.max(copiedTime, job.verifiedOnly ? lastVerifiedAt : 0);
-  // Allow eight more days, or only four for a job without a schedule, whose allowed delay is long already.
-  const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-  const stalledFor = facts.now - lastProgressAt;
-  return (areAllOriginalsNewer || isPilingUp) && stalledFor > allowedDelay(facts, job, original) + margin;
+  const isWaitingForVerification = job.verifiedOnly && waitingSnapshots.length > 1;
+  if (!isCopiedBackupPruned && !isWaitingForVerification) return false;
+
+  // For a job that takes only verified backups, a verification counts as progress too.
+  const verificationTimes = job.verifiedOnly ? snapshots.flatMap(({ verification }) => verification?.time ?? []) : [];
+  const lastProgressAt = verificationTimes.reduce((last, time) => Math.max(last, time), copiedTime);
+  // A job without a schedule gets half the margin, because its allowed delay is long already.
+  const margin = isScheduled(job) ? WEEKLY_ALLOWANCE : WEEKLY_ALLOWANCE / 2;
+  return facts.now - lastProgressAt > allowedDelay(facts, job, original) + margin;
 }
 
 /** The time of the newest backup that the job should have copied by now. */
 function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): number | undefined {
   const { verifiedOnly, encryptedOnly } = job;
+  // Only the snapshots show which backups such a job would take.
   if (!facts.snapshots.has(group) && (verifiedOnly || encryptedOnly)) return undefined;
   const cutOff = facts.now - allowedDelay(facts, job, group);
   const isDue = ({ time, verification, encryption }: Snapshot): boolean => {
     if (time >= cutOff) return false;
     if (encryptedOnly && encryption !== 'encrypted') return false;
     if (!verifiedOnly) return true;
+    // It is marked as failed, if only because another copy of it failed, so the job won't take it.
+    if (verification?.state === 'failed-elsewhere') return false;
     // The delay counts from the verification. A backup that has none gets as long to be verified as a weekly job would need.
-    const verifiedAt = verification?.time ?? time + UNKNOWN_SCHEDULE;
-    return verification?.state !== 'failed-elsewhere' && verifiedAt < cutOff;
+    const verifiedAt = verification?.time ?? time + WEEKLY_ALLOWANCE;
+    return verifiedAt < cutOff;
   };
   const newest = newestUsableTime(facts, group, isDue);
   // The time is checked again, because `isDue` isn't applied to a group whose snapshots weren't read.
@@ -245,8 +258,8 @@ function newestDueTime(facts: CopyFacts, job: SyncJob, group: ServerGroup): numb
  */
 function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGroup, dueTime: number | undefined): boolean {
   if (!job.verifiedOnly || !isScheduled(job) || dueTime === undefined) return false;
-  const newestVerifiedTime = newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok') ?? 0;
-  return dueTime > newestVerifiedTime;
+  const newestVerifiedTime = newestUsableTime(facts, original, ({ verification }) => verification?.state === 'ok');
+  return newestVerifiedTime === undefined || newestVerifiedTime < dueTime;
 }
 
 /** Whether the group at a job's target may be another guest's: a client writes it, or a second job brings that name there too. */
@@ -281,10 +294,10 @@ function findOrigin(facts: CopyFacts, group: ServerGroup): Copies['origin'] {
 }
 
 /** Whether the job has had its chance to make a copy that is behind or missing. */
-function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
+function isJobToBlame(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
   if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
-  // Its removable disk was unplugged at its last run. A disk that has just come back is behind until the next run, and an absence
-  // that lasts is the job's own finding.
+  // Its removable disk was unplugged at its last run. A disk that has just come back is behind until the next run, and a long
+  // absence is reported for the job instead.
   if (foundNoDisk(job.last)) return false;
   const { status, start = now } = job.last;
   const hasRunEnded = status !== undefined;
@@ -293,17 +306,20 @@ function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boole
   return state === 'behind' && now - start > allowedAge(job);
 }
 
-/** Names one end of a sync job: `second/office`, or `far:second/office` if it is on another server than `from`. */
-export function endText(end: RouteEnd, from: string): string {
+/** Names one end of a sync job: `second/office`, or `far:second/office` if it is on another server than `homeServer`. */
+export function endText(end: RouteEnd, homeServer: string): string {
   const host = end.server ?? end.remote;
-  return host === from ? placeText(end) : `${host}:${placeText(end)}`;
+  return host === homeServer ? placeText(end) : `${host}:${placeText(end)}`;
 }
 
 /** Whether a group's backups exist a second time. Unless the token sees every job that could copy them, the answer is never `none`. */
 export function secondCopyOf({ synced, tapes, origin }: Copies, survey: Survey): 'yes' | 'behind' | 'unseen' | 'none' {
   const has = (state: SyncedCopy['state']): boolean => synced.some((copy) => copy.state === state);
-  if (has('current') || origin?.group?.lastFinished !== undefined) return 'yes';
+  // If the group is itself a copy, its original is the second one.
+  const hasOriginalWithBackup = origin?.group?.lastFinished !== undefined;
+  if (has('current') || hasOriginalWithBackup) return 'yes';
   if (has('behind')) return 'behind';
-  const mayHaveUnseenCopy = has('unseen') || tapes.some(({ last }) => last !== undefined) || origin !== undefined;
+  const hasTapeJobRun = tapes.some(({ last }) => last !== undefined);
+  const mayHaveUnseenCopy = has('unseen') || hasTapeJobRun || origin !== undefined;
   return mayHaveUnseenCopy || !survey.showsAllCopyJobs ? 'unseen' : 'none';
 }

@@ -64,10 +64,11 @@ export interface GroupVerdict {
   readonly newestUsable: Snapshot | undefined;
   /** The newest snapshot that was written to its end, whatever has become of it. The next backup builds on it. */
   readonly newestWritten: Snapshot | undefined;
+  /** The snapshots that failed verification. */
   readonly failed: readonly Snapshot[];
-  /** Those that failed verification, lack a chunk or have a damaged manifest. */
+  /** The snapshots with any damage: they failed verification, lack a chunk or have a damaged manifest. */
   readonly damaged: readonly Snapshot[];
-  /** Those that may need a bad chunk. */
+  /** The snapshots that may need a bad chunk. */
   readonly doubtfulSnapshots: ReadonlySet<Snapshot>;
   /** What each finished snapshot's verification is worth. */
   readonly verified: ReadonlyMap<Snapshot, Verified>;
@@ -118,14 +119,18 @@ export function createGroupJudge(
     if (index === undefined) throw new Error(`${group.server} was not surveyed`);
     const { server, usesJobs } = index;
     const copies = copiesOf(group);
+    const newest = snapshots?.[0];
     const finished = snapshots?.filter((snapshot) => snapshot.finished);
     const { lastFinishedAt, interval, isOverdue } = judgeSchedule(group, finished, copies, server, now);
-    const doubtfulSnapshots = doubtfulAmong(snapshots ?? []);
     const tasks = index.backupTasks(group);
-    const owners = index.currentOwners.get(placeText(group));
+    const currentOwners = index.currentOwners.get(placeText(group));
+
+    const doubtfulSnapshots = doubtfulAmong(snapshots ?? []);
     const verifyJobs = server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
+    // A sync copies a snapshot's verification too, so the `location` is needed to tell whether this very copy was verified.
     const location = locationOf(group, copies.origin?.place, hostNames);
     const verifyFacts = { location, verifyJobs, usesJobs, doubtfulSnapshots };
+
     const verdict = {
       group,
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
@@ -136,20 +141,22 @@ export function createGroupJudge(
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtfulSnapshots,
       verified: new Map(finished?.map((snapshot) => [snapshot, judgeVerification(snapshot, verifyFacts, now)])),
-      writing: findSnapshotInProgress(survey, server, group, snapshots?.[0], tasks, now),
+      writing: findSnapshotInProgress(survey, server, group, newest, tasks, now),
       isOverdue,
       interval,
-      hasOtherOwner: isOverdue && owners !== undefined && !owners.has(group.owner),
-      failedTask: findFailedTask(tasks, lastFinishedAt, snapshots?.[0]),
-      // A task names no namespace, so only its snapshot shows that it is this group's.
-      longTask: tasks.find(
-        (task) => runsLong(server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
-      ),
+      hasOtherOwner: isOverdue && currentOwners !== undefined && !currentOwners.has(group.owner),
+      failedTask: findFailedTask(tasks, lastFinishedAt, newest),
+      longTask: tasks.find((task) => runsLong(server.call, task) && hasSnapshotOf(task, snapshots ?? [])),
       copies,
     };
     const isReadOnly = server.stores.some(({ datastore, state }) => datastore === group.datastore && state === 'read-only');
-    return { ...verdict, state: stateOf(verdict, isReadOnly, now) };
+    return { ...verdict, state: stateOf(verdict, { isReadOnly, now }) };
   };
+}
+
+/** A task names no namespace, so only a snapshot from about its start shows that it is this group's. */
+function hasSnapshotOf({ start }: Task, snapshots: readonly Snapshot[]): boolean {
+  return snapshots.some(({ time }) => Math.abs(start - time) < HOUR);
 }
 
 /**
@@ -166,7 +173,8 @@ function judgeSchedule(
 ) {
   const lastFinishedAt = finished === undefined ? group.lastFinished : finished[0]?.time;
   const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], zone?.offsetAt(now) ?? 0);
-  const syncPause = longestPause(origin?.route.job.schedule ?? '') ?? 0;
+  const syncSchedule = origin?.route.job.schedule;
+  const syncPause = syncSchedule === undefined ? 0 : (longestPause(syncSchedule) ?? 0);
   // Without the snapshots, an old server's list of groups can understate the last backup (`mayHaveNewer`).
   const isLastKnown = lastFinishedAt !== undefined && (finished !== undefined || group.mayHaveNewer !== true);
   return { lastFinishedAt, interval, isOverdue: isLastKnown && now - lastFinishedAt > allowedAge + syncPause };
@@ -186,36 +194,45 @@ function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snap
 }
 
 /**
- * Sums up a verdict in one word. The first case that applies decides.
- *
- * @param isReadOnly whether the group's datastore is in read-only maintenance
+ * Sums up a verdict in one word. A problem with the latest backup comes first, then backups that have stopped, and then problems
+ * further back. `isReadOnly` says that the group's datastore is in read-only maintenance.
  */
 function stateOf(
-  { group, snapshots, isOverdue, writing, failed, damaged, doubtfulSnapshots, newestWritten }: Omit<GroupVerdict, 'state'>,
-  isReadOnly: boolean,
-  now: number,
+  verdict: Omit<GroupVerdict, 'state'>,
+  { isReadOnly, now }: { readonly isReadOnly: boolean; readonly now: number },
 ): GroupState {
-  // A snapshot that is certainly being written doesn't count yet.
-  const settled = snapshots?.filter((snapshot) => snapshot !== writing?.snapshot || writing.maybe) ?? [];
-  const [newest] = settled;
-  const newestFinished = settled.find(({ finished }) => finished);
-  const isOld = now - (newest?.time ?? group.lastFinished ?? now) > DORMANT_AFTER;
-
+  const { group, snapshots, isOverdue, writing } = verdict;
   if (group.count === 0) return 'empty';
-  if (newestWritten?.hasDamagedManifest === true) return 'damaged';
-  if (newestFinished?.verification?.state === 'failed') return 'failed';
-  if (newest?.finished === false && !isOld) return 'unfinished';
-  if (isOverdue && (isReadOnly || newest?.protected === true)) return 'kept';
-  if (isOverdue && isOld) return 'dormant';
-  if (isOverdue) return 'stale';
+  // A snapshot that is certainly being written doesn't count yet.
+  const beingWritten = writing?.maybe === false ? writing.snapshot : undefined;
+  const ended = snapshots?.filter((snapshot) => snapshot !== beingWritten) ?? [];
+  const [lastAttempt] = ended;
+  const lastFinished = ended.find(({ finished }) => finished);
+  const lastActiveAt = lastAttempt?.time ?? group.lastFinished;
+  const isLongIdle = lastActiveAt !== undefined && now - lastActiveAt > DORMANT_AFTER;
+
+  // 1. The latest backup is bad. If it was interrupted long ago, it matters more that backups have stopped.
+  if (verdict.newestWritten?.hasDamagedManifest === true) return 'damaged';
+  if (lastFinished?.verification?.state === 'failed') return 'failed';
+  if (lastAttempt?.finished === false && !isLongIdle) return 'unfinished';
+
+  // 2. Backups have stopped. The time of the last one can show that even if the snapshots weren't read.
+  if (isOverdue) {
+    const isKeptOnPurpose = isReadOnly || lastAttempt?.protected === true;
+    if (isKeptOnPurpose) return 'kept';
+    return isLongIdle ? 'dormant' : 'stale';
+  }
   if (snapshots === undefined) return 'unread';
-  // All that it holds are attempts that were interrupted long ago.
-  if (isOld && newestFinished === undefined) return 'dormant';
-  if (failed.length === 0 && newestFinished !== undefined && doubtfulSnapshots.has(newestFinished)) return 'doubtful';
-  if (damaged.length > 0) return 'older-failed';
-  // Its only snapshot is still being written.
-  if (newest === undefined) return 'running';
-  return 'ok';
+  // It has no finished backup, so none is overdue. All that it holds are attempts that were interrupted long ago.
+  if (isLongIdle && lastFinished === undefined) return 'dormant';
+
+  // 3. Lesser problems. A failed verification is certain, so it outranks a doubt.
+  const isLastInDoubt = lastFinished !== undefined && verdict.doubtfulSnapshots.has(lastFinished);
+  if (isLastInDoubt && verdict.failed.length === 0) return 'doubtful';
+  if (verdict.damaged.length > 0) return 'older-failed';
+
+  // With no attempt that has ended, its only snapshot is still being written.
+  return lastAttempt === undefined ? 'running' : 'ok';
 }
 
 /**
@@ -243,6 +260,7 @@ function findSnapshotInProgress(
 /** What is needed to judge a server's groups. */
 function indexServer(server: ServerSurvey, now: number) {
   const { verifyJobs = [], pruneJobs = [], syncJobs } = server;
+  // Whether any of the server's jobs has run.
   const usesJobs = [...verifyJobs, ...pruneJobs, ...syncJobs].some(({ last }) => last !== undefined);
   return { server, usesJobs, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
 }

@@ -25,8 +25,8 @@ export interface Loss {
   readonly counted: number;
   /** About how many there are now. */
   readonly left: number;
-  /** The empty namespaces, which may have held the missing backups. */
-  readonly empty: readonly string[];
+  /** These may have held the missing backups. */
+  readonly emptyNamespaces: readonly string[];
   /** True if the token can't read the ACL, so that a NoAccess entry would look the same. */
   readonly mayBeHidden: boolean;
 }
@@ -39,12 +39,17 @@ const MIN_SHARE_LEFT = 1 / 2;
  * none unless the whole datastore was listed.
  */
 function emptyNamespacesOf({ datastore, namespaces = [] }: Datastore, server: ListedServer): readonly string[] {
-  const isListed = namespaces.every((namespace) => server.complete.has(placeText({ datastore, namespace })));
-  const { hidden } = server.rights.canSeeAll('backups', 'Datastore.Audit', `/datastore/${datastore}`);
-  if (!isListed || hidden.length > 0) return [];
-  const groupsWithBackups = server.groups.filter((group) => group.datastore === datastore && hasFinished(group));
-  const inUse = new Set([...groupsWithBackups.map(({ namespace }) => namespace), ...namespaces.flatMap(parentOf)]);
-  return namespaces.filter((namespace) => !inUse.has(namespace));
+  const { complete: fullyListedPlaces, rights } = server;
+  const isFullyListed = namespaces.every((namespace) => fullyListedPlaces.has(placeText({ datastore, namespace })));
+  const isPartlyHidden = rights.canSeeAll('backups', 'Datastore.Audit', `/datastore/${datastore}`).hidden.length > 0;
+  if (!isFullyListed || isPartlyHidden) return [];
+  const withBackups = new Set(groupsWithBackups(datastore, server).map(({ namespace }) => namespace));
+  const withChildren = new Set(namespaces.flatMap(parentOf));
+  return namespaces.filter((namespace) => !withBackups.has(namespace) && !withChildren.has(namespace));
+}
+
+function groupsWithBackups(datastore: string, { groups }: ListedServer): ListedServer['groups'] {
+  return groups.filter((group) => group.datastore === datastore && hasFinished(group));
 }
 
 /** Returns `prod` for `prod/pve`, the root (`''`) for `prod`, and nothing for the root. */
@@ -53,23 +58,25 @@ function parentOf(namespace: string): readonly string[] {
 }
 
 /** Reports a loss if a namespace is empty, and less than half of the `counted` index files are left. */
-function detectLoss(store: Datastore, server: ListedServer, counted = 0): Loss | undefined {
-  const empty = emptyNamespacesOf(store, server);
-  // Estimate the index files, by assuming that each of a group's snapshots has as many as its newest.
-  const left = server.groups
-    .filter((group) => group.datastore === store.datastore && hasFinished(group))
-    .reduce((sum, { count, indexFiles = 1 }) => sum + count * Math.max(1, indexFiles), 0);
-  const mayBeHidden = server.rights.ownAcl === undefined;
-  return empty.length > 0 && left < counted * MIN_SHARE_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
+function detectLoss(store: Datastore, server: ListedServer, counted: number | undefined): Loss | undefined {
+  const emptyNamespaces = emptyNamespacesOf(store, server);
+  if (counted === undefined || emptyNamespaces.length === 0) return undefined;
+  // Estimate the index files, by assuming that each of a group's snapshots has as many as its newest, and at least one.
+  const left = groupsWithBackups(store.datastore, server).reduce(
+    (sum, { count: snapshotCount, indexFiles = 1 }) => sum + snapshotCount * Math.max(1, indexFiles),
+    0,
+  );
+  const isAclUnreadable = server.rights.ownAcl === undefined;
+  return left < counted * MIN_SHARE_LEFT ? { counted, left, emptyNamespaces, mayBeHidden: isAclUnreadable } : undefined;
 }
 
-export function findDatastoreLoss(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
-  return detectLoss(store, survey, store.garbageCollection?.job.figures?.indexFiles);
+export function findDatastoreLoss(store: DatastoreReport, { survey: server }: ServerReport): Loss | undefined {
+  return detectLoss(store, server, store.garbageCollection?.job.figures?.indexFiles);
 }
 
 /** Returns `shows no backups`, or `shows no backups in office` if the datastore still has some elsewhere. */
-export function lossText({ left, empty }: Loss): string {
-  return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(empty, 3)}`;
+export function lossText({ left, emptyNamespaces }: Loss): string {
+  return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(emptyNamespaces, 3)}`;
 }
 
 export function lossQuestion({ mayBeHidden }: Loss): string {
@@ -97,14 +104,15 @@ export function withLossGaps(allReports: Reports): Reports {
  * namespace.
  */
 export async function readLossGaps(server: ListedServer): Promise<Gaps> {
-  const stores = server.stores.filter((store) => emptyNamespacesOf(store, server).length > 0);
-  if (stores.length === 0) return mergeGaps();
-  const { data: rows, ...gaps } = await onServer(server.call, (call) => readCollectionRows(call, stores));
-  const losses = stores.flatMap((store) => {
-    const counted = rows && collectionOf(store.datastore, rows, undefined, [])?.figures?.indexFiles;
-    return toLossGaps(store, server, detectLoss(store, server, counted));
+  const suspectStores = server.stores.filter((store) => emptyNamespacesOf(store, server).length > 0);
+  if (suspectStores.length === 0) return mergeGaps();
+  const { data: collections, ...readGaps } = await onServer(server.call, (call) => readCollectionRows(call, suspectStores));
+  const lossGaps = suspectStores.flatMap((store) => {
+    // Only the count matters here, so the datastore's usage and the failed tasks aren't passed.
+    const lastCollection = collections && collectionOf(store.datastore, collections, undefined, []);
+    return toLossGaps(store, server, detectLoss(store, server, lastCollection?.figures?.indexFiles));
   });
-  return mergeGaps(gaps, ...losses);
+  return mergeGaps(readGaps, ...lossGaps);
 }
 
 function toLossGaps({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {

@@ -8,7 +8,7 @@
  *     Tuesday     datastore 'usb' is not mounted
  *     Monday      OK
  *
- * Monday's run becomes the job's `last`, and its disk has been absent `since` that run ended. After 35 days, the sync is
+ * Monday's run becomes the job's `last` run, and its disk has been absent `since` that run ended. After 35 days, the sync is
  * `overdue`.
  *
  * The *survey* holds all servers' jobs and datastores. Its `routes` are the sync jobs, each with its source and target.
@@ -61,15 +61,20 @@ export async function readRunsWithDisk<J extends Job>(
   listedJob: J,
 ): Promise<Reading<JobWithDisk<J>>> {
   const hasMissedRun = foundNoDisk(listedJob.last);
-  if (!hasMissedRun && !needsUnpluggedDisk(listedJob, server)) return complete({ job: listedJob, absence: undefined });
+  const isDiskAway = hasMissedRun || needsUnpluggedDisk(listedJob, server);
+  if (!isDiskAway) return complete({ job: listedJob, absence: undefined });
+
+  // The server's list of jobs still has the wanted run, unless a failure has replaced it or the job is a garbage collection.
+  const mustSearchTasks = hasMissedRun || listedJob.kind === 'gc';
   const listedRuns = listedJob.last === undefined ? [] : [listedJob.last];
-  const needsTasks = hasMissedRun || listedJob.kind === 'gc';
-  const runs = needsTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
+  const runs = mustSearchTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
   const runWithDisk = runs.data.find(hasFoundDisk);
-  // If no run with the disk is known, keep the listed run only if it failed for lack of the disk. A failed garbage collection
-  // that is known only from last week's problems may have been followed by a good one.
-  const last = runWithDisk ?? (hasMissedRun ? listedJob.last : undefined);
+  // Without such a run, the listed one is kept only if it failed for lack of the disk. A garbage collection's listed run may be
+  // an old failure, taken from last week's failed tasks, and a good run may have followed it.
+  const fallbackRun = hasMissedRun ? listedJob.last : undefined;
+  const last = runWithDisk ?? fallbackRun;
   const job = { ...listedJob, last };
+
   const oldestAttempt = runs.data.at(-1) ?? last;
   const absence = { hasMissedRun, since: runWithDisk?.end ?? oldestAttempt?.start };
   const overdue = isOverdue(job, absence, survey.now) ? { hasOtherSync: await readHasOtherSync(survey, listedJob) } : undefined;
@@ -80,9 +85,12 @@ function hasFoundDisk(run: LastRun): boolean {
   return !foundNoDisk(run);
 }
 
+/** Whether one of the datastores that the job uses on this server is unplugged now. */
 function needsUnpluggedDisk(job: Job, { stores }: ServerSurvey): boolean {
-  const places = job.kind === 'sync' ? [job.source, job.target].filter(({ remote }) => remote === undefined) : [job];
-  return stores.some(({ datastore, state }) => state === 'unplugged' && places.some((place) => place.datastore === datastore));
+  const localPlaces = job.kind === 'sync' ? [job.source, job.target].filter(({ remote }) => remote === undefined) : [job];
+  return stores.some(
+    ({ datastore, state }) => state === 'unplugged' && localPlaces.some((place) => place.datastore === datastore),
+  );
 }
 
 function isOverdue(job: Job, { hasMissedRun, since }: DiskAbsence, now: number): boolean {
@@ -98,7 +106,8 @@ function isOverdue(job: Job, { hasMissedRun, since }: DiskAbsence, now: number):
  */
 async function readHasOtherSync({ routes, servers, now }: Survey, job: Job): Promise<boolean> {
   const ownRoute = routes.find((route) => route.job === job);
-  const otherRoutes = routes.filter((route) => ownRoute !== undefined && route !== ownRoute && includesSourceOf(route, ownRoute));
+  const otherRoutes =
+    ownRoute === undefined ? [] : routes.filter((route) => route !== ownRoute && includesSourceOf(route, ownRoute));
   const runsByJob = await Promise.all(
     otherRoutes.map(async ({ server, job: other }): Promise<readonly LastRun[]> => {
       const call = servers.get(server)?.call;
@@ -109,12 +118,16 @@ async function readHasOtherSync({ routes, servers, now }: Survey, job: Job): Pro
   return runsByJob.flat().some((run) => hasSucceeded(run) && now - (run.end ?? 0) <= MAX_ABSENCE_S);
 }
 
-/** Whether a route copies the place that another does, or a place above it. */
-function includesSourceOf({ source, job, server }: CopyRoute, other: CopyRoute): boolean {
-  // A remote that isn't configured has only the name that the job's own server gives it.
-  const isSameRemote = server === other.server && source.remote === other.source.remote;
-  const isSameHost = source.server === undefined ? isSameRemote : source.server === other.source.server;
-  return isSameHost && covers({ ...source, maxDepth: job.maxDepth }, other.source);
+/** Whether a sync job copies the namespace that `other` does, or one above it that includes it. */
+function includesSourceOf(route: CopyRoute, other: CopyRoute): boolean {
+  return haveSameSourceHost(route, other) && covers({ ...route.source, maxDepth: route.job.maxDepth }, other.source);
+}
+
+function haveSameSourceHost(route: CopyRoute, other: CopyRoute): boolean {
+  const isSourceConfigured = route.source.server !== undefined;
+  if (isSourceConfigured) return route.source.server === other.source.server;
+  // Any other source is known only by its name as a remote, which is valid just on the server that runs the job.
+  return route.server === other.server && route.source.remote === other.source.remote;
 }
 
 /** Reads a job's runs, newest first, far enough back to include one that `isWanted`, if there is any. */
@@ -124,18 +137,19 @@ async function readRunsUntil(
   isWanted: (run: LastRun) => boolean,
 ): Promise<Reading<readonly LastRun[]>> {
   // The job's tasks are recognised by their type and id, which its last run shows.
-  const knownTask = job.kind === 'gc' ? { type: 'garbage_collection', id: job.id } : parseUpid(job.last?.upid);
-  if (knownTask === undefined) return complete([]);
-  const filter = { store: job.datastore, typefilter: knownTask.type };
-  // A task's id ends with its job's, such as `-:main:usb::to-usb`. That of a prune or a garbage collection is only its place.
-  const hasJobsId = (id: string): boolean => id === knownTask.id || id.endsWith(`:${job.id}`);
-  const isRun = ({ type, id }: Task): boolean => type === knownTask.type && hasJobsId(id);
-  const isWantedRun = (task: Task): boolean => isRun(task) && isWanted(task);
+  const sampleTask = job.kind === 'gc' ? { type: 'garbage_collection', id: job.id } : parseUpid(job.last?.upid);
+  if (sampleTask === undefined) return complete([]);
+  const filter = { store: job.datastore, typefilter: sampleTask.type };
+  // A task's id ends with its job's, such as `-:main:usb::to-usb`. That of a prune or a garbage collection names only the
+  // datastore and namespace, so it must equal the sample's.
+  const hasJobsId = (id: string): boolean => id === sampleTask.id || id.endsWith(`:${job.id}`);
+  const isRunOfJob = ({ type, id }: Task): boolean => type === sampleTask.type && hasJobsId(id);
+  const isWantedRun = (task: Task): boolean => isRunOfJob(task) && isWanted(task);
   const { data: tasks = [], ...gaps } = await attemptReading(async () => {
     const newest = await readTasks(call, filter, TASK_LIMITS.first);
-    const mayLackRun = newest.data.length >= TASK_LIMITS.first && !newest.data.some(isWantedRun);
-    return mayLackRun ? readTasks(call, filter, TASK_LIMITS.most) : newest;
+    const mayBeFurtherBack = newest.data.length >= TASK_LIMITS.first && !newest.data.some(isWantedRun);
+    return mayBeFurtherBack ? readTasks(call, filter, TASK_LIMITS.most) : newest;
   });
   // Once the wanted run is found, it doesn't matter that other tasks were cut off or hidden.
-  return withGaps(tasks.filter(isRun), tasks.some(isWantedRun) ? NO_GAPS : gaps);
+  return withGaps(tasks.filter(isRunOfJob), tasks.some(isWantedRun) ? NO_GAPS : gaps);
 }

@@ -32,7 +32,7 @@ import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from './
 /** A group (one guest's or host's snapshots), with the server that holds it. */
 export interface ServerGroup extends Group, ServerPlace {}
 
-/** A server that responded. */
+/** A server that responded. From `SyncSetup` it has its name (`server`), addresses, sync jobs and remotes. */
 export interface ServerSetup extends SyncSetup {
   readonly call: ServerCall;
   readonly datastores: readonly string[];
@@ -42,34 +42,36 @@ export interface ServerSetup extends SyncSetup {
 
 export interface Servers {
   /**
-   * Every configured server. A server that is off is included, so that a reference to it isn't matched to another with its
-   * certificate.
+   * Every configured server, even one that is off. Otherwise a storage or remote that points to it could be matched to another
+   * server with the same certificate.
    */
   readonly all: readonly SyncSetup[];
   readonly reached: readonly ServerSetup[];
   readonly routes: readonly CopyRoute[];
   /** Whether every configured server showed all of its sync and tape jobs. */
   readonly showsAllCopyJobs: boolean;
-  /** `servers` names those that couldn't be read at all. */
+  /** `servers` names those that couldn't be read at all, and `jobs` what the others didn't show of their jobs and remotes. */
   readonly gaps: Readonly<Record<'servers' | 'jobs', Gaps>>;
 }
 
 export async function readServers(calls: readonly ServerCall[]): Promise<Servers> {
   const readings = await Promise.all(calls.map(async (call) => ({ call, ...(await onServer(call, readSetup)) })));
-  // For a server that couldn't be read, only what the settings say is known.
-  const all = readings.map(
-    ({ call, data }): SyncSetup => data ?? { ...configuredIdentity(call), datastores: undefined, syncJobs: [], remotes: [] },
-  );
+  // `onServer` turns a failure into a reading without `data`, whose gaps say why.
+  const failed = readings.filter(({ data }) => data === undefined);
+  const succeeded = readings.filter(({ data }) => data !== undefined);
+  const all = readings.map(({ call, data }) => data ?? setupOfUnreadServer(call));
   return {
     all,
     reached: readings.flatMap(({ call, data }) => (data === undefined ? [] : [{ ...data, call }])),
     routes: copyRoutes(all),
     showsAllCopyJobs: readings.every(({ coverage }) => coverage === 'complete'),
-    gaps: {
-      servers: mergeGaps(...readings.filter(({ data }) => data === undefined)),
-      jobs: mergeGaps(...readings.filter(({ data }) => data !== undefined)),
-    },
+    gaps: { servers: mergeGaps(...failed), jobs: mergeGaps(...succeeded) },
   };
+}
+
+/** Of a server that couldn't be read, only what the settings say is known. */
+function setupOfUnreadServer(call: ServerCall): SyncSetup {
+  return { ...configuredIdentity(call), datastores: undefined, syncJobs: [], remotes: [] };
 }
 
 const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<ServerSetup, 'call'>>> => {
@@ -88,7 +90,7 @@ const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<Ser
   return withGaps(setup, sync, tape, remotes);
 });
 
-/** A server with the groups of some of its namespaces. */
+/** A server with the groups of some of its places. `listed` names those places, and `complete` the ones listed in full. */
 export interface ListedServer extends ServerSetup, GroupListing {
   /** The datastores that were opened. */
   readonly stores: readonly Datastore[];
@@ -99,30 +101,28 @@ export interface ListedServer extends ServerSetup, GroupListing {
 /** Lists the groups in the wanted places. Each datastore is read by itself, so that one that hangs doesn't hold up the others. */
 export async function readServerGroups(
   setup: ServerSetup,
-  datastores: readonly string[],
-  isWanted: (place: ServerPlace) => boolean,
+  wantedDatastores: readonly string[],
+  isWantedPlace: (place: ServerPlace) => boolean,
 ): Promise<ListedServer> {
   const { server, call } = setup;
-  const parts = await Promise.all(
-    setup.datastores
-      .filter((name) => datastores.includes(name))
-      .map(async (name) => {
-        const stores = await onServer(call, () => readDatastores(call, [name]));
-        const places = placesOf(stores.data ?? []).filter((place) => isWanted({ ...place, server }));
-        return { stores, listing: await onServer(call, () => readAllGroups(call, places)) };
-      }),
-  );
-  const listings = parts.flatMap(({ listing }) => listing.data ?? []);
+  async function readDatastore(name: string) {
+    const stores = await onServer(call, () => readDatastores(call, [name]));
+    const places = placesOf(stores.data ?? []).filter((place) => isWantedPlace({ ...place, server }));
+    return { stores, listing: await onServer(call, () => readAllGroups(call, places)) };
+  }
+
+  const names = setup.datastores.filter((name) => wantedDatastores.includes(name));
+  const results = await Promise.all(names.map(readDatastore));
+  const storeReadings = results.map(({ stores }) => stores);
+  const listingReadings = results.map(({ listing }) => listing);
+  const listings = listingReadings.flatMap(({ data }) => data ?? []);
   return {
     ...setup,
-    stores: parts.flatMap(({ stores }) => stores.data ?? []),
+    stores: storeReadings.flatMap(({ data }) => data ?? []),
     groups: listings.flatMap(({ groups }) => groups.map((group) => ({ ...group, server }))),
     listed: new Set(listings.flatMap(({ listed }) => [...listed])),
     complete: new Set(listings.flatMap(({ complete }) => [...complete])),
-    gaps: {
-      datastores: mergeGaps(...parts.map(({ stores }) => stores)),
-      groups: mergeGaps(...parts.map(({ listing }) => listing)),
-    },
+    gaps: { datastores: mergeGaps(...storeReadings), groups: mergeGaps(...listingReadings) },
   };
 }
 

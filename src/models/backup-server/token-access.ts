@@ -7,8 +7,8 @@
  *
  *     proxmox-backup-manager acl update / TapeAudit --auth-id (the user or token)
  *
- * `Rights` is what the server says about the token: `granted` has its privileges by path, and `ownAcl` has the ACL entries of the
- * token and its user, or is undefined if the token can't read the ACL.
+ * `Rights` is what the server says about the token: `granted` has its privileges by path, each with whether it propagates.
+ * `ownAcl` has the ACL entries of the token and its user, or is undefined if the token can't read the ACL.
  */
 
 import { byText } from '../../api/lenient.ts';
@@ -82,37 +82,44 @@ const HARMLESS_ROLE = /Audit$|^NoAccess$/;
 
 export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
   const excess = findExcessPrivileges(rights);
-  const hasExcess = excess.length > 0;
-  const hasSuggestedUser = userOf(tokenId) === userOf(SUGGESTED_TOKEN);
-  const canReplace = hasExcess && !hasSuggestedUser;
-  // The token's own entries with a role beyond auditing. Undefined if the ACL can't be read.
-  const revoked = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));
-  const remedies: readonly Remedy[] = [
-    // Offer a new token first, because this one may be the one that a cluster backs up with.
-    { kind: 'replace', lines: canReplace ? createTokenLines(SUGGESTED_TOKEN) : [] },
-    { kind: 'revoke', lines: revoked?.map(removeLine) ?? revokeUnknownRoles(tokenId, excess) },
-    { kind: 'grant', lines: grantCommands(tokenId, rights, revoked ?? []) },
-  ];
   return {
     holdsAny: rights.granted.size > 0,
     areas: NEEDS.map((need) => judgeArea(need, rights)),
     excess,
-    remedies: remedies.filter(({ kind, lines }) => lines.length > 0 && (kind !== 'revoke' || hasExcess)),
+    remedies: listRemedies(tokenId, rights, excess),
   };
 }
 
+/** Returns the remedies that have something to do. */
+function listRemedies(tokenId: string, rights: Rights, excess: readonly Excess[]): readonly Remedy[] {
+  // The token's own entries with a role beyond auditing. Undefined if the ACL can't be read.
+  const entriesToRevoke = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));
+  const remedies: Remedy[] = [];
+  if (excess.length > 0) {
+    // Offer a new token first, because this one may be the one that a cluster backs up with.
+    const isSuggestedUser = userOf(tokenId) === userOf(SUGGESTED_TOKEN);
+    if (!isSuggestedUser) remedies.push({ kind: 'replace', lines: createTokenLines(SUGGESTED_TOKEN) });
+    remedies.push({ kind: 'revoke', lines: entriesToRevoke?.map(removeLine) ?? revokeUnknownRoles(tokenId, excess) });
+  }
+  remedies.push({ kind: 'grant', lines: grantCommands(tokenId, rights, entriesToRevoke ?? []) });
+  return remedies.filter(({ lines }) => lines.length > 0);
+}
+
+/** Returns the paths in an area on which the token lacks the privilege that the area needs. */
 function missingPrivileges({ area, privilege, paths }: AreaNeed, rights: Rights): readonly Requirement[] {
-  return paths.flatMap((top) => rights.canSeeAll(area, privilege, top).hidden.map(({ path }) => ({ privilege, path })));
+  return paths.flatMap((areaPath) => rights.canSeeAll(area, privilege, areaPath).hidden.map(({ path }) => ({ privilege, path })));
 }
 
 function judgeArea(need: AreaNeed, rights: Rights): Area {
   const lacks = missingPrivileges(need, rights);
-  const pathsInArea = [...need.paths, ...rights.granted.keys()].filter((path) => need.paths.some((top) => isWithin(path, top)));
+  if (lacks.length === 0) return { area: need.area, sees: 'all', lacks };
+  const pathsInArea = [...need.paths, ...rights.granted.keys()].filter((path) =>
+    need.paths.some((areaPath) => isWithin(path, areaPath)),
+  );
   // A token with only Datastore.Backup still sees some backups: those that it owns.
   const viewingPrivileges: readonly Privilege[] =
     need.privilege === 'Datastore.Audit' ? [need.privilege, 'Datastore.Backup'] : [need.privilege];
   const seesSome = pathsInArea.some((path) => viewingPrivileges.some((privilege) => rights.has(privilege, path)));
-  if (lacks.length === 0) return { area: need.area, sees: 'all', lacks };
   return { area: need.area, sees: seesSome ? 'some' : 'none', lacks };
 }
 
@@ -144,28 +151,27 @@ function revokeUnknownRoles(tokenId: string, excess: readonly Excess[]): readonl
  */
 function grantCommands(tokenId: string, rights: Rights, revoked: readonly AclEntry[]): readonly string[] {
   const noAccessEntries = rights.ownAcl?.filter(({ role }) => role === 'NoAccess') ?? [];
-  // Find the paths that need a grant of their own. An entry replaces the roles from above, so a role on / doesn't reach below a
-  // path that has entries.
-  const pathsWithEntries =
-    rights.ownAcl?.filter((entry) => !noAccessEntries.includes(entry)).map(({ path }) => path) ?? pathsThatDiffer(rights);
-  const lines = NEEDS.flatMap((need) => {
-    // An area needs commands if the token can't read all of it today, or may not once the entries are revoked.
-    const losesAccess = revoked.some(({ path }) => overlapsArea(path, need));
-    if (missingPrivileges(need, rights).length === 0 && !losesAccess) return [];
-    const pathsToGrant = ['/', ...pathsWithEntries].filter(
+  const grantingEntries = rights.ownAcl?.filter(({ role }) => role !== 'NoAccess');
+  // An entry replaces the roles from above. So a role on / doesn't reach a path with its own entries, which needs a grant too.
+  const pathsWithEntries = grantingEntries?.map(({ path }) => path) ?? inferPathsWithEntries(rights);
+  const candidatePaths = ['/', ...pathsWithEntries].sort(byText);
+
+  const lacksAccess = (need: AreaNeed): boolean => missingPrivileges(need, rights).length > 0;
+  const mayLoseAccess = (need: AreaNeed): boolean => revoked.some(({ path }) => overlapsArea(path, need));
+  const areasToFix = NEEDS.filter((need) => lacksAccess(need) || mayLoseAccess(need));
+  const lines = areasToFix.flatMap((need) => {
+    const blockingEntries = noAccessEntries.filter(({ path }) => overlapsArea(path, need));
+    const pathsToGrant = candidatePaths.filter(
       (path) => overlapsArea(path, need) && !keepsPrivilege(path, need.privilege, rights, revoked),
     );
-    return [
-      ...noAccessEntries.filter(({ path }) => overlapsArea(path, need)).map(removeLine),
-      ...pathsToGrant.sort(byText).flatMap((path) => grantLines(tokenId, path, need.role)),
-    ];
+    return [...blockingEntries.map(removeLine), ...pathsToGrant.flatMap((path) => grantLines(tokenId, path, need.role))];
   });
   return [...new Set(lines)];
 }
 
 /** Whether a path is inside an area, or above it. */
 function overlapsArea(path: string, { paths }: AreaNeed): boolean {
-  return paths.some((top) => isWithin(path, top) || isWithin(top, path));
+  return paths.some((areaPath) => isWithin(path, areaPath) || isWithin(areaPath, path));
 }
 
 /** Whether the token has a privilege on a path and below it, and still will once these entries are revoked. */
@@ -175,18 +181,19 @@ function keepsPrivilege(path: string, privilege: Privilege, { granted }: Rights,
 }
 
 /** If the ACL can't be read, finds the paths that must have entries: their privileges aren't those of the nearest path above. */
-function pathsThatDiffer({ granted }: Rights): readonly string[] {
+function inferPathsWithEntries({ granted }: Rights): readonly string[] {
   const longestFirst = [...granted.keys()].sort((a, b) => b.length - a.length);
   const privilegesAt = (path: string | undefined): string => [...(granted.get(path ?? '')?.keys() ?? [])].sort(byText).join();
-  const nearestAbove = (path: string): string | undefined => longestFirst.find((top) => top !== path && isWithin(path, top));
+  const nearestAbove = (path: string): string | undefined =>
+    longestFirst.find((ancestor) => ancestor !== path && isWithin(path, ancestor));
   return longestFirst.filter((path) => privilegesAt(path) !== privilegesAt(nearestAbove(path)));
 }
 
 /** Drops the paths that lie below another: `/datastore/main` goes if `/datastore` is there. */
 function topmost(paths: readonly string[]): readonly string[] {
-  return paths.filter((path) => !paths.some((top) => top !== path && isWithin(path, top))).sort(byText);
+  return paths.filter((path) => !paths.some((ancestor) => ancestor !== path && isWithin(path, ancestor))).sort(byText);
 }
 
-function isWithin(path: string, top: string): boolean {
-  return top === '/' || path === top || path.startsWith(`${top}/`);
+function isWithin(path: string, ancestor: string): boolean {
+  return ancestor === '/' || path === ancestor || path.startsWith(`${ancestor}/`);
 }

@@ -9,7 +9,7 @@ const SUBJECT = { server: 'pbs', groups: [GROUP] };
 function cluster(name, vmids, { target = {}, ...changes } = {}) {
   return {
     cluster: name,
-    targets: [{ place: PLACE, username: 'pve@pbs', isCertain: true, ...target }],
+    targets: [{ place: PLACE, username: 'pve@pbs', isServerCertain: true, ...target }],
     guests: new Map(vmids.map((vmid) => [`vm/${vmid}`, { name: 'web', template: false }])),
     seesAllStorages: true,
     seesAllGuests: true,
@@ -29,7 +29,7 @@ test.each([
   ['has such a guest, but writes elsewhere', cluster('north', [100], { target: elsewhere }), true],
   ['may have the guest, hidden from its token', cluster('north', [], { seesAllGuests: false }), false],
   ['may have a storage there, hidden from its token', cluster('north', [100], { targets: [], seesAllStorages: false }), false],
-  ['has a storage that may be on that server', cluster('north', [100], { target: { isCertain: false } }), false],
+  ['has a storage that may be on that server', cluster('north', [100], { target: { isServerCertain: false } }), false],
 ])("whether a guest's backups are the other's alone, for a cluster that %s", (_, north, isAnothers) => {
   const south = cluster('south', [100]);
   expect(ownershipOf([north, south]).isAnothers(SUBJECT, 'north')).toBe(isAnothers);
@@ -37,7 +37,7 @@ test.each([
 });
 
 test('a storage that may as well be on another server takes nothing away from the other clusters', () => {
-  const south = cluster('south', [100], { target: { isCertain: false } });
+  const south = cluster('south', [100], { target: { isServerCertain: false } });
   const ownership = ownershipOf([cluster('north', [], { target: elsewhere }), south]);
   expect(ownership.isAnothers(SUBJECT, 'north')).toBe(false);
   expect(ownership.ownersOf(SUBJECT)).toEqual([]);

@@ -5,8 +5,7 @@
  * For north, the result then says that this group is shared with south. shared-groups.ts decides that; this file asks each
  * cluster for its storages, guests and jobs.
  *
- * `listing` is what the backup servers hold for this cluster. Its *joined* storages are those that were matched to a *place* (a
- * server, datastore and namespace). A *target* is any cluster's storage on a backup server.
+ * A *place* is a namespace of a datastore on one backup server.
  */
 
 import { attempt } from '../../../api/attempt.ts';
@@ -22,60 +21,87 @@ import { LIMIT_MS } from '../../../util/time/limits.ts';
 import type { GroupSharing, ServerListing } from './listing.ts';
 import { placeKey } from './mirrors.ts';
 import type { Target } from './ownership.ts';
-import { countConfiguredClusters, otherClustersOf, readClaimsOrGap } from './read-claims.ts';
+import { countConfiguredClusters, otherClustersOf, readClusterClaims } from './read-claims.ts';
 import { findSharedGroups, type Writer } from './shared-groups.ts';
 
 /** The part of a call's remaining time that one step of asking can use. The cluster's own backups are still to be read. */
 const TIME_SHARE = 1 / 4;
 
-const NOTHING_KNOWN: GroupSharing = { sharedWith: new Map(), undecided: new Set(), areAllRead: false };
-
-/** The jobs and identity aren't read of a cluster that has no storage in the same places. This stands in for them. */
-const NO_DETAILS = { jobs: undefined, identity: {}, members: [] } as const;
+/** Where this cluster backs up to, and how long another cluster gets to say whether it does too. */
+interface Inquiry {
+  readonly configuredServers: ServerListing['identities'];
+  readonly ownPlaceKeys: ReadonlySet<string>;
+  /** The `host:port` by which this cluster's storages reach those places. */
+  readonly ownAddresses: ReadonlySet<string>;
+  waitMs(): number;
+}
 
 /**
  * Finds the groups that this cluster shares with others. Returns undefined for a question about one cluster, which asks no other.
- * A cluster that can't be read leaves no gap here, because it reports that itself.
+ * A cluster that can't be read isn't reported as missing here, because it reports that itself.
  *
- * Source: as `readClaimsAround`. For clusters with a namespace in common, also `readBackupJobs` and `readClusterIdentity`.
+ * @param listing what the backup servers hold for this cluster
  */
 export async function readGroupSharing(call: Call, listing: ServerListing): Promise<GroupSharing | undefined> {
   if (call.allClusters === undefined) return undefined;
-  const waitMs = (): number => Math.min(LIMIT_MS.otherCluster, call.remaining() * TIME_SHARE);
+  // The storages whose place a configured backup server has `listed`.
+  const ownStorages = listing.joined;
   const { data: definitions } = await readStorageDefinitions(call);
-  const joinedAddresses = new Set(
-    definitions.filter((each) => listing.joined.some(({ storage }) => storage === each.storage)).map(addressOf),
-  );
-  const joinedPlaces = new Set(listing.joined.map(({ listed }) => placeKey(listed)));
-  const isInJoinedPlace = ({ place }: Target): boolean => joinedPlaces.has(placeKey(place));
+  const ownDefinitions = definitions.filter((each) => ownStorages.some(({ storage }) => storage === each.storage));
+  const inquiry: Inquiry = {
+    configuredServers: listing.identities,
+    ownPlaceKeys: new Set(ownStorages.map(({ listed }) => placeKey(listed))),
+    ownAddresses: new Set(ownDefinitions.map(addressOf)),
+    waitMs: () => Math.min(LIMIT_MS.otherCluster, call.remaining() * TIME_SHARE),
+  };
 
-  /** A storage with the same address as a joined one is on the same server, so it is no longer in doubt. */
-  function confirmTarget(target: Target): Target {
-    return joinedAddresses.has(addressOf(target.definition)) ? { ...target, isCertain: true } : target;
-  }
+  const answers = await Promise.all(otherClustersOf(call).map((cluster) => readWriter(cluster, inquiry)));
+  const otherClusters = answers.filter((answer) => answer !== undefined);
+  const otherClusterCount = countConfiguredClusters([call.session]) - 1;
+  const areAllRead = otherClusters.length >= otherClusterCount;
 
-  /** Reads how a cluster writes to this cluster's places. Returns undefined if it can't be read. */
-  async function readWriter(cluster: Call): Promise<Writer | undefined> {
-    const { data: claims } = await readClaimsOrGap(cluster, listing.identities, waitMs());
-    if (claims === undefined) return undefined;
-    const targets = claims.targets.filter(isInJoinedPlace).map(confirmTarget);
-    if (targets.length === 0) return { ...claims, targets, ...NO_DETAILS };
-    const { data: details } = await attempt({}, () => withTimeout(cluster, waitMs()).wait(readJobsAndIdentity(cluster)));
-    return details && { ...claims, targets, ...details };
-  }
-
-  const others = (await Promise.all(otherClustersOf(call).map(readWriter))).filter((writer) => writer !== undefined);
-  const areAllRead = others.length + 1 >= countConfiguredClusters([call.session]);
   // Keep the clusters that have a storage in one of these places, or may have one that their token can't see.
-  const neighbours = others.filter(({ targets, seesAllStorages }) => targets.length > 0 || !seesAllStorages);
-  if (neighbours.length === 0) return { ...NOTHING_KNOWN, areAllRead };
-  const own = await readWriter(call);
-  if (own === undefined) return NOTHING_KNOWN;
-  const groups = unique(listing.joined.flatMap(({ listed }) => [...listed.groups.values()]));
-  return { ...findSharedGroups(groups, own, neighbours), areAllRead };
+  const neighbours = otherClusters.filter(({ targets, seesAllStorages }) => targets.length > 0 || !seesAllStorages);
+  if (neighbours.length === 0) return { sharedWith: new Map(), undecided: new Set(), areAllRead };
+
+  // A group is shared only if this cluster writes to it too, so it is asked the same.
+  const ownCluster = await readWriter(call, inquiry);
+  if (ownCluster === undefined) return { sharedWith: new Map(), undecided: new Set(), areAllRead: false };
+  const groups = unique(ownStorages.flatMap(({ listed }) => [...listed.groups.values()]));
+  const { sharedWith, undecided } = findSharedGroups(groups, ownCluster, neighbours);
+  return { sharedWith, undecided, areAllRead };
 }
 
-/** This is read once per call, because in a question about all clusters, each of them can ask it of every other. */
+/**
+ * Describes a cluster as a possible writer to the inquiry's places: its guests, its backup jobs, and its storages in those places
+ * (`targets`). Returns undefined if it can't be read in time.
+ */
+async function readWriter(call: Call, inquiry: Inquiry): Promise<Writer | undefined> {
+  const { configuredServers, ownPlaceKeys, ownAddresses, waitMs } = inquiry;
+  const { data: storagesAndGuests } = await readClusterClaims(call, configuredServers, waitMs());
+  if (storagesAndGuests === undefined) return undefined;
+  const { cluster, guests, seesAllGuests, seesAllStorages } = storagesAndGuests;
+  const targets = storagesAndGuests.targets
+    .filter(({ place }) => ownPlaceKeys.has(placeKey(place)))
+    .map((target) => confirmServerByAddress(target, ownAddresses));
+  const basics = { cluster, guests, seesAllGuests, seesAllStorages, targets };
+  // It shows no storage in these places, so its jobs and identity aren't worth the requests, and are left unknown.
+  if (targets.length === 0) return { ...basics, jobs: undefined, identity: {}, members: [] };
+
+  const { data: details } = await attempt({}, () => withTimeout(call, waitMs()).wait(readJobsAndIdentity(call)));
+  if (details === undefined) return undefined;
+  return { ...basics, jobs: details.jobs, identity: details.identity, members: details.members };
+}
+
+/** It can be uncertain which server a storage is on. The same address as one of this cluster's storages settles that. */
+function confirmServerByAddress(target: Target, ownAddresses: ReadonlySet<string>): Target {
+  return ownAddresses.has(addressOf(target.definition)) ? { ...target, isServerCertain: true } : target;
+}
+
+/**
+ * Reads a cluster's backup jobs, and what tells it from another cluster: its certificate authority (in `identity`) and its nodes
+ * (`members`). This is read once per call, because in a question about all clusters, each of them can ask it of every other.
+ */
 const readJobsAndIdentity = oncePerCall(async (call: Call) => {
   const inventory = await readInventory(call);
   const [{ data: jobs }, { identity, members }] = await Promise.all([

@@ -10,7 +10,7 @@ const target = (changes = {}, settings = {}) => ({
   definition: { storage: 'pbs', enabled: true, nodes: [], ...settings },
   place: PLACE,
   username: 'pve@pbs!one',
-  isCertain: true,
+  isServerCertain: true,
   ...changes,
 });
 const jobs = (changes = {}) => [job({ storage: 'pbs', selection: { kind: 'all', exclude: [] }, ...changes })];
@@ -56,7 +56,7 @@ test.each([
   ['a disabled storage', 'not shared', { targets: [target({}, { enabled: false })] }],
   ['a storage that a hook may enable', 'shared', { targets: [target({}, { enabled: false })], jobs: jobs({ hasHook: true }) }],
   ['a storage for other nodes', 'not shared', { targets: [target({}, { nodes: ['pve2'] })] }],
-  ['a storage that may be on another server', 'undecided', { targets: [target({ isCertain: false })] }],
+  ['a storage that may be on another server', 'undecided', { targets: [target({ isServerCertain: false })] }],
   ['an unknown default storage', 'undecided', { jobs: jobs({ storage: undefined }) }],
   ['a hidden pool', 'undecided', { jobs: pool('prod', true), guests: guests({ pool: undefined }) }],
   ['hidden jobs', 'undecided', { jobs: undefined }],

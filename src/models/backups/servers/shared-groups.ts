@@ -9,7 +9,7 @@
  *     jobs that its token can't see                undecided
  *     north's nodes, guest name and root CA        not shared: it is one cluster, configured twice
  *
- * A cluster's `targets` are its storages on backup servers, and a `place` is a server, datastore and namespace.
+ * A `place` is a server, datastore and namespace.
  *
  * Limit: once two clusters have stopped sharing a group, the other guest's backups in it count as this guest's until the next
  * run. Only their notes can show whose they are.
@@ -26,16 +26,25 @@ import { canWrite, type GroupSharing } from './listing.ts';
 import { placeKey } from './mirrors.ts';
 import type { ClaimedGuest, ClusterClaims, Target } from './ownership.ts';
 
-/** A cluster that may back up to the same namespaces as another. */
+/**
+ * A cluster that may back up to the same namespaces as another. Besides its jobs, it has its `guests` by group name, its storages
+ * on backup servers (`targets`), its nodes (`members`) and its certificate authority (`identity.ca`).
+ */
 export interface Writer extends ClusterClaims, Pick<IdentityDetails, 'identity' | 'members'> {
   /** Undefined if they couldn't be read. */
   readonly jobs: readonly BackupJob[] | undefined;
 }
 
+type Member = Writer['members'][number];
+
 /** Yes, no, or undefined for unknown. `allOf` and `anyOf` combine such values. */
 type Truth = boolean | undefined;
 
-/** @param groups those on the storages of `own` */
+/**
+ * Returns the other clusters that each group is `sharedWith`, and the groups for which that is `undecided`.
+ *
+ * @param groups those on the storages of `own`
+ */
 export function findSharedGroups(
   groups: readonly ServerGroup[],
   own: Writer,
@@ -46,7 +55,7 @@ export function findSharedGroups(
   for (const group of groups) {
     const isWrittenByOwn = writesTo(own, group);
     const sharesWith = (other: Writer): Truth =>
-      allOf([isWrittenByOwn, writesTo(other, group), isOtherCluster(own, other, group)]);
+      allOf([isWrittenByOwn, writesTo(other, group), areDistinctClusters(own, other, group)]);
     const sharers = others.filter((other) => sharesWith(other) === true).map(({ cluster }) => cluster);
     if (sharers.length > 0) sharedWith.set(groupKey(group), sharers.toSorted());
     if (others.some((other) => sharesWith(other) === undefined)) undecided.add(groupName(group));
@@ -57,24 +66,31 @@ export function findSharedGroups(
 /** Whether an enabled job of the cluster adds backups to the group. */
 function writesTo({ guests, seesAllGuests, targets, seesAllStorages, jobs }: Writer, group: ServerGroup): Truth {
   const guest = guests.get(groupName(group));
-  if (guest === undefined && seesAllGuests) return false;
+  const surelyLacksGuest = guest === undefined && seesAllGuests;
+  if (surelyLacksGuest) return false;
   // Its storages that lead to the group's place, with a user who can write to the group.
-  const ownedTargets = targets.filter(({ place, username }) => placeKey(place) === placeKey(group) && canWrite(username, group));
-  if (ownedTargets.length === 0) return seesAllStorages ? false : undefined;
+  const writableTargets = targets.filter(
+    ({ place, username }) => placeKey(place) === placeKey(group) && canWrite(username, group),
+  );
+  // It shows no such storage, but may have one that its token can't see.
+  if (writableTargets.length === 0) return seesAllStorages ? false : undefined;
+  // The guest may be hidden from its token, or its jobs weren't read.
   if (guest === undefined || jobs === undefined) return undefined;
-  return anyOf(jobs.flatMap((job) => ownedTargets.map((target) => savesTo(job, guest, target))));
+  return anyOf(jobs.flatMap((job) => writableTargets.map((target) => savesTo(job, guest, target))));
 }
 
 /** Whether a job backs the guest up to the target. */
-function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }: Target): Truth {
+function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isServerCertain }: Target): Truth {
   // The job is off, or writes to a directory instead of a storage.
   if (!job.enabled || job.directory !== undefined) return false;
   // The storage is disabled, and the job has no hook script that could enable it for the run.
   if (!definition.enabled && !job.hasHook) return false;
+  // The storage is restricted to other nodes than the guest's.
   if (!isDefinedFor(definition, guest.node)) return false;
   const storage = targetStorageOn(job, guest.node);
   const usesStorage = storage === undefined ? undefined : storage === definition.storage;
-  const isOnServer = isCertain ? true : undefined;
+  // The storage may as well lead to another server, which leaves the answer open.
+  const isOnServer = isServerCertain ? true : undefined;
   return allOf([jobSelects(job, guest), usesStorage, isOnServer]);
 }
 
@@ -86,18 +102,20 @@ function savesTo(job: BackupJob, guest: ClaimedGuest, { definition, isCertain }:
  * Limit: two nodes with the same name, address and certificate authority count as one cluster, except for the guests whose names
  * differ.
  */
-function isOtherCluster(one: Writer, other: Writer, group: ServerGroup): Truth {
+function areDistinctClusters(one: Writer, other: Writer, group: ServerGroup): Truth {
   const guestNameIn = ({ guests }: Writer): string | undefined => guests.get(groupName(group))?.name;
   if (areKnownToDiffer(guestNameIn(one), guestNameIn(other))) return true;
-  if (haveOtherNodes(one, other)) return true;
+  if (haveNoNodeInCommon(one, other)) return true;
   if (one.identity.ca === undefined || other.identity.ca === undefined) return undefined;
   return one.identity.ca !== other.identity.ca;
 }
 
-/** Whether no node of one cluster has the name and address of a node of the other. */
-function haveOtherNodes({ members }: Writer, { members: otherMembers }: Writer): boolean {
-  if (members.length === 0 || otherMembers.length === 0) return false;
-  return members.every(({ node, ip }) => otherMembers.every((other) => other.node !== node || areKnownToDiffer(other.ip, ip)));
+/** Whether the nodes of both clusters are known, and none has the name and address of a node of the other. */
+function haveNoNodeInCommon(one: Writer, other: Writer): boolean {
+  const areNodesKnown = one.members.length > 0 && other.members.length > 0;
+  const mayBeSameNode = (a: Member, b: Member): boolean => a.node === b.node && !areKnownToDiffer(a.ip, b.ip);
+  const mayShareNode = one.members.some((a) => other.members.some((b) => mayBeSameNode(a, b)));
+  return areNodesKnown && !mayShareNode;
 }
 
 function allOf(truths: readonly Truth[]): Truth {
