@@ -24,18 +24,19 @@ const GUEST_STARTED = /^Started (?:\d+\.scope|pve-container@)|^VM \d+ started wi
  * it can show that the task hangs.
  */
 export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): boolean {
-  const { level, lines } = event;
-  const line = lines?.example;
-  // The event isn't a quoted journal line, or the line was logged more than once.
-  if (line === undefined || lines?.count !== 1) return false;
+  const { level, lines: similarLines } = event;
+  const text = similarLines?.example;
+  const isSingleQuotedLine = text !== undefined && similarLines?.count === 1;
+  if (!isSingleQuotedLine) return false;
+  const { fault, first: loggedAt } = similarLines;
   // An error or warning may repeat a task's error. An unmistakable fault always keeps its row.
-  if (level !== 'info') return lines.fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, line));
+  if (level !== 'info') return fault === undefined && tasks.some((task) => repeatsErrorOf(task, event, text));
   // A line such as `Started 140.scope` names no task, so it is matched by its guest and time.
-  if (GUEST_STARTED.test(line)) return isDuringStartTask(event, tasks);
-  return announcesTask(line, lines.first, tasks);
+  if (GUEST_STARTED.test(text)) return isDuringStartTask(event, tasks);
+  return announcesTask(text, loggedAt, tasks);
 }
 
-/** Whether a line names a task, and was logged as that task began or ended. */
+/** Whether a line has a task's id (`upid`), and was logged as that task began or ended. */
 function announcesTask(line: string, loggedAt: number, tasks: readonly Task[]): boolean {
   const task = tasks.find(({ upid }) => line.includes(upid));
   return [task?.start, task?.end].some((time) => time !== undefined && isSameMoment(time, loggedAt));
@@ -50,8 +51,10 @@ function isDuringStartTask({ node, vmid, time }: TimelineEvent, tasks: readonly 
 function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string): boolean {
   if (task.state !== 'failed' || task.node !== node || task.end === undefined || !task.status) return false;
   if (!isSameMoment(task.end, time)) return false;
-  // The line has already lost what can't be quoted, so the status is cut in the same way.
-  return line.replace(/^Starting (?:VM|CT) \d+ failed: /, '') === quotablePartOf('proxmox', task.status);
+  const loggedError = line.replace(/^Starting (?:VM|CT) \d+ failed: /, '');
+  // The line has already lost the parts that aren't safe to quote, so the status is cut by the same rules.
+  const taskError = quotablePartOf('proxmox', task.status);
+  return loggedError === taskError;
 }
 
 /**
@@ -62,12 +65,14 @@ function repeatsErrorOf(task: Task, { node, time }: TimelineEvent, line: string)
  */
 export function foldNodes(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
   const quoted = events.filter(({ lines }) => lines?.example !== undefined);
-  const byText = groupBy(quoted, ({ what }) => what);
+  // `what` is the text of the event's row.
+  const quotedByText = groupBy(quoted, ({ what }) => what);
   const mergedAway = new Set<TimelineEvent>();
   const result: TimelineEvent[] = [];
   for (const event of events) {
     if (mergedAway.has(event)) continue;
-    const sameText = event.lines === undefined ? [] : (byText.get(event.what) ?? []);
+    const isFromJournal = event.lines !== undefined;
+    const sameText = isFromJournal ? (quotedByText.get(event.what) ?? []) : [];
     const copies = sameText.filter((other) => other.node !== event.node && isSameMoment(other.time, event.time));
     for (const copy of copies) mergedAway.add(copy);
     const otherNodes = copies.flatMap(({ node }) => node ?? []);

@@ -7,11 +7,11 @@
  * The time and the moves come from the journal of HA's master, and the reasons from the journal of hv3 itself. If the master's
  * journal wasn't read, the tasks can still show the moves, and the node "was probably fenced".
  *
- * A *digest* is the summary of one node's journal. A `Recovery` is the move of one guest `from` the lost node `to` another.
+ * A *digest* is the summary of one node's journal. A `Recovery` is the move of one guest from the lost node to another.
  */
 
 import { shortList } from '../../answer/units.ts';
-import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
+import { ISOLATION as ALL_STEPS, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { MAX_FENCING_SECONDS } from '../../pve/tasks/guest-moves.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -19,7 +19,7 @@ import { MINUTE } from '../../util/time/durations.ts';
 
 export interface Fencing {
   readonly node: string;
-  /** When the node logged the first of its `steps` or, without any, four minutes before `time`. */
+  /** When the trouble began: the time of the first of its `steps` or, without any, four minutes before `time`. */
   readonly from: number;
   /** When HA declared it fenced or, if that wasn't read, the first sign of that. */
   readonly time: number;
@@ -35,39 +35,51 @@ export interface Fencing {
 const LEAD_UP_SECONDS = 4 * MINUTE;
 const MAX_LISTED_GUESTS = 8;
 
-/** One piece of evidence: HA's line that it fenced the node, which has no recoveries, or the move of one guest. */
-type Sign = Pick<Fencing, 'node' | 'time' | 'isLogged' | 'recoveries'>;
+/** One piece of evidence that a node was fenced. */
+interface Sign {
+  readonly node: string;
+  readonly time: number;
+  readonly source: 'journal' | 'tasks';
+  /** The guest's move that shows it. Not set for HA's own line that it fenced the node. */
+  readonly move?: Recovery;
+}
 
 /**
  * Returns the fencings, oldest first.
  *
- * @param takeovers the guests that HA started on another node without a migration, going by the tasks
+ * @param movesInTasks the guests that HA started on another node without a migration, going by the tasks
  */
-export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
-  return groupByFencing(collectSigns(digests, takeovers)).map((signs) => {
+export function fencingsIn(digests: readonly NodeDigest[], movesInTasks: readonly Recovery[]): readonly Fencing[] {
+  return groupByFencing(collectSigns(digests, movesInTasks)).map((signs) => {
     const [{ node, time }] = signs;
     const nodeDigest = digests.find((digest) => digest.node === node);
+    const { beganAt, steps } = findLeadUp(time, nodeDigest);
     return {
       node,
       time,
-      ...leadUpTo(time, nodeDigest),
-      isLogged: signs.some((sign) => sign.isLogged),
-      recoveries: signs.flatMap(({ recoveries }) => recoveries),
+      from: beganAt,
+      steps,
+      isLogged: signs.some((sign) => sign.source === 'journal'),
+      recoveries: signs.flatMap(({ move }) => move ?? []),
     };
   });
 }
 
 /** Returns the evidence from the journals, and what the tasks add to it, oldest first. */
-function collectSigns(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Sign[] {
+function collectSigns(digests: readonly NodeDigest[], movesInTasks: readonly Recovery[]): readonly Sign[] {
   const loggedFencings = digests.flatMap(({ cluster }) => cluster.fenced);
   const loggedMoves = digests.flatMap(({ cluster }) => cluster.recoveries);
-  const otherMoves = takeovers.filter((move) => !isInJournal(move, loggedMoves) && !hasUnclearOrigin(move, takeovers));
+  const unloggedMoves = movesInTasks.filter((move) => !isInJournal(move, loggedMoves) && !hasUnclearOrigin(move, movesInTasks));
   const signs = [
-    ...loggedFencings.map((entry) => ({ ...entry, isLogged: true, recoveries: [] })),
-    ...loggedMoves.map((move) => ({ node: move.from, time: move.time, isLogged: true, recoveries: [move] })),
-    ...otherMoves.map((move) => ({ node: move.from, time: move.time, isLogged: false, recoveries: [move] })),
+    ...loggedFencings.map(({ node, time }): Sign => ({ node, time, source: 'journal' })),
+    ...loggedMoves.map((move): Sign => ({ node: lostNodeOf(move), time: move.time, source: 'journal', move })),
+    ...unloggedMoves.map((move): Sign => ({ node: lostNodeOf(move), time: move.time, source: 'tasks', move })),
   ];
   return signs.sort((a, b) => a.time - b.time);
+}
+
+function lostNodeOf({ from: lostNode }: Recovery): string {
+  return lostNode;
 }
 
 /** Whether HA logged this move too: up to ten minutes before the tasks show it, or up to a minute after. */
@@ -76,8 +88,9 @@ function isInJournal({ vmid, time }: Recovery, loggedMoves: readonly Recovery[])
 }
 
 /** Whether the same move is listed from several nodes. If they were lost together, the tasks don't show which had the guest. */
-function hasUnclearOrigin({ vmid, from, time }: Recovery, takeovers: readonly Recovery[]): boolean {
-  return takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
+function hasUnclearOrigin(move: Recovery, movesInTasks: readonly Recovery[]): boolean {
+  const sameMoves = movesInTasks.filter(({ vmid, time }) => vmid === move.vmid && time === move.time);
+  return sameMoves.some((other) => lostNodeOf(other) !== lostNodeOf(move));
 }
 
 /**
@@ -88,22 +101,30 @@ function groupByFencing(signs: readonly Sign[]): readonly [Sign, ...Sign[]][] {
   const groups: [Sign, ...Sign[]][] = [];
   for (const sign of signs) {
     const recent = groups.findLast(([first]) => first.node === sign.node && sign.time - first.time < MAX_FENCING_SECONDS);
-    const isGuestMove = sign.recoveries.length > 0;
+    const isGuestMove = sign.move !== undefined;
     if (recent !== undefined && isGuestMove) recent.push(sign);
     else groups.push([sign]);
   }
   return groups;
 }
 
-/** Returns what the node itself logged in the minutes before it was fenced. */
-function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
-  const leadUpStart = time - LEAD_UP_SECONDS;
-  const logged = digest?.cluster.isolation.filter((entry) => leadUpStart <= entry.time && entry.time <= time) ?? [];
+/** Returns what the node itself logged in the minutes before it was fenced, and when that began. */
+function findLeadUp(
+  fencedAt: number,
+  digest: NodeDigest | undefined,
+): { readonly beganAt: number; readonly steps: Fencing['steps'] } {
+  const searchStart = fencedAt - LEAD_UP_SECONDS;
+  if (digest === undefined) return { beganAt: searchStart, steps: undefined };
+  const logged = digest.cluster.isolation.filter(({ time }) => searchStart <= time && time <= fencedAt);
+  const [firstLogged] = logged;
+  if (firstLogged !== undefined) {
+    const steps = ALL_STEPS.filter((step) => logged.some((entry) => entry.step === step));
+    return { beganAt: firstLogged.time, steps };
+  }
   // Finding nothing counts only if those minutes were read: the journal reaches back to them, and none were skipped.
-  const coversLeadUp = digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= leadUpStart;
-  const isRead = logged.length > 0 || coversLeadUp;
-  const steps = ISOLATION.filter((step) => logged.some((entry) => entry.step === step));
-  return { from: logged[0]?.time ?? leadUpStart, steps: isRead ? steps : undefined };
+  const { from: journalStart, skippedUntil = 0 } = digest;
+  const wereMinutesRead = journalStart <= searchStart && skippedUntil <= searchStart;
+  return { beganAt: searchStart, steps: wereMinutesRead ? [] : undefined };
 }
 
 /**
@@ -126,9 +147,9 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
 
 /** Returns {@link fencingText} and, if HA moved guests, a second sentence: `HA moved 101, 102, 105 to hv2`. */
 export function fencingStory(fencing: Fencing, when: string): readonly string[] {
-  const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(([target, recoveries]) => {
+  const moves = [...groupBy(fencing.recoveries, ({ to: newNode }) => newNode)].map(([newNode, recoveries]) => {
     const vmids = recoveries.map(({ vmid }) => vmid).sort((a, b) => a - b);
-    return `${shortList(vmids, MAX_LISTED_GUESTS)} to ${target}`;
+    return `${shortList(vmids, MAX_LISTED_GUESTS)} to ${newNode}`;
   });
   return [fencingText(fencing, when), ...(moves.length === 0 ? [] : [`HA moved ${moves.join(' and ')}`])];
 }

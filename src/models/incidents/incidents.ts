@@ -55,14 +55,16 @@ type SymptomGroup = Symptoms<EventSymptom>;
 const NEAR_SECONDS = 15 * MINUTE;
 
 /**
- * A rank that is worse than any from `rankOfIncident`. It divides the incidents into bands, the most important first:
+ * `rankOfIncident` gives a rank from 0 to below 100. These constants put boots and fencings before or after those:
  *
  *     from -200   an abrupt boot with a known cause
  *     -100        a fencing, or an abrupt boot without a known cause
  *     from 0      other incidents
  *     100         any other boot without a known cause
  */
-const LAST_RANK = 100;
+const UNEXPLAINED_BOOT_RANK = 100;
+const FENCING_RANK = -100;
+const ABRUPT_BOOT_BONUS = 200;
 
 /**
  * Returns the incidents, the most important first.
@@ -107,14 +109,14 @@ function byRank(a: Incident, b: Incident): number {
  * incidents are merged in step 3.
  */
 function incidentOfFencing(event: TimelineEvent, effects: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
-  const from = event.fencing?.from ?? event.time;
-  const boot = all.find((other) => isBoot(other) && other.node === event.node && other.time > from);
+  const troubleBeganAt = event.fencing?.from ?? event.time;
+  const nextBoot = all.find((other) => isBoot(other) && other.node === event.node && other.time > troubleBeganAt);
   const events = [...new Set([event, ...effects])];
   const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
   // If the node still logged after the fencing, its next boot has another reason.
-  const wentDownLater = (boot?.lastSeen ?? 0) > event.time;
-  const parts = boot === undefined || wentDownLater ? [] : [partOfBoot(boot)];
-  return { ...span, level: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
+  const wentDownLater = nextBoot?.lastSeen !== undefined && nextBoot.lastSeen > event.time;
+  const parts = nextBoot === undefined || wentDownLater ? [] : [partOfBoot(nextBoot)];
+  return { ...span, level: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: FENCING_RANK };
 }
 
 /** Merges the incidents of one cause. The best-ranked one that is more than an unexplained boot provides the lead. */
@@ -130,6 +132,7 @@ function mergeIncidents(incidents: readonly [Incident, ...Incident[]]): Incident
     lead,
     boot,
     events: [...new Set(ranked.flatMap(({ events }) => events))],
+    // An incident with a boot counts as one episode.
     episodes: boot === undefined ? withoutOverlaps(incidents.flatMap(({ episodes }) => episodes)) : [span],
     parts: incidents.flatMap(({ parts }) => parts),
     rank: Math.min(...incidents.map(({ rank }) => rank)),
@@ -142,6 +145,7 @@ export function isSerious({ level, events }: Incident): boolean {
   return level === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
+/** Whether a node crashed, a guest went down or hangs, or the event is about HA, such as a fencing. */
 function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
   return previousEnd === 'abrupt' || source === 'ha' || outage !== undefined;
 }
@@ -157,6 +161,7 @@ export function worstIncident(incidents: readonly Incident[]): Incident | undefi
   return problems.find(({ level, events }) => level === 'error' && events.some(isOutage)) ?? first;
 }
 
+/** An error or warning is a problem. A boot without a known cause is one only if the node had gone down abruptly. */
 function isProblem(incident: Incident): boolean {
   if (incident.level === 'info') return false;
   return !isBootWithoutCause(incident) || incident.boot?.previousEnd === 'abrupt';
@@ -168,6 +173,7 @@ export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefine
   return problem && [problem.lead, ...problem.events].find(({ level }) => level !== 'info');
 }
 
+/** Step 2: makes an incident of each boot, with its likely cause, and then of the node's remaining symptoms. */
 function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
   const boots = events.filter(isBoot);
   const notable = events.filter(({ level, outage }) => level !== 'info' || outage !== undefined);
@@ -197,6 +203,7 @@ function groupBetweenBoots(
 /** Returns a symptom for each occurrence of an event, because each can belong to a different incident. */
 function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
   const { time, level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
+  // A journal event says itself whether a task logged it. For any other, its source decides.
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
   const kind = { isOfTask, isOfClusterLog: source === 'log', isOutage: outage !== undefined };
   return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
@@ -205,24 +212,25 @@ function symptomsOf(event: TimelineEvent): readonly EventSymptom[] {
 /** Returns the group that may have brought the node down, such as an out-of-memory kill just before its last line. */
 function findCauseOfBoot(boot: TimelineEvent, before: readonly SymptomGroup[]): SymptomGroup | undefined {
   const { previousEnd, wasQuiet, lastSeen } = boot;
-  // No cause is sought after a clean shutdown (the boot's own row says what asked for it), after last minutes with only
-  // the usual lines, or if the journal doesn't show when the node went down.
-  if (previousEnd === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
+  // After a clean shutdown, the boot's own row says what asked for it.
+  if (previousEnd === 'clean') return undefined;
+  // The node's last minutes had only the usual lines, or the journal doesn't show when it went down.
+  if (wasQuiet === true || lastSeen === undefined) return undefined;
   const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
     if (lines === undefined || !canEndNode(lines)) return false;
     // A fault only has to last until near the end; any other line must have begun then.
     const time = lines.fault === undefined ? from : to;
     return lastSeen - time <= NEAR_SECONDS;
   };
-  // The group must be led by a journal line.
-  const candidates = before.filter((group) => group[0].lines !== undefined && group.some(canBeCause));
+  const isLedByJournalLine = ([lead]: SymptomGroup): boolean => lead.lines !== undefined;
+  const candidates = before.filter((group) => isLedByJournalLine(group) && group.some(canBeCause));
   return candidates.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
 }
 
 function incidentOfBoot(boot: TimelineEvent, cause: SymptomGroup | undefined): Incident {
   const causeIncident = cause === undefined ? undefined : toIncident([cause]);
   const from = causeIncident?.from ?? boot.time;
-  const rank = causeIncident?.rank ?? LAST_RANK;
+  const rank = causeIncident?.rank ?? UNEXPLAINED_BOOT_RANK;
   return {
     from,
     to: boot.time,
@@ -232,13 +240,14 @@ function incidentOfBoot(boot: TimelineEvent, cause: SymptomGroup | undefined): I
     events: [...(causeIncident?.events ?? []), boot],
     episodes: [{ from, to: boot.time }],
     parts: [partOfBoot(boot)],
-    rank: boot.previousEnd === 'abrupt' ? rank - 2 * LAST_RANK : rank,
+    rank: boot.previousEnd === 'abrupt' ? rank - ABRUPT_BOOT_BONUS : rank,
   };
 }
 
 /** Makes one incident of the groups that one event leads: one group for each time that it occurred, oldest first. */
 function toIncident(occurrences: readonly [SymptomGroup, ...SymptomGroup[]]): Incident {
   const events = [...new Set(occurrences.flat().map(({ event }) => event))];
+  const [[firstLead]] = occurrences;
   const spans = occurrences.map(spanOf);
   const firstSymptomAt = spanOf(spans).from;
   // A replication job's event is its last failed run, but the job may have been failing since long before (`failingSince`).
@@ -247,11 +256,13 @@ function toIncident(occurrences: readonly [SymptomGroup, ...SymptomGroup[]]): In
   return {
     ...spanOf(episodes),
     level: worstOf(events.map(({ level }) => level)),
-    lead: occurrences[0][0].event,
+    lead: firstLead.event,
     boot: undefined,
     events,
     episodes,
-    parts: occurrences.flatMap((symptoms) => symptoms.flatMap((symptom) => partsOf(symptom, symptom === symptoms[0]))),
+    parts: occurrences.flatMap((symptoms) =>
+      symptoms.flatMap((symptom) => partsOf(symptom, { isLead: symptom === symptoms[0] })),
+    ),
     rank: Math.min(...occurrences.map(rankOfIncident)),
   };
 }
@@ -292,6 +303,7 @@ export function incidentByEvent(
  */
 function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes }: Incident): boolean {
   const starts = episodes.map(({ from }) => from);
+  // Another guest's event is unrelated, unless the whole node went down.
   const isOfOtherGuest = vmid !== undefined && lead.vmid !== undefined && vmid !== lead.vmid && boot === undefined;
   const moments = boot === undefined ? starts : [...starts, boot.lastSeen ?? boot.time, boot.time];
   return node === lead.node && !isOfOtherGuest && moments.some((moment) => Math.abs(moment - time) <= NEAR_SECONDS);

@@ -10,8 +10,8 @@
  *     end       nothing has been recorded since then
  *
  * All but a gap and an end are *changes*. A change has a `series`, such as CPU, and `along` lists the other series that changed
- * with it. A plateau is stuck at a limit (its `ceiling`), or else has dropped to almost nothing. `isFirst` and `isOngoing` mean
- * that an observation touches the start or the end of the history, and `interval` is the time between the history's points.
+ * with it. A plateau is stuck at a limit (its `ceiling`), or else has dropped to almost nothing. `isFirst` means that an
+ * observation was under way when the history begins, and `interval` is the time between the history's points.
  */
 
 import {
@@ -67,7 +67,10 @@ function seriesWords(name: string): string {
   return SERIES_WORDS[name] ?? name;
 }
 
-function levelText(name: string, level: number): string {
+/** Formats a level in the unit of its series. */
+type LevelFormat = (value: number) => string;
+
+function formatLevel(name: string, level: number): string {
   if (RATE_SERIES.includes(name)) return formatRate(level);
   return name === 'loadavg' ? formatNumber(Number(level.toFixed(1))) : wholePercent(level);
 }
@@ -108,52 +111,53 @@ function seriesLabel(change: Change): string {
 }
 
 function shapeText(change: Extract<Observation, Change>): string {
-  const level: LevelText = (value) => levelText(change.series.name, value);
+  const format: LevelFormat = (value) => formatLevel(change.series.name, value);
   switch (change.kind) {
     case 'peak':
-      return peakText(change, level);
+      return peakText(change, format);
     case 'plateau':
-      return plateauText(change, level);
+      return plateauText(change, format);
     case 'step':
-      return stepText(change, level);
+      return stepText(change, format);
     case 'rhythm':
-      return `peaks at about ${level(change.top)} ${rhythmText(change)} (otherwise ${level(change.usual)})`;
+      return `peaks at about ${format(change.top)} ${rhythmText(change)} (otherwise ${format(change.usual)})`;
     case 'climb':
-      return climbText(change, level);
+      return climbText(change, format);
   }
 }
 
-/** Formats a level in the unit of its series. */
-type LevelText = (value: number) => string;
-
-function peakText(peak: Extract<Observation, { kind: 'peak' }>, level: LevelText): string {
+function peakText(peak: Extract<Observation, { kind: 'peak' }>, format: LevelFormat): string {
+  // `alike` counts the similar peaks that were too many to list.
   const otherPeaks = peak.alike === 0 ? '' : `; ${counted(peak.alike, 'more peak')} like it`;
   // `was at about 50% for 7 h (usually 10%; at most 98%)`
   if (hasSpikeOnTop(peak))
-    return `was at about ${level(peak.held)} ${lengthText(peak)} (usually ${level(peak.usual)}; at most ${level(peak.top)}${otherPeaks})`;
+    return `was at about ${format(peak.held)} ${peakLengthText(peak)} (usually ${format(peak.usual)}; at most ${format(peak.top)}${otherPeaks})`;
   // Memory or a disk (a series that `fills`) may rise further while the peak goes on, so it hasn't "peaked" yet.
   const verb = peak.isOngoing && peak.series.fills ? 'has been at up to' : 'peaked at';
-  return `${verb} ${level(peak.top)} ${lengthText(peak)} (usually ${level(peak.usual)}${otherPeaks})`;
+  return `${verb} ${format(peak.top)} ${peakLengthText(peak)} (usually ${format(peak.usual)}${otherPeaks})`;
 }
 
-function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, level: LevelText): string {
-  const usually = plateau.usual === undefined ? '' : ` (usually ${level(plateau.usual)})`;
+function plateauText(plateau: Extract<Observation, { kind: 'plateau' }>, format: LevelFormat): string {
+  const usually = plateau.usual === undefined ? '' : ` (usually ${format(plateau.usual)})`;
   const verb = plateau.ceiling === undefined ? 'dropped to' : 'stayed at';
   const atLeast = plateau.isFirst ? 'at least ' : '';
   return `${verb} ${plateauLevelText(plateau)} for ${atLeast}${formatDuration(lengthOf(plateau))} so far${usually}`;
 }
 
 /** `rose from 10% to 97%`. A gradual step (`isRamp`) also says how long it took. */
-function stepText(step: Extract<Observation, { kind: 'step' }>, level: LevelText): string {
-  const change = `${verbOf(step)} from ${level(step.before)} to ${level(step.after)}`;
+function stepText(step: Extract<Observation, { kind: 'step' }>, format: LevelFormat): string {
+  const change = `${verbOf(step)} from ${format(step.before)} to ${format(step.after)}`;
   if (step.isRamp !== true) return change;
   const end = step.isOngoing ? ' so far' : `, until ${isoMinute(step.to)}`;
   return `${change} in ${formatDuration(lengthOf(step))}${end}`;
 }
 
 /** After the climb itself come its `resets`: `it fell back 3 times, last at 2026-11-28T16:00Z, and is climbing again`. */
-function climbText({ low, top, highest, resets, isOngoing }: Extract<Observation, { kind: 'climb' }>, level: LevelText): string {
-  const climb = `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}`;
+function climbText(
+  { low, top, highest: highestRise, resets, isOngoing }: Extract<Observation, { kind: 'climb' }>,
+  format: LevelFormat,
+): string {
+  const climb = `climbed steadily from ${format(low)} to ${format(top)} in ${formatDuration(lengthOf(highestRise))}`;
   const lastReset = resets.at(-1);
   if (lastReset === undefined) return isOngoing ? `${climb}, and is still climbing` : climb;
   const when = resets.length === 1 ? 'at' : `${resets.length} times, last at`;
@@ -161,20 +165,16 @@ function climbText({ low, top, highest, resets, isOngoing }: Extract<Observation
   return isOngoing ? `${withResets}, and is climbing again` : withResets;
 }
 
-function lowText({ series, held }: Change & Plateau): string {
-  return held === 0 ? 'zero' : levelText(series.name, held);
-}
-
-function plateauLevelText(plateau: Change & Plateau): string {
-  const { series, held, ceiling } = plateau;
-  if (ceiling === undefined) return lowText(plateau);
-  const level = levelText(series.name, held);
+/** Such as `zero`, `one full core (25%)` or `the limit of scsi0 (mbps_wr=8)`. */
+function plateauLevelText({ series, held, ceiling }: Change & Plateau): string {
+  const level = formatLevel(series.name, held);
+  if (ceiling === undefined) return held === 0 ? 'zero' : level;
   const { setting } = ceiling;
   // A ceiling without a setting is one core, which is all that a single thread can use.
   return setting === undefined ? `one full core (${level})` : `the limit of ${setting.key} (${setting.value})`;
 }
 
-function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
+function peakLengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
   const length = formatDuration(lengthOf(peak));
   // The peak shows only in the maximums of a coarse history, so it filled a small part of its period.
   if (peak.isBrief) return `briefly, at some point in the next ${length}`;
@@ -186,10 +186,10 @@ function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
 
 /** Words a series that changed along with the main one, such as `load per CPU at 4.8`. */
 function otherSeriesText(change: Change): string {
-  const level = (value: number): string => levelText(change.series.name, value);
-  if (change.kind === 'step') return `${seriesLabel(change)} from ${level(change.before)} to ${level(change.after)}`;
+  const format: LevelFormat = (value) => formatLevel(change.series.name, value);
+  if (change.kind === 'step') return `${seriesLabel(change)} from ${format(change.before)} to ${format(change.after)}`;
   if (change.kind === 'plateau') return `${seriesLabel(change)} ${change.ceiling ? 'at' : 'down to'} ${plateauLevelText(change)}`;
-  return `${seriesLabel(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
+  return `${seriesLabel(change)} at ${format(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
 }
 
 /**
@@ -201,12 +201,12 @@ function hasSpikeOnTop({ hasSpike, series }: Change & Peak): boolean {
 }
 
 /** Such as `daily between 12:00Z and 13:00Z, 7 days running`, or `every 15 min, 96 times`. */
-function rhythmText({ every, times, from, to }: Rhythm): string {
-  if (every !== DAY) return `every ${formatDuration(every)}, ${times.length} times`;
+function rhythmText({ every, times: peaks, from, to }: Rhythm): string {
+  if (every !== DAY) return `every ${formatDuration(every)}, ${peaks.length} times`;
   // The middle peak gives the time of day, because the history's ends may cut the first and the last short.
-  const typical = times[Math.floor(times.length / 2)] ?? { from, to };
+  const typical = peaks[Math.floor(peaks.length / 2)] ?? { from, to };
   const days = Math.round((to - from) / DAY) + 1;
-  const frequency = times.length >= days ? `${times.length} days running` : `on ${times.length} of ${days} days`;
+  const frequency = peaks.length >= days ? `${peaks.length} days running` : `on ${peaks.length} of ${days} days`;
   return `daily between ${clockOf(typical.from)} and ${clockOf(typical.to)}, ${frequency}`;
 }
 
@@ -223,9 +223,9 @@ function taskText(task: Task): string {
   return `${action}${byUser}${state === 'failed' ? ', failed' : ''}`;
 }
 
-/** Such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */
-export function busyGuestsText(risen: readonly BusyGuest[], compared: number): string {
-  if (risen.length === 0) return `none of the ${counted(compared, 'guest')} compared`;
+/** Words the guests whose load has `risen`, such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */
+export function busyGuestsText(risen: readonly BusyGuest[], comparedCount: number): string {
+  if (risen.length === 0) return `none of the ${counted(comparedCount, 'guest')} compared`;
   const texts = risen.map(({ guest, series, level, usual }) => {
     const amount = (value: number): string => {
       if (series === 'cpu') return `${Number(value.toFixed(1))} cores`;
@@ -322,7 +322,7 @@ export function historyLine(explained: Explained, nowMs: number): string {
   return kind === 'rhythm' ? historyText(explained) : `${formatTime(from, nowMs)}: ${historyText(explained)}`;
 }
 
-/** One line of recent history without its time, with the tasks of that time. */
+/** One line of recent history without its time, with the tasks of that time. `isOfHost` marks a guest's line about its node. */
 export function historyText(explained: Explained): string {
   const { observation, target, tasks, host, isOfHost } = explained;
   const line = `${isOfHost ? `on its node ${target.node}, ` : ''}${explainedText(explained)}`;

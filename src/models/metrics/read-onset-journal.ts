@@ -48,18 +48,19 @@ export interface OnsetJournal {
 /** A cause can be logged this long before its effect shows. */
 const LEAD_SECONDS = 15 * MINUTE;
 
-/** Whether it is worth reading the journal for an observation. `isAccountedFor` means that a task is its likely reason. */
+/** Whether it is worth reading the journal for an observation. */
 export function needsExplaining(circumstances: Circumstances): boolean {
   const { observation, target, guests } = circumstances;
   if (target.kind === 'storage') return false;
+  const isExplainedByTask = isAccountedFor(circumstances);
   const isGapInMetrics = !('series' in observation);
-  if (isGapInMetrics) return observation.isSevere && !isAccountedFor(circumstances);
+  if (isGapInMetrics) return observation.isSevere && !isExplainedByTask;
   // The journal can't help with these: a slow climb has no clear beginning, and what is logged daily doesn't stand out.
   if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
   if (observation.isSevere) return true;
   // A mild change is ordinary work, unless the node's load rose and neither a guest nor a task explains it.
   const didNoGuestRise = guests?.risen.length === 0;
-  return isLoad(observation) && didNoGuestRise && !isAccountedFor(circumstances);
+  return isLoad(observation) && didNoGuestRise && !isExplainedByTask;
 }
 
 /** Returns the period to read: the observation's beginning and, for a gap, the boot that ends it. */
@@ -85,16 +86,18 @@ export async function readOnsetJournal(
   if (call.journal !== 'allowed') return NOT_ASKED;
   const { target, observation } = circumstances;
   const period = onsetOf(observation, call.now() / 1000);
-  const location = await readNodeAt(call, inventory, target, observation.from);
-  const node = location.data;
-  if (!isOnline(inventory.nodes, node)) return withGaps(undefined, location);
-  const digests = await readShortDigest(call, node, period);
-  const [digest] = digests.data;
+  const nodeReading = await readNodeAt(call, inventory, target, observation.from);
+  const node = nodeReading.data;
+  if (!isOnline(inventory.nodes, node)) return withGaps(undefined, nodeReading);
+  const journalReading = await readShortDigest(call, node, period);
+  const [digest] = journalReading.data;
   // The journal couldn't be read. Any failure to locate the guest no longer matters, so it isn't reported.
-  if (digest === undefined) return withGaps(undefined, digests);
+  if (digest === undefined) return withGaps(undefined, journalReading);
   const isWhole = digest.isWhole && digest.from <= period.from;
-  const lines = await readLines(call, inventory, digest, circumstances);
-  return withGaps({ node, period, isWhole, ...lines.data, boots: digest.boots }, location, digests, lines);
+  const linesReading = await readLines(call, inventory, digest, circumstances);
+  const { lines, chronic } = linesReading.data;
+  // `withGaps` passes on what these readings couldn't read, which has nothing to do with a gap in the metrics.
+  return withGaps({ node, period, isWhole, lines, chronic, boots: digest.boots }, nodeReading, journalReading, linesReading);
 }
 
 /**
@@ -104,7 +107,8 @@ export async function readOnsetJournal(
 async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarget, time: number): Promise<Reading<string>> {
   if (target.kind !== 'guest') return withGaps(target.node);
   const uptime = inventory.guests.find(({ vmid }) => vmid === target.vmid)?.uptime ?? 0;
-  if (inventory.readAt - uptime < time) return withGaps(target.node);
+  const runningSince = inventory.readAt - uptime;
+  if (runningSince < time) return withGaps(target.node);
   const migrations = await readMigrations(call, inventory, time);
   return withGaps(nodeAt(target, time, migrations.data), migrations);
 }
@@ -130,9 +134,11 @@ async function readLines(
   const config = configReading.data;
   const { own: guestLines, ofNode: nodeLines, chronic } = linesAboutGuest(digest, { vmid, config });
   // A bind mount, a backup or a move can reach a storage that the configuration doesn't name.
-  const mayUseOtherStorages =
-    config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
+  const mayHaveHostPaths = config === undefined || hostPaths(config).length > 0;
+  const mayHaveMovedData = tasks === undefined || tasks.some(movesData);
+  const mayUseOtherStorages = mayHaveHostPaths || mayHaveMovedData;
   const relevantNodeLines = mayUseOtherStorages ? nodeLines : nodeLines.filter((group) => !namesStorage(group));
+  // The guest's problems come first, then the node's, and then the guest's other lines.
   const lines = [...new Set([...problemLinesIn(guestLines), ...problemLinesIn(relevantNodeLines), ...guestLines])];
   return withGaps({ lines, chronic }, deniedAsHidden(configReading, "the guest's configuration"));
 }

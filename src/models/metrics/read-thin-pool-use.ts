@@ -49,9 +49,9 @@ export async function readThinPoolUse(
     what: 'provisioned size of guest disks in thin pools',
   });
   const canSeeAllDisks = diskAccess.coverage === 'complete';
-  const pools = await eachNode(call, nodes, readThinPools);
-  const nodePools = pools.results.flatMap(({ item: node, data }) =>
-    data.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
+  const poolLists = await eachNode(call, nodes, readThinPools);
+  const nodePools = poolLists.results.flatMap(({ item: node, data: pools }) =>
+    pools.map((pool) => ({ node, pool, storages: storagesOn(pool, node, thinStorages) })),
   );
   // A list without some guests' disks would give too low a total, so none is read then.
   const volumeLists = canSeeAllDisks ? await readVolumeLists(call, nodePools) : undefined;
@@ -59,12 +59,13 @@ export async function readThinPoolUse(
     volumeLists?.results.find(({ item }) => item.node === node && item.storage === storage)?.data;
   const data = nodePools.map(({ node, pool, storages }): ThinPoolUse => {
     const lists = storages.map((storage) => volumesOn(node, storage));
+    // Volumes are listed through a storage, so a pool that no storage uses has no figure.
     const areAllRead = lists.length > 0 && lists.every((list) => list !== undefined);
     return { ...pool, node, storages, provisioned: areAllRead ? provisionedSize(lists.flat()) : undefined };
   });
   // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
   const hiddenDisks: Gaps = canSeeAllDisks ? NO_GAPS : { ...NO_GAPS, hidden: diskAccess.hidden };
-  return { data, ...mergeGaps(pools.gaps, volumeLists?.gaps ?? NO_GAPS, hiddenDisks) };
+  return { data, ...mergeGaps(poolLists.gaps, volumeLists?.gaps ?? NO_GAPS, hiddenDisks) };
 }
 
 function readVolumeLists(call: Call, pools: readonly Pick<ThinPoolUse, 'node' | 'storages'>[]) {

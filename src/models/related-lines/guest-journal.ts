@@ -7,7 +7,6 @@
  *     ofBoot   systemd: a.target: Found ordering cycle on gizmo.socket/start  every start has failed since that boot
  *
  * A `Digest` is the summary of the node's journal, and a `LineGroup` a set of similar lines, logged from `first` to `last`.
- * `GuestLines` divides them into those about the guest (`own`), what it depends on (`below`), and the node (`ofNode`).
  * A *complaint* is an error or a warning, or a problem that was logged only because a client asked.
  */
 
@@ -50,18 +49,20 @@ export interface GuestPast {
 }
 
 export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPast) {
-  const { guest, since, tasks } = past;
-  const guestComplaints = complaintsIn(lines.own).filter(({ last }) => last > since);
+  const { guest, since: existsSince, tasks } = past;
+  const { own: aboutGuest, below: aboutDependencies, ofNode: aboutNode, chronic: everydayLines } = lines;
+  const isOfThisGuest = ({ last }: LineGroup): boolean => last > existsSince;
+  const guestComplaints = complaintsIn(aboutGuest).filter(isOfThisGuest);
   // A daily (`chronic`) complaint about a disk or link is shown only if the guest is known to have had a problem.
-  const dependencyComplaints = complaintsIn(lines.below).filter(
+  const dependencyComplaints = complaintsIn(aboutDependencies).filter(
     ({ whyShown }) => whyShown !== 'chronic' || past.problemTimes.length > 0,
   );
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
   // The node's other lines are shown only because of when they were logged.
-  const problemTimes = allProblemTimes(digest, guestComplaints, past);
-  const coincidingLines = findCoincidingLines(lines.ofNode, problemTimes, past);
+  const allProblemTimes = collectProblemTimes(digest, guestComplaints, past);
+  const coincidingLines = findCoincidingLines(aboutNode, allProblemTimes, past);
   const bootLines = boot === undefined ? [] : bootProblemsIfNotStarted(digest, boot.time, past);
   const nodeLines = withoutRepeats([...bootLines, ...coincidingLines], [...guestComplaints, ...dependencyComplaints]);
   return {
@@ -74,17 +75,17 @@ export function guestJournalIn(digest: Digest, lines: GuestLines, past: GuestPas
     /** What else the node logged while the guest had a problem. It needn't be the cause. */
     nearby: nodeLines.filter((group) => !bootLines.includes(group)),
     /** The complaints that ordinary days have too. */
-    chronic: lines.chronic.filter(({ last }) => last > since),
+    chronic: everydayLines.filter(isOfThisGuest),
     /** The last line that says that the guest was killed or crashed. */
     end: guestComplaints.filter((group) => showsGuestDied(group, guest)).toSorted((a, b) => b.last - a.last)[0],
-    settingChange: change !== undefined && change.time > since ? change : undefined,
+    settingChange: change !== undefined && change.time > existsSince ? change : undefined,
     /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.previousEnd === 'abrupt' ? boot : undefined,
   };
 }
 
 /** Adds the problems that the journal shows to those known already: an unexpected stop, and the start of each error. */
-function allProblemTimes(digest: Digest, complaints: readonly LineGroup[], past: GuestPast): readonly Period[] {
+function collectProblemTimes(digest: Digest, complaints: readonly LineGroup[], past: GuestPast): readonly Period[] {
   const errorOnsets = complaints.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
   return [...past.problemTimes, ...unexpectedStopPeriods(digest.guestStops.get(past.guest.vmid), past), ...errorOnsets];
 }
@@ -115,18 +116,22 @@ export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
 }
 
 /** Returns the 30 seconds before the guest's last stop, if no task stopped it. */
-function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
-  return isUnasked && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
+function unexpectedStopPeriods(stoppedAt: number | undefined, { isUnasked: stoppedWithoutTask }: GuestPast): readonly Period[] {
+  return stoppedWithoutTask && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
 }
 
 /** Returns the problems of the node's boot if the guest should have started since, and hasn't. */
-function bootProblemsIfNotStarted(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
+function bootProblemsIfNotStarted(
+  digest: Digest,
+  bootTime: number,
+  { guest, tasks, isDueAtBoot }: GuestPast,
+): readonly LineGroup[] {
   if (guest.status !== 'stopped') return [];
-  const failedStarts = failedStartsSince(boot, tasks);
+  const failedStarts = failedStartsSince(bootTime, tasks);
   const hasStartedSince = failedStarts === undefined;
   if (hasStartedSince) return [];
   // Every start has failed, or none was tried although the guest starts at boot.
-  return failedStarts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, failedStarts) : [];
+  return failedStarts.length > 0 || isDueAtBoot ? linesOfBoot(digest, bootTime, failedStarts) : [];
 }
 
 /** Whether the line reports a kill or a crash of the guest. Only a VM is one process; a container survives losing one. */

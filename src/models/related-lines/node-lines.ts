@@ -82,8 +82,8 @@ export function repeatsTaskStatus({ example }: LineGroup, tasks: readonly Pick<T
  *
  * @param tasks the guest's tasks on that node
  */
-export function failedStartsSince(boot: number, tasks: readonly Task[]): readonly Task[] | undefined {
-  const starts = tasks.filter((task) => isTaskType(task, 'start') && (task.start ?? 0) >= boot);
+export function failedStartsSince(bootTime: number, tasks: readonly Task[]): readonly Task[] | undefined {
+  const starts = tasks.filter((task) => isTaskType(task, 'start') && (task.start ?? 0) >= bootTime);
   return starts.every(({ state }) => state === 'failed') ? starts : undefined;
 }
 
@@ -91,19 +91,22 @@ export function failedStartsSince(boot: number, tasks: readonly Task[]): readonl
  * Returns the errors and warnings of a boot, likeliest cause first. If a start failed with `cannot reach the gizmo socket`,
  * a line about `gizmo.socket` goes ahead of the others.
  *
- * @param starts the guest's failed starts since that boot
+ * @param failedStarts the guest's, since that boot
  */
-export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[]): readonly LineGroup[] {
-  const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
+export function linesOfBoot(digest: Digest, bootTime: number, failedStarts: readonly Task[]): readonly LineGroup[] {
+  const errorWords = new Set(failedStarts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
   const namesUnitInError = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
-  const isOfBoot = (group: LineGroup): boolean =>
-    group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !repeatsTaskStatus(group, starts);
-  const named = digest.linesAbout((group) => isOfBoot(group) && namesUnitInError(group));
-  const others = digest.linesAbout((group) => isOfBoot(group) && !namesUnitInError(group));
-  return problemLinesIn([...named.unusual, ...others.unusual]);
+  const beganDuringBoot = ({ first }: LineGroup): boolean => first >= bootTime && first - bootTime <= BOOT_SECONDS;
+  const isCandidate = (group: LineGroup): boolean =>
+    group.vmids.length === 0 && beganDuringBoot(group) && !repeatsTaskStatus(group, failedStarts);
+  // The digest is asked twice, because it merges similar lines, and another line could replace the one that names the unit.
+  const namingUnit = digest.linesAbout((group) => isCandidate(group) && namesUnitInError(group));
+  const others = digest.linesAbout((group) => isCandidate(group) && !namesUnitInError(group));
+  // `unusual` leaves out the lines that ordinary days have too.
+  return problemLinesIn([...namingUnit.unusual, ...others.unusual]);
 }
 
-/** Splits the names of the systemd units in a line into words: `mnt-nas.mount` gives `mnt` and `nas`. */
+/** Splits the names of the systemd units in a line into words: `mnt-nas.mount` gives `mnt` and `nas`. Common ones are dropped. */
 function wordsOfUnitsIn(line: string): readonly string[] {
   const units = line.toLowerCase().match(/[\w@-]+(?=\.(?:service|socket|mount)\b)/g) ?? [];
   return units.flatMap((unit) => unit.split(/[-@_]/)).filter((word) => word !== 'systemd' && word !== 'pve');
