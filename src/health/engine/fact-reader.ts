@@ -1,6 +1,6 @@
 /**
- * Makes sure that a health check reads each *fact* (kind of data) only once. If two facts are both computed from a third, each
- * asks for it with `once(third.read)`, and they get the same promise.
+ * Keeps a health check from reading a *fact* (kind of data) twice. If two facts are both computed from a third, each asks for
+ * it with `once(third.read)`, and they get the same promise. Only `forget` makes it read a fact again.
  */
 
 import type { Call } from '../../pve/api/call.ts';

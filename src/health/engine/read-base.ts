@@ -2,8 +2,8 @@
  * Reads the *base* of a health check, on which all its other data depends: the *inventory* (the lists of nodes, guests and
  * storages), and what the token can't see of it.
  *
- * `readHealthBase` runs before anything else. `readCurrentBase` later corrects its result with the live statuses that the health
- * check reads, since the cluster's own lists can be out of date.
+ * `readHealthBase` reads it first. `readCurrentBase` later corrects it with the live statuses that the health check has
+ * read, since the cluster's own lists can be out of date.
  */
 
 import { attempt } from '../../api/attempt.ts';

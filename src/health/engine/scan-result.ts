@@ -1,5 +1,5 @@
 /**
- * Picks one *fact* (kind of data, such as snapshots) out of the *scan*, which has read all facts guest by guest.
+ * Picks one *fact* (kind of data, such as snapshots) out of the *scan*, which reads the data of single guests.
  *
  * For each guest, the fact was read, has failed, or wasn't tried because the request *budget* or the time ran out. The untried
  * guests make a *gap*, such as `snapshots were read for 17 of 500 guests`.

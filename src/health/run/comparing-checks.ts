@@ -1,6 +1,6 @@
 /**
  * Deals with the checks that *compare guests*, such as that for duplicate MAC addresses. They need data from every guest in one
- * call, so they can't be split across pages. In a large cluster they may need a call of their own, which this file words:
+ * call, so they can't be split across pages. In a large cluster they may need a call of their own, with this advice:
  *
  *     ask for check=F01,F10 (2 requests per guest)
  *

@@ -1,6 +1,6 @@
 /**
  * Gives each *gap* (data that a check had to do without) an id by which a scheduled report recognises it tomorrow, even if its
- * error is worded differently. `gap.what` names the data, and `gap.why` is the error in words.
+ * error is worded differently. `gap.what` names the data, and `gap.why` gives the reason in words.
  */
 
 import type { Where } from '../../api/reading.ts';

@@ -86,7 +86,7 @@ function classifyChecks(
   };
 }
 
-/** A guest's `coverage` is the verdict on its backups. Its state is `hidden` if the token can't see enough to judge them. */
+/** A guest's `coverage` is the verdict on its backups. The state `hidden` means "can't tell". */
 function summariseGuest(coverage: GuestCoverage): LoggedBackups['guests'][number] {
   const usableByStorage = groupBy(coverage.usableCopies, ({ storage }) => storage);
   const isJudgedByList = coverage.source !== undefined && !restsOnLogs(coverage);

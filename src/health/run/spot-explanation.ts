@@ -42,7 +42,7 @@ export function weakestExplanation(spotGaps: readonly IdentifiedGap[], verdict: 
 function findExplanation(gap: PlacedGap, category: string, verdict: Verdict): Explanation {
   // The owner has switched the read off, or its node is known to be down.
   if (gap.skipped === 'off' || gap.isDown === true) return 'explained';
-  // No finding explains a missing privilege: the data would be hidden anyway.
+  // No finding explains a privilege that the cluster's token lacks: the data would be hidden anyway.
   if (gap.missingPrivilege !== undefined) return 'none';
   // Time ran out before all backups or disks were read. The next report begins with those that are left.
   const isPostponed = gap.isLate === true && gap.nodes === undefined && (category === 'backups' || category === 'disks');
@@ -52,11 +52,12 @@ function findExplanation(gap: PlacedGap, category: string, verdict: Verdict): Ex
 }
 
 function explanationByFindings(gap: PlacedGap, { findings, accepted }: Verdict): Explanation {
-  // The owner has accepted a finding that accounts for the gap, and so knows of it.
+  // A finding accounts for the gap, and the owner has accepted it, or another cluster reports it.
   if (accepted.some((checkFinding) => explainsGap(checkFinding, gap))) return 'explained';
   const causes = findings.filter((checkFinding) => explainsGap(checkFinding, gap));
   if (causes.length === 0) return 'none';
-  // A finding about a backup server, such as that it is off, fully explains the loss of its data that isn't vital.
+  // A finding about a backup server, such as that it is off, fully explains the loss of its data, unless that is *vital*
+  // (about disks, pools or backups).
   if (gap.where.server !== undefined && vitalCategoryOf(gap) === undefined) return 'explained';
   // "Storage not reachable" gives a cause, while "Part of a node doesn't answer" only repeats that the data is missing.
   const onlySayUnreadable = causes.every(({ check, severity }) => UNREADABLE_ALARMS.has(check.id) && severity !== 'info');

@@ -87,7 +87,7 @@ function identifySpot(gap: PlacedGap, area: string, facts: HealthFacts): SpotIde
   const vitalCategory = vitalCategoryOf(gap);
   const dataName = vitalCategory ?? gap.what ?? INVENTORY;
 
-  // A privilege is missing. That makes one spot for all places: the cluster's, or the backup servers'.
+  // A privilege is missing. All that it hides makes one spot, either on the cluster or on the backup servers as a whole.
   const privilege = (gap.missingPrivilege ?? gap.missingServerPrivilege)?.privilege;
   if (privilege !== undefined) {
     const on = gap.missingPrivilege === undefined ? { name: 'backup server' } : CLUSTER;

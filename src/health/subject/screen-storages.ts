@@ -1,7 +1,7 @@
 /**
- * Runs the *screening*: a cheap first pass over many storages, with only the health checks that need no more than the storages'
- * figures and the pools under them. It finds that the ZFS storage `tank` is full, for example, but not whether that space is
- * really used or only reserved.
+ * Runs the *screening*: a cheap first pass over many storages. It has only the health checks that can run on basic data, such as
+ * the storages' figures and the pools under them. It finds that the ZFS storage `tank` is full, for example, but not whether
+ * that space is really used or only reserved.
  *
  * A *fact* is one kind of data for the checks. A check can't run without those in its `needs`, but can without those in `also`
  * and `uses`.

@@ -1,8 +1,8 @@
 /**
  * Decides which health checks run for a *subject*: the one guest, node, task or storage that an answer is about.
  *
- * Every subject gets the checks of the infrastructure, such as nodes, storages and networks. A guest also gets those about guests,
- * and a node most others about nodes, such as those of certificates.
+ * Every subject gets the checks of what it rests on, such as nodes, storages and networks. A guest also gets those about guests.
+ * A node also gets most other checks about nodes, such as those of certificates.
  *
  * A check is filed under an `area`, and its `about` says whether its findings are about the `cluster`, a `node` or a `guest`.
  */

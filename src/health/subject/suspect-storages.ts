@@ -31,12 +31,12 @@ interface Screening {
   readonly storageFindings: readonly RankedFinding[];
   /** The warnings and critical findings about anything else, such as the pool under one. */
   readonly otherAlarms: readonly RankedFinding[];
-  /** The storages with a fault in their node's journal. */
+  /** The storages that a fault in their node's journal may affect. */
   readonly withJournalFaults: readonly Operation[];
   readonly pools: PoolsByNode;
 }
 
-/** For an answer that explains problems: each storage with a finding, an alarm about its pool or a fault in the journal. */
+/** For an answer that explains problems: the storages with a finding, a faulty pool or a journal fault, and `filling`. */
 export function suspectsForCauses(screening: Screening, inventory: Inventory, list: StorageList): readonly Operation[] {
   return [
     ...storagesOnFaultyPools(screening.otherAlarms, screening.pools),

@@ -36,7 +36,7 @@ export function symptomOf(checkFinding: CheckFinding, subject: Subject): Suspect
   if (!isPressing(checkFinding, subject)) return undefined;
   const { id, area, gauge: resource } = checkFinding.check;
   if (SELF_EVIDENT_CHECKS.has(id) || resource === 'cpu' || resource === 'memory') return 'self-evident';
-  // A fault of the infrastructure has its cause there. That of any other fault can lie anywhere, even in another guest.
+  // A fault of the infrastructure has its cause there. For any other, the cause can lie anywhere, even in another guest.
   const isOfGuest = checkFinding.finding.on.vmid !== undefined;
   return INFRASTRUCTURE_AREAS.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
 }
