@@ -72,7 +72,7 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
 /** Returns the backup that is being written now, which looks like an interrupted one. Expects the newest first. */
 export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
-  // Some tokens can list backups only by a dry run of pruning. Those backups were matched to their tasks, which show what runs.
+  // Some tokens can list backups only by a dry run of pruning. For those backups, the tasks have shown which is being written.
   if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
   // Otherwise an unfinished backup counts as running if the guest is locked for a backup, and it began less than a day ago.
   const isMerelyUnfinished = newest?.unfinished === true && newest.hasDamagedManifest !== true;

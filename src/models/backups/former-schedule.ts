@@ -132,7 +132,7 @@ function dropThinnedBackups(times: readonly number[]): readonly number[] {
 /** Returns the jobs that may have made these few backups. */
 function guessFormerJobs(guest: Guest, times: readonly number[], storageJobs: readonly BackupJob[]): readonly BackupJob[] {
   const [lastPause] = listPauses(times);
-  // A nightly job can't have made two backups that lie a week apart.
+  // If the last two backups lie a week apart, a nightly job is ruled out.
   const possibleJobs = storageJobs.filter((job) => lastPause === undefined || lastPause <= allowedAge(job));
   const jobsNamingGuest = possibleJobs.filter((job) => namesGuest(job, guest));
   if (jobsNamingGuest.length > 0) return jobsNamingGuest;
@@ -155,8 +155,8 @@ export function showsSchedule(times: readonly number[]): boolean {
 }
 
 /**
- * Applies such a limit to a guest that is saved outside the storages, as by `vzdump --dumpdir`, where no list shows its backups.
- * Returns its last successful backup task if that wrote there, and the next one isn't overdue.
+ * Returns the guest's last successful backup task if it wrote outside the storages, as `vzdump --dumpdir` does, and the next one
+ * isn't overdue. No list shows such backups, so the rhythm is taken from the tasks.
  */
 export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
   const successes = runs.filter(({ ok }) => ok);

@@ -15,7 +15,7 @@ import type { ServerListing } from './servers/listing.ts';
  * @param coverage the guest's verdict, with its backups (`copies`) and the storages of its jobs (`targets`)
  * @param listing what the configured backup servers hold, if there are any
  * @param searchGaps what the search for backups couldn't read: failed requests (`problems`), missing privileges (`hidden`), and
- *   any other reason (`why`)
+ *   the reasons in words (`why`)
  */
 export async function backupGapsForGuest(
   call: Call,

@@ -57,7 +57,7 @@ function findSavedKeys(
 ): ReadonlySet<string> {
   const findById = (id: string | undefined) => currentVolumes.find(({ volume }) => id !== undefined && volume === id);
   const matchedKeys = new Set(loggedVolumes.map(({ key, volume }) => findById(volume)?.key ?? key));
-  // Two logged volumes that match one of today's are a sign that the ids have changed. Only the keys count then.
+  // If the disks may have been renumbered, and two logged volumes match the same one of today's, only the keys count.
   const isDiskMatchedTwice = matchedKeys.size < loggedVolumes.length;
   const areIdsUnreliable = mayBeRenumbered && isDiskMatchedTwice;
   return areIdsUnreliable ? new Set(loggedVolumes.map(({ key }) => key)) : matchedKeys;

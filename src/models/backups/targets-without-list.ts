@@ -1,3 +1,12 @@
+/**
+ * Uses the logs of backup tasks to judge a job whose storage gives no list of a guest's backups. A *target* is a job with its
+ * storage, a *run* is the guest's result in one backup task, and a *copy* is one backup.
+ *
+ *     the storage                                                  the logs decide
+ *     refuses the token, or is off as it often is                  the target's `state`, in place of the list
+ *     is *out of reach*: unreachable, or a plain directory         only whether the backups there have stopped (`hasStopped`)
+ */
+
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
 import type { BackupCopy } from './copy.ts';

@@ -71,7 +71,7 @@ function isUsable({ completion }: TracedSnapshot): boolean {
 function isUntracedInDoubt(newer: readonly TracedSnapshot[], guest: Guest | undefined, { listedSince }: BackupHistory): boolean {
   // It is the newest, and a task that can't be seen is backing the guest up now. `listedSince` is infinite for an unread node.
   if (newer.length === 0) return guest?.lock === 'backup' && !Number.isFinite(listedSince.get(guest.node));
-  // None of the newer ones is usable, and their runs have failed, so this one's run may have failed too.
+  // None of the newer ones is usable, and one may come from a failed run, so this one may too.
   return !newer.some(isUsable) && newer.some(mayBeOfFailedRun);
 }
 

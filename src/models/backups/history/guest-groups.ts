@@ -33,7 +33,7 @@ export function groupGuestsByRuns(history: BackupHistory, query: HistoryQuery): 
 
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
   const runs = listRunsOnHostNodes(guest, history);
-  // If the storages list their backups, a search ends after a log or two, so the old runs needn't be dropped.
+  // If the storages list their backups, a search usually ends after a log or two, so the old runs needn't be dropped.
   return lacksList ? dropRunsBeforeCreation(runs, guest, history) : runs;
 }
 

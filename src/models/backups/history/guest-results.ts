@@ -5,8 +5,8 @@
  *     VM 100    gets a result with `ok: true`, `storage: 'nas'` and `fate: 'kept'`
  *     VM 101    gets a result with `ok: false`, and no `fate`
  *
- * A `fate` says what became of a backup. Here it is `kept`, or `astray` if the storage is gone or points somewhere else today.
- * Deletions and prunes are allowed for later.
+ * A `fate` says what became of a backup. Here it is `kept`, or `astray` if, say, `nas` has since been pointed at another folder.
+ * `withFates` later takes deletions and prunes into account.
  */
 
 import type { GuestPart } from '../../../pve/backups/backup-log.ts';

@@ -2,8 +2,8 @@
  * Guesses the backup jobs of a task (a *run*) whose `vzdump` command isn't known, from its user, its id and the storage that it
  * wrote to (`target`).
  *
- * A task's id is the VMID if it had one guest, and is missing otherwise. So if `root@pam` ran a task with the id 100, it fits a
- * job whose only guest on that node is VM 100. It doesn't fit one that has several there, and had at its previous run.
+ * A task's id is the VMID if it had one guest, and is missing otherwise. So if `root@pam` ran a task with the id 100, it can be
+ * that of a job whose only guest on that node is VM 100, or was at the job's previous run.
  */
 
 import { jobMaySelect } from '../../../pve/backups/job-coverage.ts';
@@ -60,7 +60,7 @@ function fitsTaskId(candidate: Candidate, task: Task): boolean {
   return task.id === undefined ? fitsMultiGuestTask(candidate, task) : fitsSingleGuestTask(candidate, task);
 }
 
-/** Whether the job has several guests on the node today, or had at its previous run. */
+/** Whether the job is for all guests, has several on the node today, or had several at its previous run. */
 function fitsMultiGuestTask({ job, loggedTasks, vmids }: Candidate, task: Task): boolean {
   if (job.selection.kind === 'all' || vmids.length > 1) return true;
   const previousRun = findTaskBefore(task, loggedTasks);

@@ -77,7 +77,7 @@ export function searchJobFailures(job: BackupJob, node: string, vmid: number | u
   };
 }
 
-/** Returns the runs that may be the job's, back to the last one whose log shows it to be a success of that job. */
+/** Returns the runs that may be the job's, since the last one whose log shows it to be a success of that job. */
 function listRunsSinceSuccess(job: BackupJob, nodeRuns: readonly BackupRun[], vmid: number | undefined): readonly BackupRun[] {
   const runs = nodeRuns.filter((run) => !isOtherJobsRun(run, job));
   const readJobRuns = runs.filter((run) => isReadRunOf(job, run));
@@ -93,8 +93,8 @@ function traceFailuresBack(job: BackupJob, knownFailures: readonly Task[], since
   const oldestFailureAt = knownFailures.slice(0, MAX_FAILURE_LOGS).at(-1)?.start ?? 0;
   // While few failures are known, each round reaches one of the job's periods further back, to take in its previous run.
   if (knownFailures.length < MAX_FAILURE_LOGS) return endedSince(oldestFailureAt - allowedAge(job), tasksOf(sinceSuccess));
-  // Enough are known, so only the unread runs among them are left. Older failures can be counted without their logs, unless
-  // another job fits them too.
+  // Enough failures are known, so read the runs since the oldest of them. Older failures can be counted without their logs,
+  // unless another job fits them too.
   const amongKnownFailures = endedSince(oldestFailureAt, tasksOf(sinceSuccess));
   const ambiguousRuns = sinceSuccess.slice(0, DEEP_SEARCH_RUNS).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
   return [...amongKnownFailures, ...tasksOf(ambiguousRuns)];

@@ -1,3 +1,8 @@
+/**
+ * Converts between a guest's result in a backup task (a *run*) and the backup that it made (a *copy*). A run has a `fate` only if
+ * its log shows that it made a backup.
+ */
+
 import { wasActiveAfter } from '../../../pve/tasks/read-tasks.ts';
 import { MINUTE } from '../../../util/time/durations.ts';
 import { type BackupCopy, backupVolid } from '../copy.ts';
