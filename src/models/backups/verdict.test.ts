@@ -25,3 +25,12 @@ test("a shared backup doesn't make up for doubt about the guest's own", () => {
 test('a shared group without a recent backup is stale', () => {
   expect(withTwoJobs(shared(9 * D)).state).toBe('stale');
 });
+
+test.each([
+  ['every storage was read', [place('nas')], 'old'],
+  ['a storage is unreachable', [place('nas'), place('usb', 'unreachable', 'pve1')], 'unseen'],
+])('a guest without a job has only an old backup, and %s', (_, places, expected) => {
+  const backups = [backup(30 * D)];
+  const { state, restorable } = judge({ jobs: [], everywhere: { backups, places } });
+  expect([state, restorable]).toEqual(['no-job', expected]);
+});
