@@ -30,7 +30,7 @@ function clusterKeyPart(cluster: string): string {
   return `@${cluster}`;
 }
 
-/** A table is `unfinished` if time ran out before all its rows were read. */
+/** A table is `unfinished` if reading stopped before its end, as when time ran out. */
 export function mergePaged(perCluster: readonly ClusterData<Paged<Row>>[], pageWindow: PageWindow): Paged<Row> {
   return perCluster.some(({ data }) => data.unfinished !== undefined)
     ? mergePartlyRead(perCluster)

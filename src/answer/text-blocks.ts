@@ -1,3 +1,8 @@
+/**
+ * The text renderer's length limits, and its *blocks*. A block is a list of lines that can be cut after any of them, and knows
+ * their sizes. A table of 50 rows that is cut to two, for example, can end with `... 2 of 50 shown`.
+ */
+
 import { portion } from '../util/words/cut.ts';
 import type { RenderOptions } from './answer.ts';
 import type { Part } from './budget.ts';

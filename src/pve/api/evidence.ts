@@ -1,4 +1,4 @@
-/** Gathers what is needed to judge the requests to one node that can hang, and those that it has never answered. */
+/** Gathers the facts about one node that show whether a new request would hang, and whether an unanswered one has ended. */
 
 import { toApiError } from '../../api/errors.ts';
 import type { GateContext, GateReader } from '../../api/product.ts';

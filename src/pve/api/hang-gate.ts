@@ -93,7 +93,7 @@ export function createHangGate(context: GateContext): Gate['check'] {
     const checkAgainLater = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
     // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
     if (dueRetry?.status === 'timed out' && checkAgainLater !== undefined) return checkAgainLater();
-    // A due retry's `request` is undefined only if another release recorded one that this release doesn't know.
+    // A due retry has no `request` if its record is damaged, or names an endpoint that this release doesn't know.
     if (dueRetry?.request !== undefined) {
       await throwIfDaemonSilent(evidence, UNCACHED);
       const clearance = clearanceFor(dueRetry.request, evidence, [dueRetry]);

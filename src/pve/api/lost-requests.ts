@@ -37,7 +37,7 @@ export type RequestStatus = 'pending' | 'interrupted' | 'timed out' | 'too slow'
 
 /** An unbounded request that is pending or lost. */
 export interface UnboundedRequest extends RecordedRequest {
-  /** Undefined if another release has recorded a request that this one doesn't know. */
+  /** Undefined if the record is damaged, or another release has recorded a request that this one doesn't know. */
   readonly request: Required<GateRequest> | undefined;
   readonly resources: readonly Resource[];
   readonly status: RequestStatus;

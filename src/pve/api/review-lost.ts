@@ -97,7 +97,7 @@ function isRetryDue(evidence: Evidence, lost: UnboundedRequest): boolean {
   }
 }
 
-/** Whether the request hangs together with a ZFS storage. One for the state of all storages doesn't count. */
+/** Whether a ZFS storage would hang with the request. A request for the state of all storages doesn't count. */
 function waitsForZfs(evidence: Evidence, lost: UnboundedRequest): boolean {
   const isForAllStorages = lost.resources.includes('storages');
   return !isForAllStorages && storagesOf(evidence, lost).some((storage) => storageBackendOf(storage) === 'zfs');

@@ -13,7 +13,7 @@ import { readStorageDefinition } from './node-signs.ts';
 
 /** Whether the request needs something that the lost request may be hanging on. */
 export async function hasSameCause(request: GateRequest, evidence: Evidence, lost: UnboundedRequest): Promise<boolean> {
-  // Another release recorded a request that this one doesn't know, so it may hang on anything.
+  // The lost request's record is damaged, or names an endpoint that this release doesn't know. It may hang on anything.
   if (lost.request === undefined) return true;
   const [mayHang, needed] = await Promise.all([partsThatMayHang(lost.request, evidence), partsNeededBy(request, evidence)]);
   return needed.some((part) => mayHang.includes(part));
