@@ -187,3 +187,14 @@ test('a cancelled call does not try another entry node', async () => {
   } as const;
   await expect(entryNodes.ask(question)).rejects.toThrow('gone');
 });
+
+test('a silent entry node is given up early only if there is another to try', async () => {
+  async function durationWith(second?: Behaviour): Promise<number> {
+    const start = Date.now();
+    await ask(OWN, HANGING, second);
+    return Date.now() - start;
+  }
+  // The node check starts after 30% of the timeout, and takes another 40%.
+  expect(await durationWith(HEALTHY)).toBe(0.7 * TIMEOUT_MS);
+  expect(await durationWith()).toBe(TIMEOUT_MS);
+});

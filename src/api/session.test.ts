@@ -215,3 +215,47 @@ describe('what a requester remembers', () => {
     expect(server.asked).toHaveLength(2);
   });
 });
+
+describe('what is remembered for each token', () => {
+  /** Opens a server that responds with `state.status`, and a function that creates sessions on one connection to it. */
+  async function openSharedConnection() {
+    const state = { status: 200, now: 1_000_000 };
+    const server = await openSmallServer((_request, response) => {
+      response.statusCode = state.status;
+      send(response, []);
+    });
+    const connection = createConnection(
+      pve,
+      clusterAt([server.url]),
+      clockShowing(() => state.now),
+    );
+    opened.push(server, connection);
+    const sessionFor = (name: string): Session =>
+      createSession(connection, `mcp@pve!${name}`, '99999999-0000-4000-8000-000000000000', undefined, name);
+    return { state, server, sessionFor };
+  }
+  const read = (session: Session): Promise<string> => outcome(createCall(session).get('/access/acl', {}));
+
+  test('a missing privilege is cached for two seconds, and not for another token', async () => {
+    const { state, server, sessionFor } = await openSharedConnection();
+    const session = sessionFor('first');
+    state.status = 403;
+    expect(await read(session)).toBe('forbidden');
+    state.status = 200;
+    expect([await read(session), server.asked.length]).toEqual(['forbidden', 1]);
+    expect(await read(sessionFor('second'))).toBe('ok');
+    state.now += 2_001;
+    expect([await read(session), server.asked.length]).toEqual(['ok', 3]);
+  });
+
+  test("a rejection makes a caller's token unverified again, and doesn't affect another token", async () => {
+    const { state, sessionFor } = await openSharedConnection();
+    const [session, other] = [sessionFor('first'), sessionFor('second')];
+    expect([await read(session), session.isUnverified(), other.isUnverified()]).toEqual(['ok', false, true]);
+    session.clearCache();
+    state.status = 401;
+    expect([await read(session), session.isUnverified()]).toEqual(['unauthenticated', true]);
+    state.status = 200;
+    expect([await read(session), await read(other)]).toEqual(['unauthenticated', 'ok']);
+  });
+});
