@@ -107,7 +107,7 @@ export function walkChain(chain: Chain, traffic: Traffic): LevelResult {
   return toLevelResult(evaluatePolicy(chain, earlier), earlier);
 }
 
-/** Returns one evaluation for a plain rule, and one for each rule of a security group. */
+/** Evaluates one entry of the chain, which is a plain rule or a security group with several. */
 function evaluateEntry(rule: ChainRule, chain: Chain, traffic: Traffic): readonly Evaluation[] {
   const position = rule.place ?? String(rule.pos);
   return rule.type === 'group' ? evaluateGroup(rule, position, chain, traffic) : evaluateRule(rule, position, chain, traffic);

@@ -101,7 +101,7 @@ function mayBlockEveryone(drops: readonly FirewallRule[], services: readonly Ser
  */
 export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
   const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
-  // The `action` of a rule of the type `group` is the group's name. `insertedBy` gives the group's rules that rule's interface.
+  // The `action` of a rule of the type `group` is the group's name. `insertedBy` passes its interface on to the group's rules.
   const expandGroup = (rule: FirewallRule): readonly FirewallRule[] =>
     insertedBy(rule, groups.find(({ name }) => name === rule.action)?.rules ?? []);
   return rules

@@ -31,7 +31,7 @@ export interface GuestEnd {
   readonly cidrs: readonly string[];
 }
 
-/** An end is undefined if it is no guest. */
+/** An end is undefined if it isn't a guest. */
 interface Path {
   readonly packet: Packet;
   readonly from: GuestEnd | undefined;

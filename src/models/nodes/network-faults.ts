@@ -41,7 +41,7 @@ export interface LostNic {
 
 export interface NetworkFault {
   readonly iface: NodeInterface;
-  /** `missing` or `down`: the interface itself is. `members`: a bond has `lost` some of its NICs. `ports`: a bridge has. */
+  /** The interface itself is `missing` or `down`, or it has lost some of its `members` (a bond) or `ports` (a bridge). */
   readonly kind: NicProblem | 'members' | 'ports';
   readonly lost: readonly LostNic[];
   /** Whether the interface has no way out of the node left. */

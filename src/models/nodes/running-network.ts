@@ -183,7 +183,7 @@ function restoreRemovedInterfaces(network: NodeNetwork): readonly NodeInterface[
   // An `OVSPort` is a NIC. The API lists it as long as it exists, with a stanza or without.
   const isVirtual = (name: string): boolean => running.types.has(name) && running.types.get(name) !== 'OVSPort';
   const removedNames = [...running.defined].filter((name) => isVirtual(name) && !keptNames.has(name));
-  // Write them as the API would, so that its parser fills in the other fields.
+  // Write them as the API would, so that `parseInterfaces` fills in the other fields.
   const rows = removedNames.map((name) => ({
     iface: name,
     type: running.types.get(name),

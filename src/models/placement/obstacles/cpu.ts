@@ -6,8 +6,8 @@
  * A rule applies if its `when` returns a reason, and hinders only the moves that it names. A *recovery* is a start on another
  * node after the guest's own has failed.
  *
- * The tests get the VM's parsed configuration (`parsed`), all that was read of the cluster (`parsed.model`) and the target
- * (`host`).
+ * Below, `parsed` is the VM with its parsed configuration, `model` holds all that was read of the cluster, and `host` is the
+ * target.
  */
 
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';

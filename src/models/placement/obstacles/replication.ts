@@ -40,10 +40,11 @@ export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
   // The target has a job, which a migration must run first.
   { topic: 'replication', when: jobBeingRemoved, migration: 'no' },
   { topic: 'replication', when: lastingFailure, migration: 'no' },
-  // After HA has recovered a guest from its replica, the job's first sync overwrites the newer data on the node that failed.
+  // HA has recovered the guest from its replica. If the target is the node that failed, the first sync overwrites its newer data.
   { topic: 'first sync', when: newerDataOnTarget, migration: 'risky' },
   { topic: 'first sync', when: newerDataNotChecked, migration: 'unknown' },
   { topic: 'first sync', note: newerDataNotRuledOut },
+  // The job may fail when the migration runs it.
   { topic: 'replication', when: jobMayFail, migration: 'risky' },
   { topic: 'replication', note: replicaInSync },
   // A recovery starts the guest from the replica.
@@ -137,12 +138,12 @@ function newerDataNotChecked(onTarget: GuestOnTarget): string | undefined {
   return replicaOnTarget(onTarget)?.isRecoveryUnknown === true ? possiblyNewerData(onTarget) : undefined;
 }
 
-/** The tasks were read and show no recovery, but they don't show every one. */
+/** The tasks were read and show no recovery from the target, but not every recovery shows in them. */
 function newerDataNotRuledOut(onTarget: GuestOnTarget): string | undefined {
   return replicaOnTarget(onTarget)?.isRecoveryUnknown === true ? undefined : possiblyNewerData(onTarget);
 }
 
-/** Applies if an HA guest's job has never synced, as after a recovery, although none is known. */
+/** Applies if an HA guest's job has never synced, as after a recovery from the target, although none is known. */
 function possiblyNewerData(onTarget: GuestOnTarget): string | undefined {
   const replica = replicaOnTarget(onTarget);
   if (replica === undefined || !mayOverwriteNewerData(replica)) return undefined;

@@ -26,7 +26,7 @@ export function staysDown({ isCertain, guest }: ServedStorage): boolean {
   return isCertain && !isManaged(guest?.haState);
 }
 
-/** Builds a row's test that applies if the guest needs such a storage, and doesn't serve it itself. */
+/** Builds a `when` that applies if the guest needs such a storage, and doesn't serve it itself. */
 function needsLostStorage(applies: (served: ServedStorage) => boolean): RuleTest<GuestAndLosses> {
   return ({ parsed, lostStorages }) => {
     const needed = lostStorages.filter(
