@@ -101,6 +101,30 @@ test.each<[string, Row, Row, string, string]>([
     'blocked',
     'n2 forward',
   ],
+  [
+    "another node is on the guest's network, and isn't just a client there",
+    {
+      ...own(),
+      ...wired(101, 'bridge=vmbr0,ip=192.168.7.50/24'),
+      [`n2 ${NETWORK}`]: [NIC, bridge('vmbr0', '192.168.7.3/24', { bridge_ports: 'eno1' })],
+      [`n2 ${RULES}`]: [forward('DROP')],
+    },
+    OUTSIDE,
+    'unknown',
+    'n2 forward',
+  ],
+  [
+    "another node is an exit node of the guest's zone",
+    {
+      ...own(),
+      ...zone('evpn'),
+      '/cluster/sdn/zones': [{ zone: 'z', type: 'evpn', exitnodes: 'n2' }],
+      [`n2 ${RULES}`]: [forward('DROP')],
+    },
+    OUTSIDE,
+    'unknown',
+    'n2 forward',
+  ],
   ['a guest reaches another node through its own', {}, { vmid: undefined, node: 'n2' }, 'blocked', 'n1 forward'],
   ['but its own node directly', {}, { vmid: undefined, node: 'n1' }, 'blocked', 'policy_in DROP'],
 ])('%s', async (_what, changes, args, verdict, by) => {

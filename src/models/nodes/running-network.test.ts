@@ -72,3 +72,11 @@ test.each([
   const network = networkOf([], [' iface vmbr0 inet static', '-address 10.0.0.5/24', ...furtherLines]);
   expect(findRemovedSettings(network).movesAddress).toBe(hasMoved);
 });
+
+test.each([
+  ['dhcp', []],
+  ['manual', [{ iface: 'vmbr0', address: '10.0.0.5' }]],
+])('a static interface that becomes %s loses the addresses %j', (method, addresses) => {
+  const lines = ['-iface vmbr0 inet static', '-address 10.0.0.5/24', `+iface vmbr0 inet ${method}`];
+  expect(findRemovedSettings(networkOf([], lines)).addresses).toEqual(addresses);
+});
