@@ -15,7 +15,7 @@ import { type Stoppages, storagesOnOwnCeph, storagesOnPools, withOwnMonitors } f
 import { predictPoolStall } from './ceph-pool-loss.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
-/** Its `ceph` says whether it is RBD or CephFS, and which pool it uses. */
+/** Its `ceph` says where it keeps its data: in an RBD pool, or in a CephFS file system. */
 type StorageOnCeph = CephStorage & { readonly ceph: CephPlace };
 
 /** Ceph would stop serving I/O on these storages, or might. */
@@ -45,7 +45,7 @@ export function predictCephStall(
     const [firstStoppage] = stoppages.values();
     return { isCertain: false, why: firstStoppage?.why ?? "Ceph's state wasn't read", storages };
   }
-  // Without the monitors every storage stalls, so nothing else needs checking.
+  // Without a majority of the monitors, all these storages stall, so nothing else needs checking.
   const monitorLoss = whyMonitorsLoseQuorum(ceph, node);
   if (monitorLoss !== undefined) return { isCertain: true, why: monitorLoss, storages };
 

@@ -3,8 +3,8 @@
  * are left, and the pool goes on serving. If an OSD of another host is down but still in, one is left, and the pool *stalls*.
  *
  * A pool's data is divided into placement groups (PGs). It keeps `size` copies of each on OSDs (disks) in different *failure
- * domains*. Where a pool's rule wasn't read, its domains are taken to be hosts. An OSD is `up` while it runs, and `in` while Ceph
- * assigns data to it.
+ * domains*, and stalls below `minSize`. Where a pool's rule wasn't read, its domains are taken to be hosts. An OSD is `up` while
+ * it runs, and `in` while Ceph assigns data to it.
  */
 
 import { counted } from '../../answer/units.ts';

@@ -56,7 +56,7 @@ function findDueRecovery(model: Model, ha: HaModel, node: string): DueRecovery |
   const haGuests = listGuestsThatHaWouldTry(modelAfterTakeover, node);
   const restarting = haGuests.filter((guest) => mayHaveDisksElsewhere(model, guest));
   const withoutDisks = haGuests.filter((guest) => !restarting.includes(guest));
-  // A guest is stranded by storages that are down. If the cluster has no shared storage for it at all, it is in neither list.
+  // Such a guest counts as stranded only if the cluster has a shared storage for it. Otherwise it is in neither list.
   const stranded = withoutDisks.filter((guest) => sharedStoragesFor(model, guest).length > 0);
   if (restarting.length === 0 && stranded.length === 0) return undefined;
   const downStorages = unique(stranded.flatMap((guest) => sharedStoragesFor(model, guest)));
@@ -121,7 +121,7 @@ export interface Departure {
 }
 
 export function findDepartures({ model, clustersWithoutNode, recoveries }: HaReview): readonly Departure[] {
-  // The review has an entry in `recoveries` for each guest that HA keeps running on an online node.
+  // `recoveries` has an entry for each reviewed guest that HA keeps running on an online node.
   const haGuests = recoveries.map(({ guest }) => guest);
   return haGuests.flatMap((guest) => {
     const haState = model.ha?.resources.get(guest.vmid)?.state;

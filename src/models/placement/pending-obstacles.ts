@@ -1,3 +1,9 @@
+/**
+ * Decides which ways to move a guest are hindered by an *obstacle* that its pending changes add or remove. An obstacle has a
+ * topic (`what`), and a verdict for each way: `live`, `offline`, and `recovery`, which is a start elsewhere after the guest's
+ * node has failed. The verdict `yes` means that it doesn't hinder that way.
+ */
+
 import type { Guest } from '../../pve/inventory/inventory.ts';
 import type { Host } from './model.ts';
 import { mergeObstacles } from './pending-changes.ts';

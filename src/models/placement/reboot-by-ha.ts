@@ -1,6 +1,6 @@
 /**
- * Predicts what HA does with a guest when its node reboots. Under the shutdown policy `migrate`, an HA VM gets `HA moves it`, or
- * `stop it first` if it has a USB device passed through without a mapping.
+ * Predicts what HA does with a guest when its node reboots. Under the shutdown policy `migrate`, an HA VM that nothing
+ * hinders gets `HA moves it`. One with a USB device passed through without a mapping gets `stop it first`.
  *
  * A guest's `assessment` holds its obstacles: the `general` ones, and those on each other node. An obstacle has a verdict (`yes`,
  * `risky`, `unknown` or `no`) for each *way* to move: live, offline, or by a recovery. The *decisive* ones are the worst for that

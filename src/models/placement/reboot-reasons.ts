@@ -1,5 +1,6 @@
 /**
- * Lists the reasons against a node's reboot, from its predicted effects. The answer's verdict `safe` follows from this one list.
+ * Lists the reasons against a node's reboot, from its predicted effects. The answer's verdict `safe` follows from this one list,
+ * and its `ready` and its first lines depend on it.
  *
  * Suppose that VM 100 isn't set to start at boot, and that a disk move of VM 101 is running:
  *
@@ -44,7 +45,7 @@ export function listReasonsAgainst(effects: RebootEffects): readonly RebootReaso
 
 function listDangers(effects: RebootEffects): readonly RebootReason[] {
   const { model, quorum, ceph: stall, cephDamage, lostStorages, stalled: stalledGuests, steps, findings } = effects;
-  // `findings` are the health checks' findings that matter at boot, and `steps` has the plan for each of the node's guests.
+  // `findings` are the health checks' findings that matter at boot, and a step is the plan for one of the node's guests.
   const harmfulFindings = findings.filter(({ isHarmful }) => isHarmful);
   const isNodeCutOff = harmfulFindings.some(({ finding }) => finding.cutsOffNode === true);
   const otherHarm = harmfulFindings.filter(({ finding }) => finding.cutsOffNode !== true);
@@ -58,7 +59,8 @@ function listDangers(effects: RebootEffects): readonly RebootReason[] {
   if (stall?.isCertain === true) dangers.push({ kind: 'Ceph stalls', stall, isCertain: true });
   if (cephDamage !== undefined) dangers.push({ kind: 'Ceph is damaged', isCertain: true });
   if (stalledGuests.length > 0) {
-    // Guests of other nodes have disks on a storage that this node serves. It isn't always certain that this goes down with it.
+    // Guests of other nodes have disks on a storage that this node or one of its guests serves. It isn't always certain that
+    // such a storage goes down with the node.
     const surelyLost = lostStorages.filter(({ isCertain }) => isCertain);
     const isCertain = guestsWithDisksOn(model, stalledGuests, surelyLost).length > 0;
     dangers.push({ kind: 'other guests stall', guests: stalledGuests, isCertain });
