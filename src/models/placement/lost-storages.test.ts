@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, nodeRule, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
+import { parseBackupJobs } from '../../pve/backups/read-jobs.ts';
+import { dependentObjects } from './impact.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { predictNodeLoss } from './node-loss.ts';
 import { planReboot } from './reboot.ts';
@@ -78,4 +80,14 @@ test.each([
   const model = modelFrom(cluster(GUEST, { 101: {} }), { guestAddresses: addresses && new Map([[101, addresses]]) });
   expect(predictNodeLoss(model, 'n1').lostStorages.map(({ storage }) => storage)).toEqual(storages);
   expect(unseenServersNote(model, 'n1') !== undefined).toBe(isInDoubt);
+});
+
+test('a backup job depends on the node that serves its storage', () => {
+  const loss = predictNodeLoss(modelFrom(cluster(NODE, {})), 'n1');
+  const jobs = parseBackupJobs([
+    { id: 'to-share', storage: 'share' },
+    { id: 'to-nas', storage: 'nas' },
+  ]);
+  const rows = dependentObjects({ target: { kind: 'node', id: 'n1' }, inventory: loss.model.facts.inventory, loss, jobs });
+  expect(rows.filter(({ kind }) => kind === 'backup job').map(({ id }) => id)).toEqual(['to-share']);
 });

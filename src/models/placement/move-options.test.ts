@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { modelFrom, type SmallGuest } from '../../../test/support/small-cluster.ts';
+import type { PlacementFacts } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { verdictOf } from './verdict.ts';
 
@@ -22,8 +23,17 @@ describe('pending changes count only for the ways to move that meet them', () =>
   });
 });
 
-function verdictsOf(guest: SmallGuest) {
-  const model = modelFrom({ guests: { 100: guest } });
+test.each([
+  ['reads and writes', { isCertain: true, stopsReads: true }, 'no'],
+  ['only writes', { isCertain: true, stopsReads: false }, 'risky'],
+  ['perhaps reads and writes', { isCertain: false, stopsReads: true }, 'unknown'],
+])("Ceph has stopped %s on a guest's storage", (_name, stoppage, verdict) => {
+  const stoppages = new Map([['nas', { why: 'its pool is full', ...stoppage }]]);
+  expect(verdictsOf({}, { stoppages })).toEqual({ live: verdict, offline: verdict, recovery: 'unknown' });
+});
+
+function verdictsOf(guest: SmallGuest, facts: Partial<PlacementFacts> = {}) {
+  const model = modelFrom({ guests: { 100: guest } }, facts);
   const cluster = clusterWithout(model, 'n1');
   const obstacles = model.facts.inventory.guests.flatMap((entry) => moveOptions(cluster, entry, 'migration').general);
   return {

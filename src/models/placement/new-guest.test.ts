@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
-import { GIB, type SmallCluster } from '../../../test/support/small-cluster.ts';
+import { GIB, modelFrom, type SmallCluster } from '../../../test/support/small-cluster.ts';
 import { parseNewGuestSize } from '../../tools/capacity/new-guest-answer.ts';
+import type { Host } from './model.ts';
+import { rankNodesForGuest } from './new-guest.ts';
 
 const ask = async (cluster: SmallCluster, args: Record<string, unknown>) =>
   (await askSmall(cluster, 'check_capacity', args)).structured;
@@ -36,6 +38,17 @@ test('a disk needs a storage that the node reaches and that has room', async () 
     candidate_storages: [{ storage: 'nas', fits: true, free_after_bytes: 300 * GIB }],
   });
   expect(await ask({ nodes }, { disk: '2T', node: 'n1' })).toMatchObject({ candidates: [{ node: 'n1', fits: 'no' }] });
+});
+
+test.each<[string, Partial<Host>, { memory?: number; disk?: number }, string]>([
+  ['its free memory is unknown', { freeMemory: undefined }, { memory: GIB }, 'unknown'],
+  ['it has no storage for disks', {}, { disk: GIB }, 'no'],
+  ['it lists no storage at all', { storages: new Map() }, { disk: GIB }, 'unknown'],
+  ['it sends no metrics', { reports: false }, { disk: GIB }, 'unknown'],
+])('whether a guest fits on a node if %s', (_name, changes, { memory, disk }, fits) => {
+  const model = modelFrom({ nodes: { n1: {} } });
+  const hosts = model.online.map((host) => ({ ...host, ...changes }));
+  expect(rankNodesForGuest(model, hosts, { memory, disk }, [])).toMatchObject([{ fits }]);
 });
 
 test.each(['16G', '16g', '16 GB', '16GiB', '16384M'])('%s is a size', (memory) => {

@@ -183,6 +183,28 @@ describe('Ceph', () => {
     expect(loss({ storages, guests, ceph: facts }).recoveries).toMatchObject([{ verdict }, { verdict: 'yes' }]);
   });
 
+  const stallOf = (facts: CephMap | undefined, given: SmallCluster['storages'] = storages) =>
+    predictNodeLoss(modelFrom({ storages: given }, { ceph: facts }), 'n1').ceph;
+  const withoutOwnOsd = { n2: 'up', n3: 'up' };
+
+  test.each<[string, CephMap | undefined, boolean]>([
+    ['its state', undefined, true],
+    ['its pools', { ...ceph({}, up), pools: undefined }, true],
+    ['its pools, but the node has no OSD', { ...ceph({}, withoutOwnOsd), pools: undefined }, false],
+  ])('unread: %s', (_name, facts, mayStall) => {
+    expect(stallOf(facts)).toEqual(mayStall ? expect.objectContaining({ isCertain: false, storages: ['rbd'] }) : undefined);
+  });
+
+  test.each<[string, CephMap, readonly string[] | undefined]>([
+    ['has no standby', ceph({ mdsActive: ['n1'], mdsStandby: 0 }, up), ['files']],
+    ['has no standby, on a node without OSDs', ceph({ mdsActive: ['n1'], mdsStandby: 0 }, withoutOwnOsd), ['files']],
+    ['has no standby, and a pool stalls too', ceph({ mdsActive: ['n1'], mdsStandby: 0 }, up, 2), ['rbd', 'files']],
+    ['has a standby', ceph({ mdsActive: ['n1'], mdsStandby: 1 }, up), undefined],
+    ['is on another node', ceph({ mdsActive: ['n2'], mdsStandby: 0 }, up), undefined],
+  ])("CephFS's metadata server %s", (_name, facts, stalled) => {
+    expect(stallOf(facts, [...storages, { storage: 'files', type: 'cephfs', shared: 1 }])?.storages).toEqual(stalled);
+  });
+
   test("an external cluster doesn't depend on the nodes", () => {
     const external = storages.map((storage) => ({ ...storage, monhost: '192.0.2.1' }));
     expect(loss({ storages: external, guests, ceph: ceph({ inQuorum: ['n1', 'n2'] }, up) }).ceph).toBeUndefined();
