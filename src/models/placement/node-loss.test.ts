@@ -272,3 +272,9 @@ describe('in words', () => {
     );
   });
 });
+
+test('guests that are kept together follow the first, although HA may choose either node', () => {
+  const { moves } = loss({ guests: { 100: ha(), 101: ha() }, rules: [resourceRule('positive', 'vm:100,vm:101')] });
+  const move = { node: 'n2', options: ['n2', 'n3'] };
+  expect([...moves.values()]).toMatchObject([move, move]);
+});
