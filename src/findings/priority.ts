@@ -68,7 +68,7 @@ export function prioritiesAmong(
     // The units stay free, because `runChecks` uses them to put a cause before its effects.
     const byStake = 100 * (STAKES.indexOf(stake) + 1) + 10 * reach;
     if (!outages.has(result)) return byStake;
-    // An outage keeps its place if it also puts data at stake. `idle` is capped, so that it stays below 200.
+    // An outage that already ranks as data at stake keeps that place. `idle` is capped, so that it stays below 200.
     const asOutage = OUTAGE_PRIORITY + Math.min(reach, REACH.guest);
     return Math.min(byStake, asOutage);
   }

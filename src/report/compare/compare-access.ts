@@ -2,7 +2,7 @@
  * Works out why the token is refused data that an earlier report (`before`) could read. There are two cases:
  *
  *     the token's permissions no longer meet a requirement   it has lost a privilege, such as `VM.Audit on /vms`
- *     they are as they were, yet an endpoint refuses it      Proxmox has become stricter
+ *     they show no such loss, yet an endpoint refuses it     Proxmox has become stricter
  *
  * A run's `missingPrivileges` are the requirements for which it was denied data.
  */

@@ -59,8 +59,8 @@ function sortEarlierFindings({ runs, statusOf, noLongerListed }: History): Earli
 }
 
 /**
- * A later report announces all that is held back today, with one exception. An event, such as the unclean boot of a node that was
- * known to be down, is never announced if it follows from a known problem or is being fixed.
+ * Whether the announcement is postponed. That is so for every alarm that is held back, with one exception: an event, such as the
+ * unclean boot of a node that was known to be down, is never announced if it follows from a known problem or is being fixed.
  */
 function isAnnouncedLater(finding: CurrentFinding, hold: Hold | undefined, runs: PairedRuns): boolean {
   if (hold === undefined) return false;

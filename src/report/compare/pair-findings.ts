@@ -125,7 +125,8 @@ function createRenameLookup(
     const candidates = [
       // Only the fault has changed.
       ...lookUp(byName, on),
-      // Former names count even within one release: the earlier run may have carried the finding over, or not known its object.
+      // Former names count even within one release: the earlier run may have carried the finding over, or not known its exact
+      // object.
       ...formerNames.flatMap((name) => lookUp(byName, name)),
       // `nas` has become `pve1/nas`.
       ...lookUp(byName, nameWithoutNode(finding)),
@@ -135,7 +136,7 @@ function createRenameLookup(
       ...lookUp(byNameWithoutNode, on),
       // `/dev/sda` has become `/dev/sdb`.
       ...lookUp(byDevice, device),
-      // The oldest releases named guests differently.
+      // The oldest releases named guests' findings differently.
       ...(release === 'unrecorded' ? lookUp(byVmid, vmid?.toString()) : []),
     ];
     // Prefer a candidate that is accepted or open just as today's finding is. There can be one of each, because an earlier

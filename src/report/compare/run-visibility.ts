@@ -33,7 +33,7 @@ export interface Visibility {
   wouldFind(finding: CarriedFinding, node: string | undefined): boolean;
 }
 
-/** @param alsoLacking privileges that the token is known to have lacked, although this run wasn't denied them */
+/** @param alsoLacking privileges to count as missing, besides those that this run was denied */
 export function visibilityOf(run: SavedRun, alsoLacking: readonly string[] = []): Visibility {
   const checksRun = new Set(run.checksRun);
   const placesWithBackups = new Set(run.backups?.map(({ place }) => place));

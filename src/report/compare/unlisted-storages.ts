@@ -1,4 +1,4 @@
-/** Remembers from report to report on which storages the token can't list backups, so that they are judged by task logs. */
+/** Remembers from report to report the storages whose backups the token can't list. Those backups are judged by task logs. */
 
 import { unique } from '../../util/collections/unique.ts';
 import type { CurrentRun, SavedRun } from '../runs.ts';

@@ -54,7 +54,7 @@ export function needsRecheck({ changes, newlyUnanswered, noLongerVisible, unexpl
   // A problem that was a warning already has lasted since the last report, so it won't pass in minutes.
   const mayEndSoon = ({ finding, was }: FindingChange): boolean => finding.recheckBeforeAlert === true && was !== 'warning';
   if ([...alarms, ...underRepair].some(mayEndSoon)) return true;
-  // Lost data is read again if a node has stopped answering, or if no finding says why it was lost.
+  // Read again if a node has stopped answering, or if a place has become unreadable and no finding explains some of the loss.
   const hasUnexplainedGap = unexplained.places.length > 0 || unexplained.checks.length > 0;
   return newlyUnanswered.length > 0 || (noLongerVisible.length > 0 && hasUnexplainedGap);
 }
