@@ -1,3 +1,11 @@
+/**
+ * Makes the values of columns of `list_guests` that are about a guest's network cards and disks. For VM 100, `vlan` is `20`, and
+ * `disks` begins with `scsi0: local-lvm 32 GiB`.
+ *
+ * A value has the `cell` that is shown, and what a condition of `where=` searches: its `items`, and perhaps `lines`, the full
+ * texts behind them. `UNSET` means that the guest hasn't set it, and `unknown` or `unread` that this can't be told.
+ */
+
 import { formatBytes, totalSize } from '../../answer/units.ts';
 import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';

@@ -25,7 +25,7 @@ import { readMonthHistory } from './read-monthly-use.ts';
 /** Matches a bridge's conventional name, such as `vmbr0`, or no name. Any other name may be a VNet's. */
 const PLAIN_BRIDGE = /^(?:vmbr\d+)?$/;
 
-/** Returns a function that reads the needed data about a guest. A read that fails doesn't affect the others. */
+/** Returns a function that reads the needed data about a guest. A failed read stops only those that depend on it. */
 export function factsReader(call: Call, inventory: Inventory, needs: readonly Need[]) {
   const readSelfReport = createInsideReader(call, needs.filter(isInsidePart));
   return async (guest: Guest): Promise<Reading<GuestFacts>> => {

@@ -1,7 +1,8 @@
 /**
  * Refuses the combinations of arguments that `list_guests` can't answer, and says what to do instead. `list=nics sort=mem` gets:
  *
- *     list=nics can't be sorted by mem. Omit sort=.
+ *     Error (bad-argument): list=nics can't be sorted by mem.
+ *     Next: Omit sort=.
  */
 
 import { ApiError } from '../../api/errors.ts';

@@ -3,7 +3,7 @@
  * seabios)`. A condition finds such a value (`byDefault`) both as the default and as "not set".
  *
  * A value has the `cell` that is shown, and what a condition of `where=` searches: its `items`, and perhaps `lines`, the full
- * texts behind them. `UNSET` means that the guest hasn't set it, and `unknown` or `unread` that this can't be told.
+ * texts behind them. `UNSET` means that the guest hasn't set it, and `NOT_APPLICABLE` that it can't have it.
  */
 
 import { propertiesOf } from '../../api/lenient.ts';

@@ -1,7 +1,7 @@
 /**
  * Names the running guests that report nothing about themselves, since a configured address or OS may not be the real one:
  *
- *     the guest agents of 105 and 113 don't respond, so only configured values are shown
+ *     the guest agents of 113 and 122 don't respond, so only configured values are shown
  */
 
 import { inSentence } from '../../answer/units.ts';
@@ -13,7 +13,7 @@ import type { GuestFacts } from './guest-value.ts';
 
 const MAX_NAMED_GUESTS = 5;
 
-/** Returns a clause for each reason. `selfReport.why` is set if a guest reports nothing. */
+/** Returns a clause for each reason. `selfReport.why` says why a guest reports nothing. */
 export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
   const silentGuests = facts.filter(({ guest, selfReport }) => guest.status === 'running' && selfReport?.why !== undefined);
   const clauses = [...groupBy(silentGuests, ({ selfReport }) => selfReport?.why)].map(([why, group]) => {

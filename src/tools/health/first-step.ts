@@ -1,11 +1,11 @@
-/** Helps to make sure that the first call in an answer's `Next:` lines, its first *step*, is about the worst problem. */
+/** A *step* is a call that an answer's `Next:` lines suggest. These tests help to put the main problem's step first. */
 
 import type { RankedFinding } from '../../findings/check.ts';
 import { type MissingTools, stepFor, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/details-call.ts';
 import { isCoveredBy, type Reread } from './reread-step.ts';
 
-/** Whether there is a step, and the caller can use some of it, although they lack these tools. */
+/** Whether there is a step, and any of it is left once the calls to the missing tools are dropped. */
 export function canFollow(step: Words | undefined, missingTools: MissingTools | undefined): boolean {
   return step !== undefined && stepFor(missingTools, step) !== '';
 }

@@ -1,3 +1,9 @@
+/**
+ * Says what an answer of `check_health` doesn't cover, or can't see. With `node=pve2`:
+ *
+ *     Note: This covers only pve2, not the cluster as a whole.
+ */
+
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { checkArgument } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';

@@ -1,6 +1,6 @@
 /**
  * Chooses the *steps* of `check_health`: the calls that its `Next:` lines suggest. Advice on an outage comes first. Up to two
- * steps follow for the cause of the problem that leads the headline. For a failing disk, they are:
+ * steps follow for the cause of the leading problem, usually the worst. For a failing disk, they are:
  *
  *     the details       list_node_disks node=pve1 smart=/dev/sdb shows its counters.
  *     the explanation   check_health check=D01 explains that finding (works with any id)

@@ -18,14 +18,15 @@ const MAX_NAMED = 2;
 /**
  * Returns the missing privilege of each gap that has one, with a name for the data that this hides.
  *
- * Limit: if several containers' configurations are hidden, the `Hidden:` line names them all, but has the path of the first only.
+ * Limit: if several containers' configurations are hidden, this name covers them all, but the `Hidden:` line has only the first
+ * one's path.
  */
 export function listHiddenData(gaps: readonly CheckGap[]): Gaps['hidden'] {
   const refusals = gaps.flatMap((gap) => {
     const { missingPrivilege, what } = gap;
     return missingPrivilege && what ? [{ gap, hidden: { ...missingPrivilege, what } }] : [];
   });
-  // The same data can be refused on several nodes or guests. Those refusals share a name, which lists them all.
+  // The same data can be refused on several nodes or guests. Those refusals are named together.
   const byDataAndPrivilege = groupBy(refusals, ({ hidden }) => `${hidden.what} ${hidden.privilege}`);
   return [...byDataAndPrivilege.values()].flatMap((sameData) => {
     const paths = unique(sameData.flatMap(({ gap }) => listDeniedPaths(gap)));

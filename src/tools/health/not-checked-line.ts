@@ -72,16 +72,13 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
   return shortest === undefined ? [] : [{ what: `${shortest.what} older than ${formatDuration(shortest.reach)}` }];
 }
 
-/**
- * Names the missing data, as in `some file systems of running VMs`. It adds the reason, in brackets, only if nothing else says
- * which part is missing.
- */
+/** Names the missing data, as in `some file systems of running VMs`. Some gaps also get their reason, in brackets. */
 function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread: isWhollyMissing, nodes, places } = gap;
   // The gap is in certain storages, guests or datastores, which `missingDataNames` can name.
   if (places !== undefined) return missingDataNames([gap])[0] ?? what;
   const isOnCertainNodes = nodes !== undefined;
-  // The data of a guest without an agent is an example. "Rules with unknown settings" are an exception, and keep their reason.
+  // Some data is missing on any day, such as that of a VM without an agent. "Rules with unknown settings" don't count as such.
   const isNormallyUnreadable = skipped === 'unobtainable' && what !== UNKNOWN_RULES;
   if (isOnCertainNodes || isNormallyUnreadable) return isWhollyMissing ? what : namePartOf(what);
   return `${what} (${why})`;

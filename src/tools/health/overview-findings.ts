@@ -3,7 +3,7 @@
  *
  *     Note: check_health lists 48 more findings.
  *
- * Only the text is shortened. The structured data and the graphical view keep all findings.
+ * Only the text is shortened here. The structured data and the graphical view keep their rows.
  */
 
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';

@@ -1,3 +1,10 @@
+/**
+ * Validates the arguments of `check_health`, and decides which checks one page of its answer runs, and on which guests.
+ *
+ * The first page covers the cluster, its nodes and the first guests. If time runs out, later pages continue: with the remaining
+ * guests, then the backup servers' groups, then the disks. A page's `range` begins at `from`, which is 0 on the first page.
+ */
+
 import type { Severity } from '../../findings/severity.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';

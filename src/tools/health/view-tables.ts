@@ -126,7 +126,7 @@ function combineEvidence(findings: readonly Finding[]): ReadonlyMap<Finding, str
 
 function toDetailRow({ check, finding, severity }: CheckFinding, context: RowContext) {
   const { on, fault } = finding;
-  // `textFor` and `stepFor` drop the advice that names a tool which the caller lacks (`context.missing`).
+  // `stepFor` drops a call to a tool that the caller lacks (`context.missing`). `textFor` does so only for a small model.
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
