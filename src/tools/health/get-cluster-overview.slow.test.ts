@@ -144,3 +144,14 @@ describe('get_cluster_overview', () => {
     await big.close();
   });
 });
+
+test("a QDevice that couldn't be read isn't taken for none", async () => {
+  const harness = await openHarness();
+  try {
+    harness.demo.faults.add({ kind: 'status-500', match: /\/cluster\/config\/qdevice/ });
+    const { structured } = await harness.call('get_cluster_overview', {}, { form: 'structured', maxChars: 100_000 });
+    expect(structured).toMatchObject({ cluster: { qdevice: 'could not be read' } });
+  } finally {
+    await harness.close();
+  }
+});

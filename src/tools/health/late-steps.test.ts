@@ -50,3 +50,10 @@ test('a deep check that runs out of time names the comparisons, and not their ar
     await slow.close();
   }
 });
+
+test('if every requested check was late, the call is limited to a node, unless it was already', () => {
+  const check = checkOf('D01');
+  const gaps = [{ check, nodes: ['pve2'] }];
+  expect(narrowerScopes(gaps, [check], { deep: true })).toEqual([{ check: ['D01'], node: 'pve2' }]);
+  expect(narrowerScopes(gaps, [check], { deep: true, host: 'pve2' })).toEqual([]);
+});
