@@ -2,7 +2,7 @@
 
 import { ApiError } from '../../src/api/errors.ts';
 import { entriesAccepting } from '../../src/cli/accept/entries.ts';
-import { readHealthBase } from '../../src/health/engine/read-facts.ts';
+import { readHealthBase } from '../../src/health/engine/read-base.ts';
 import { examine } from '../../src/health/run/examine.ts';
 import { checkOf } from '../../src/health/run/select-checks.ts';
 import { createCall } from '../../src/pve/api/call.ts';

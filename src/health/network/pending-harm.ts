@@ -4,7 +4,6 @@ import { shortList } from '../../answer/units.ts';
 import type { StateAdvice } from '../../findings/finding.ts';
 import { absentNicsText, findAbsentNics } from '../../models/nodes/network-faults.ts';
 import {
-  type Cut,
   describeCut,
   findBridgeCut,
   findNodeCut,
@@ -12,6 +11,7 @@ import {
   listBridgeCuts,
   listUntracedCuts,
 } from '../../models/placement/network-cuts.ts';
+import type { Cut } from '../../models/placement/network-dead-ends.ts';
 import { type GuestNic, holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { findVnet } from '../../pve/sdn/vnets.ts';

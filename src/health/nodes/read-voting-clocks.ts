@@ -7,7 +7,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/inventory.ts';
 import { type NodeClock, readNodeClock } from '../../pve/nodes/read-node-status.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
-import { type Fact, type PerNode, toFactGaps } from '../engine/define-fact.ts';
+import type { Fact, PerNode } from '../engine/define-fact.ts';
+import { toFactGaps } from '../engine/to-fact-gaps.ts';
 
 /**
  * Returns the node's clock and, if that differs from the entry node's or this machine's, those of the other nodes. One that can't

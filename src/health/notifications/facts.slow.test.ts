@@ -4,7 +4,8 @@ import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { createCall } from '../../pve/api/call.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import type { HealthFacts } from '../all-facts.ts';
-import { readHealthBase, readHealthFacts } from '../engine/read-facts.ts';
+import { readHealthBase } from '../engine/read-base.ts';
+import { readHealthFacts } from '../engine/read-facts.ts';
 
 const SMALL = { guests: 4, frozenClock: true, coarseHistory: true };
 const h = await openHarness({ ...SMALL, role: 'logs', release: '9.3' });

@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { AccessUser } from '../../pve/access/read-access.ts';
 import type { AclRow } from '../../pve/api/rights.ts';
-import { accessFindings, administrators, factorOf } from './access-findings.ts';
+import { accessFindings, administrators } from './access-findings.ts';
 import type { KnownObjects } from './dangling-entries.ts';
 import { type AccessFacts, holdersOf, rightsOf } from './holders.ts';
+import { factorOf } from './second-factors.ts';
 
 const NOW = 2_000_000_000;
 const DAY = 86_400;

@@ -18,12 +18,10 @@ import { ownEntries } from './acl-entries.ts';
 import { danglingEntries, type KnownObjects } from './dangling-entries.ts';
 import { type AccessFacts, blockedText, personOf, resolutionOf, whyTokenIsBlocked, whyUserIsBlocked } from './holders.ts';
 import { type Resolution, ROOT } from './permission-resolution.ts';
-import { enabledFactorsOf, factorOf } from './second-factors.ts';
+import { factorOf } from './second-factors.ts';
 import { tokenFindings } from './token-findings.ts';
 import { unusedFindings } from './unused-findings.ts';
 import { highestLevel, isServiceUser } from './user-power.ts';
-
-export { enabledFactorsOf, factorOf };
 
 /** Returns all findings, skipping rules whose data could not be read. */
 export function accessFindings(facts: AccessFacts, known: KnownObjects): readonly AccessFinding[] {

@@ -21,8 +21,6 @@ import type { Guest, Inventory, Node } from '../../pve/inventory/inventory.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
 import { compileConstraints, type HaConstraints, type NodeRule } from './ha-constraints.ts';
 
-export { type HaConstraints, hostsOf, type NodeRule, withoutPriority } from './ha-constraints.ts';
-
 export interface HaModel {
   readonly status: HaStatus;
   /** The resources that HA manages, by vmid, in the order in which it recovers them. */

@@ -12,7 +12,8 @@ import { parseInterfaces } from '../../pve/nodes/read-node-network.ts';
 import { parseSdnObjects } from '../../pve/sdn/read-sdn.ts';
 import { parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { dependentGuest } from './dependent-guests.ts';
-import { type Dependent, dependentObjects, impactNext, impactNotes } from './impact.ts';
+import { type Dependent, dependentObjects } from './impact.ts';
+import { impactNext, impactNotes } from './impact-notes.ts';
 import { predictNodeLoss } from './node-loss.ts';
 import { type ImpactFacts, parseTarget } from './read-impact-facts.ts';
 

@@ -6,7 +6,7 @@ import { dependentObjects } from './impact.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { predictNodeLoss } from './node-loss.ts';
 import { planReboot } from './reboot.ts';
-import type { ShutdownPolicy } from './reboot-steps.ts';
+import type { ShutdownPolicy } from './reboot-actions.ts';
 
 const NODE = '192.0.2.11';
 const GUEST = '192.0.2.50';

@@ -11,7 +11,8 @@ import { usersAmong } from './lost-storages.ts';
 import type { Model } from './model.ts';
 import type { ClusterWithoutNode } from './move-options.ts';
 import type { BootFinding } from './next-boot.ts';
-import type { ShutdownPolicy, Step } from './reboot-steps.ts';
+import type { ShutdownPolicy } from './reboot-actions.ts';
+import type { Step } from './reboot-steps.ts';
 
 export interface RebootEffects extends ClusterWithoutNode {
   readonly policy: ShutdownPolicy | undefined;

@@ -16,14 +16,8 @@ import { byText } from '../../api/lenient.ts';
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';
-import {
-  allowedNodes,
-  type HaConstraints,
-  type HaModel,
-  isPredictable,
-  isRequestedToRun,
-  narrowToBundleNode,
-} from './ha-rules.ts';
+import type { HaConstraints } from './ha-constraints.ts';
+import { allowedNodes, type HaModel, isPredictable, isRequestedToRun, narrowToBundleNode } from './ha-rules.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 
 export interface Move {

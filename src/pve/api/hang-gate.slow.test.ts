@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { openWorkers } from '../../../test/support/node-workers.ts';
-import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { readHealthBase } from '../../health/engine/read-base.ts';
 import { createCall } from './call.ts';
 
 const CONTENT = 'storage/{storage}/content';

@@ -2,7 +2,7 @@
 
 import type { HealthFacts } from '../../health/all-facts.ts';
 import type { Fact } from '../../health/engine/define-fact.ts';
-import { NOT_READ } from '../../health/subject/examine-subject.ts';
+import { NOT_READ } from '../../health/subject/preset-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Guest, Inventory } from '../../pve/inventory/inventory.ts';
 import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';

@@ -2,7 +2,7 @@
 
 import type { RankedFinding } from '../../findings/check.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
-import { hinders, isFault } from '../../health/subject/subject.ts';
+import { hinders, isFault } from '../../health/subject/faults.ts';
 import type { Dependency } from '../../models/dependencies/dependencies.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import type { Clauses } from '../common/first-lines.ts';

@@ -3,7 +3,7 @@
  * whole, so that no option and no exact size is lost.
  */
 
-import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { formatBytes, formatNumber } from '../../answer/units.ts';
 import { boolOf, propertiesOf, sizeOf } from '../../api/lenient.ts';
 import { isDiskKey } from '../../pve/guests/guest-disks.ts';

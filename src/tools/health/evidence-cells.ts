@@ -8,7 +8,7 @@
  *     different and long    pve1, pve2                                       pve1: ...; pve2: ...
  */
 
-import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { shortList } from '../../answer/units.ts';
 import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
 import type { Finding, FindingTarget } from '../../findings/finding.ts';

@@ -10,8 +10,8 @@ import { linksAmong } from '../../findings/causes.ts';
 import type { CheckFinding, CheckInfo } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { FactName } from '../../health/all-facts.ts';
-import { toFactGaps } from '../../health/engine/define-fact.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
+import { toFactGaps } from '../../health/engine/to-fact-gaps.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
 

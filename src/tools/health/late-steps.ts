@@ -9,8 +9,8 @@
 import { shortId } from '../../findings/check.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import type { CheckGap } from '../../health/engine/missing-data.ts';
+import { comparisonOf } from '../../health/run/comparing-checks.ts';
 import type { Examination, HealthRequest } from '../../health/run/examine.ts';
-import { comparisonOf } from '../../health/run/select-checks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type CallArguments, suggestCall, type Words } from '../../util/words/phrase.ts';

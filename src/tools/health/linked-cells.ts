@@ -8,7 +8,7 @@
  * A finding is `on` an *object*, such as a guest or a disk, and its *evidence* is what was seen.
  */
 
-import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { shortList } from '../../answer/units.ts';
 import { type Problem, relationsOf } from '../../findings/causes.ts';
 import { type RankedFinding, shortId } from '../../findings/check.ts';

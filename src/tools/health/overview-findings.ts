@@ -6,7 +6,7 @@
  * Only the text is shortened here. The structured data and the graphical view keep their rows.
  */
 
-import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { counted } from '../../answer/units.ts';
 import type { Problem } from '../../findings/causes.ts';
 import type { FindingGroup } from '../../findings/groups.ts';

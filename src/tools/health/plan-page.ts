@@ -7,16 +7,11 @@
 
 import type { Severity } from '../../findings/severity.ts';
 import type { Check } from '../../health/engine/define-check.ts';
-import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { readHealthBase } from '../../health/engine/read-base.ts';
 import { guestsToScan } from '../../health/engine/read-guests.ts';
+import { isPerGuestCheck } from '../../health/run/comparing-checks.ts';
 import type { Examination, HealthRequest } from '../../health/run/examine.ts';
-import {
-  type CheckSelection,
-  isPerGuestCheck,
-  namesChecks,
-  selectChecks,
-  selectClusterChecksForNode,
-} from '../../health/run/select-checks.ts';
+import { type CheckSelection, namesChecks, selectChecks, selectClusterChecksForNode } from '../../health/run/select-checks.ts';
 import { isBorrowed, withoutDisturbingReads } from '../../health/run/topics.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/inventory.ts';

@@ -6,7 +6,7 @@
  * A `change` is the part of the advice that has the commands for a fix.
  */
 
-import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { MAX_CELL_CHARS } from '../../answer/text-sections.ts';
 import { adviceFor, changeText } from '../../findings/advice.ts';
 import type { RankedFinding } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';

@@ -4,7 +4,7 @@ import type { RankedFinding } from '../../findings/check.ts';
 import { CHECK } from '../../findings/check-ids.ts';
 import { type FindingGroup, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { readHealthBase } from '../../health/engine/read-base.ts';
 import { examine } from '../../health/run/examine.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';
 import type { Call } from '../../pve/api/call.ts';

@@ -8,7 +8,7 @@ import type { RankedFinding } from '../../findings/check.ts';
 import { CHECK, type CheckId } from '../../findings/check-ids.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { byRisk } from '../../health/engine/budget.ts';
-import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { readHealthBase } from '../../health/engine/read-base.ts';
 import { balloonSilenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
 import { toAnswerGaps } from '../../health/subject/answer-gaps.ts';

@@ -1,7 +1,7 @@
 /** When a backup job counts as failing often. A diary has a sign for each night: `.` good, `F` one guest fails, `S` the storage. */
 
 import { expect, test } from 'vitest';
-import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
+import { readHealthBase } from '../../../src/health/engine/read-base.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { checkOf } from '../../../src/health/run/select-checks.ts';
 import { createCall } from '../../../src/pve/api/call.ts';

@@ -1,6 +1,7 @@
 /** Pages through `where=` on two clusters that have the same VMIDs, while time runs out on one of them. */
 import { expect, test } from 'vitest';
-import { mergeAnswers, resumeAt } from '../../../src/answer/merge-clusters.ts';
+import { mergeAnswers } from '../../../src/answer/merge-clusters.ts';
+import { resumeAt } from '../../../src/answer/merge-pages.ts';
 import { pageOf, progressOf } from '../../../src/answer/page.ts';
 import { createCallContext } from '../../../src/api/call.ts';
 import { readAnswer } from '../../../src/toolkit/run-tool.ts';

@@ -1,7 +1,8 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, expect, test } from 'vitest';
 import { checkContext } from '../../../src/findings/check.ts';
-import { readHealthBase, readHealthFacts } from '../../../src/health/engine/read-facts.ts';
+import { readHealthBase } from '../../../src/health/engine/read-base.ts';
+import { readHealthFacts } from '../../../src/health/engine/read-facts.ts';
 import { nodeChecks } from '../../../src/health/nodes/checks.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';

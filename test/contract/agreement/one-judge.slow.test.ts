@@ -6,7 +6,7 @@ import { createCallContext } from '../../../src/api/call.ts';
 import { withGaps } from '../../../src/api/reading.ts';
 import type { RankedFinding } from '../../../src/findings/check.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
+import { readHealthBase } from '../../../src/health/engine/read-base.ts';
 import { examine } from '../../../src/health/run/examine.ts';
 import { examineSubject, type SubjectExamination } from '../../../src/health/subject/examine-subject.ts';
 import { concerns } from '../../../src/health/subject/subject.ts';
