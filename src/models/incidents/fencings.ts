@@ -19,7 +19,7 @@ import { MINUTE } from '../../util/time/durations.ts';
 
 export interface Fencing {
   readonly node: string;
-  /** When the trouble began: the time of the first of its `steps` or, without any, four minutes before `time`. */
+  /** When the trouble began: the time of the earliest of its `steps` or, without any, four minutes before `time`. */
   readonly from: number;
   /** When HA declared it fenced or, if that wasn't read, the first sign of that. */
   readonly time: number;

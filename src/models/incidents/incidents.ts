@@ -55,7 +55,7 @@ type SymptomGroup = Symptoms<EventSymptom>;
 const NEAR_SECONDS = 15 * MINUTE;
 
 /**
- * `rankOfIncident` gives a rank from 0 to below 100. These constants put boots and fencings before or after those:
+ * `rankOfIncident` gives a rank from 0 to well below 100. These constants put boots and fencings before or after those:
  *
  *     from -200   an abrupt boot with a known cause
  *     -100        a fencing, or an abrupt boot without a known cause
@@ -145,7 +145,7 @@ export function isSerious({ level, events }: Incident): boolean {
   return level === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
-/** Whether a node crashed, a guest went down or hangs, or the event is about HA, such as a fencing. */
+/** Whether a node went down abruptly or was fenced, its HA manager fell silent, or a guest went down or hangs. */
 function isOutage({ previousEnd, source, outage }: TimelineEvent): boolean {
   return previousEnd === 'abrupt' || source === 'ha' || outage !== undefined;
 }
@@ -173,7 +173,7 @@ export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefine
   return problem && [problem.lead, ...problem.events].find(({ level }) => level !== 'info');
 }
 
-/** Step 2: makes an incident of each boot, with its likely cause, and then of the node's remaining symptoms. */
+/** Step 2: makes an incident of each boot and its likely cause, and groups the node's other symptoms into further ones. */
 function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
   const boots = events.filter(isBoot);
   const notable = events.filter(({ level, outage }) => level !== 'info' || outage !== undefined);

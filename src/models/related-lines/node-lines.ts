@@ -102,11 +102,11 @@ export function linesOfBoot(digest: Digest, bootTime: number, failedStarts: read
   // The digest is asked twice, because it merges similar lines, and another line could replace the one that names the unit.
   const namingUnit = digest.linesAbout((group) => isCandidate(group) && namesUnitInError(group));
   const others = digest.linesAbout((group) => isCandidate(group) && !namesUnitInError(group));
-  // `unusual` leaves out the lines that ordinary days have too.
+  // `unusual` leaves out everyday lines, unless they plainly report a failure.
   return problemLinesIn([...namingUnit.unusual, ...others.unusual]);
 }
 
-/** Splits the names of the systemd units in a line into words: `mnt-nas.mount` gives `mnt` and `nas`. Common ones are dropped. */
+/** Returns the words of the systemd units in a line, except `systemd` and `pve`: `mnt-nas.mount` gives `mnt` and `nas`. */
 function wordsOfUnitsIn(line: string): readonly string[] {
   const units = line.toLowerCase().match(/[\w@-]+(?=\.(?:service|socket|mount)\b)/g) ?? [];
   return units.flatMap((unit) => unit.split(/[-@_]/)).filter((word) => word !== 'systemd' && word !== 'pve');
