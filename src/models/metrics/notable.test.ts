@@ -12,3 +12,18 @@ test("a guest's full memory is only news if the guest had to wait for it", () =>
   expect(marked((ago) => (between(ago, 5, 3) ? { mem: 0.99 } : {}))).toEqual([]);
   expect(marked((ago) => (between(ago, 5, 3) ? { mem: 0.99, pressurememorysome: 60 } : {}))).toEqual(['peak']);
 });
+
+test("a peak in a guest's own work must last longer than one in its waiting", () => {
+  const markedAfter = (minutes: number, values: Readonly<Record<string, number>>) =>
+    marked((ago) => (between(ago, 5, 5 - minutes / 60) ? values : {}));
+  expect(markedAfter(30, { cpu: 0.99 })).toEqual([]);
+  expect(markedAfter(120, { cpu: 0.99 })).toEqual(['peak']);
+  expect(markedAfter(30, { pressurememorysome: 60 })).toEqual(['peak']);
+});
+
+test('regular peaks are only news if the guest had to wait', () => {
+  const markedEveryFourHours = (values: Readonly<Record<string, number>>) =>
+    marked((ago) => (between(ago % 4, 2, 1.5) ? values : {}));
+  expect(markedEveryFourHours({ cpu: 0.99 })).toEqual([]);
+  expect(markedEveryFourHours({ pressurememorysome: 60 })).toEqual(['rhythm']);
+});

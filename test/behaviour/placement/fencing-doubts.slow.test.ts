@@ -92,6 +92,12 @@ describe('the evidence of a fencing', () => {
     expect(fencingsIn([master, own], [])).toMatchObject([{ steps: ['shutdown'] }]);
   });
 
+  test("the trouble began with the node's own first step or, without any, four minutes before the fencing", () => {
+    const own = digestOn('pve2', [[1_320, 'pmxcfs[280]: [status] notice: node lost quorum', 5]]);
+    expect(fencingsIn([master, own], [])).toMatchObject([{ from: NOW - 1_320, steps: ['quorum'] }]);
+    expect(fencingsIn([master], [])).toMatchObject([{ from: NOW - 1_440, steps: undefined }]);
+  });
+
   test('the lost links may be among the lines of a flood that was skipped', () => {
     const stepsAfter = (skippedUntil: number) => fencingsIn([master, digestOn('pve2', [], { skippedUntil })], [])[0].steps;
     expect([stepsAfter(NOW - HOUR), stepsAfter(NOW - 1_250)]).toEqual([[], undefined]);
