@@ -2,7 +2,7 @@
  * Gathers the findings of an access review, and has the rules about users. Two of the demo's findings:
  *
  *     severity   subject    what
- *     warning    anna@pve   is an administrator, and can log in with just a password
+ *     warning    anna@pve   is an administrator, and can log in with just a password (Anna Lindqvist)
  *     info       erik@pve   disabled, but still has PVEVMAdmin on /vms and token erik@pve!script
  *
  * A finding's `what` is its text in the review, `evidence` has only the specifics, and `change` has the commands that fix it.

@@ -94,7 +94,7 @@ function chooseRoles(
     return { roles: [...new Set([...inheritedRoles, ...wanted])] };
   }
 
-  // The new roles add to the existing entry and override nothing, so PVEAuditor isn't repeated.
+  // The new roles add to the existing entry and override nothing, so the extra PVEAuditor is dropped if the entry has it.
   const roles = wanted.filter((name) => name === role || !currentRoles.includes(name));
   const caveat = `NoAccess for ${principal.id} on ${path} must be removed first, because it overrides every other role.`;
   return { roles, caveat: currentRoles.includes('NoAccess') ? caveat : undefined };

@@ -138,6 +138,6 @@ function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefi
   if (storage !== undefined) return (pool) => pool.storages.includes(storage);
   const [, vnet, tag = ''] = VNET_PATH.exec(path) ?? [];
   if (vnet === undefined) return undefined;
-  // A pool has either this very VNet and tag, or the VNet with any tag (`*`).
+  // The pool must list this very VNet and tag, or the VNet with `*`, which stands for all tags.
   return (pool) => pool.networks.includes(`vnet/${vnet}${tag}`) || pool.networks.includes(`vnet/${vnet}/*`);
 }

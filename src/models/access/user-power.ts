@@ -1,3 +1,11 @@
+/**
+ * Says how powerful a user or token is, as a *level* from `has admin rights` down to `read-only`, and whether a user seems to
+ * exist only to own tokens.
+ *
+ * With the role Administrator on `/`, the level is `has admin rights`. With the same role on `/pool/prod`, it is only `can make
+ * changes`. A `Resolution` works out a user's or token's privileges on a path from the ACL.
+ */
+
 import type { AccessToken, AccessUser } from '../../pve/access/read-access.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
 import { groupEntries, ownEntries } from './acl-entries.ts';

@@ -9,7 +9,8 @@
  * 5. the other stopped groups, and then the remaining originals
  * 6. groups in a sync job's target, which are probably copies
  *
- * The overview reads only a *sample*: the first groups, up to `SAMPLE_LIMITS`. If all fit in it, their order stays as it is.
+ * The health check's overview takes a *sample*: the first groups, up to `SAMPLE_LIMITS`. If all fit in it, their order stays as
+ * it is.
  */
 
 import { parseUpid } from '../../pbs/api/upid.ts';

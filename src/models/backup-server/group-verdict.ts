@@ -194,8 +194,8 @@ function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snap
 }
 
 /**
- * Sums up a verdict in one word. A problem with the latest backup comes first, then backups that have stopped, and then problems
- * further back. `isReadOnly` says that the group's datastore is in read-only maintenance.
+ * Sums up a verdict in one word. A bad latest backup comes first, then backups that have stopped, and then lesser problems.
+ * `isReadOnly` says that the group's datastore is in read-only maintenance.
  */
 function stateOf(
   verdict: Omit<GroupVerdict, 'state'>,
@@ -260,7 +260,7 @@ function findSnapshotInProgress(
 /** What is needed to judge a server's groups. */
 function indexServer(server: ServerSurvey, now: number) {
   const { verifyJobs = [], pruneJobs = [], syncJobs } = server;
-  // Whether any of the server's jobs has run.
+  // Whether any verify, prune or sync job has run.
   const usesJobs = [...verifyJobs, ...pruneJobs, ...syncJobs].some(({ last }) => last !== undefined);
   return { server, usesJobs, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
 }

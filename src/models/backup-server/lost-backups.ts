@@ -100,7 +100,7 @@ export function withLossGaps(allReports: Reports): Reports {
 }
 
 /**
- * Reads the same gaps for an answer that has no other use for garbage collection. Asks only about datastores with an empty
+ * Reads such gaps for an answer that has no other use for garbage collection. Asks only about datastores with an empty
  * namespace.
  */
 export async function readLossGaps(server: ListedServer): Promise<Gaps> {
@@ -108,7 +108,7 @@ export async function readLossGaps(server: ListedServer): Promise<Gaps> {
   if (suspectStores.length === 0) return mergeGaps();
   const { data: collections, ...readGaps } = await onServer(server.call, (call) => readCollectionRows(call, suspectStores));
   const lossGaps = suspectStores.flatMap((store) => {
-    // Only the count matters here, so the datastore's usage and the failed tasks aren't passed.
+    // The datastore's usage isn't read here, so a server before 3.2, which has the count only there, shows no loss.
     const lastCollection = collections && collectionOf(store.datastore, collections, undefined, []);
     return toLossGaps(store, server, detectLoss(store, server, lastCollection?.figures?.indexFiles));
   });

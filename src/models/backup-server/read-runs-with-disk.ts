@@ -64,7 +64,7 @@ export async function readRunsWithDisk<J extends Job>(
   const isDiskAway = hasMissedRun || needsUnpluggedDisk(listedJob, server);
   if (!isDiskAway) return complete({ job: listedJob, absence: undefined });
 
-  // The server's list of jobs still has the wanted run, unless a failure has replaced it or the job is a garbage collection.
+  // The listed run is the last with the disk, unless it failed for lack of the disk or the job is a garbage collection.
   const mustSearchTasks = hasMissedRun || listedJob.kind === 'gc';
   const listedRuns = listedJob.last === undefined ? [] : [listedJob.last];
   const runs = mustSearchTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);

@@ -90,7 +90,7 @@ export function judgeAccess(tokenId: string, rights: Rights): ServerAccess {
   };
 }
 
-/** Returns the remedies that have something to do. */
+/** Returns the remedies, leaving out those without commands. */
 function listRemedies(tokenId: string, rights: Rights, excess: readonly Excess[]): readonly Remedy[] {
   // The token's own entries with a role beyond auditing. Undefined if the ACL can't be read.
   const entriesToRevoke = rights.ownAcl?.filter(({ holder, role }) => holder === tokenId && !HARMLESS_ROLE.test(role));

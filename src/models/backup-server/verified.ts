@@ -60,7 +60,7 @@ export function locationOf(
  *     the result names   verified here
  *     second on far      no
  *     main on pbs        no if the copy was synced or `pbs` is another server; else unknown, as `far` may have been renamed
- *     main on far        yes, or unknown if the copy was synced from a `main` whose host may be called `far` too
+ *     main on far        yes, or unknown if it was synced from another server's `main`, and a second host may be called `far`
  *
  * If the server's own host name isn't known, a result that names `main` is unknown.
  */

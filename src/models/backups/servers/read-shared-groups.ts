@@ -40,6 +40,8 @@ interface Inquiry {
  * Finds the groups that this cluster shares with others. Returns undefined for a question about one cluster, which asks no other.
  * A cluster that can't be read isn't reported as missing here, because it reports that itself.
  *
+ * Source: as `readClaimsAround`. For clusters with a namespace in common, also `readBackupJobs` and `readClusterIdentity`.
+ *
  * @param listing what the backup servers hold for this cluster
  */
 export async function readGroupSharing(call: Call, listing: ServerListing): Promise<GroupSharing | undefined> {
