@@ -105,6 +105,16 @@ describe('findings', () => {
       ['warning token-not-separated a@pve!t'],
     ],
     [
+      'a token that expires soon',
+      { users: [user('a@pve', { tokens: [token('a@pve!t', true, NOW + 3 * DAY)] })] },
+      ['warning token-expiring a@pve!t'],
+    ],
+    [
+      'a token whose user expires soon',
+      { users: [user('a@pve', { expires: NOW + 3 * DAY, tokens: [token('a@pve!t', true, 'never')] })] },
+      ['warning token-expiring a@pve!t'],
+    ],
+    [
       'a nameless administrator whose token only reads',
       {
         users: [user('a@pve', { tokens: [token('a@pve!t', true, 'never')] })],
