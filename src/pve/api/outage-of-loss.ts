@@ -33,7 +33,8 @@ export async function noteOutage(evidence: Evidence, lost: UnboundedRequest): Pr
   if (await showsOutage(evidence, lost)) {
     // An outage that shows much later may be unrelated. Count it only while a slot is free, so that the last worker is never
     // risked.
-    if (isRecent || lostRequestsOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
+    const hasSlotLeft = (): boolean => lostRequestsOn(ledger, node).length < SLOTS;
+    if (isRecent || hasSlotLeft()) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
   // No outage shows. That proves nothing if we stopped listening ourselves, or if this token can't see the signs.

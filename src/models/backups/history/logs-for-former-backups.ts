@@ -49,12 +49,12 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
     // To find a script's runs, take those of the last eight days, and try the latest for each time of day.
-    const weekAgo = history.now - UNKNOWN_SCHEDULE;
-    const scriptRuns = latestPerTimeOfDay(endedSince(weekAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
+    const eightDaysAgo = history.now - UNKNOWN_SCHEDULE;
+    const scriptRuns = latestPerTimeOfDay(endedSince(eightDaysAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     // The storages' lists show any older backups.
     if (!query.lacksList) return scriptRuns;
     // A task has an id, the VMID, only if it is for a single guest.
-    const singleGuestRuns = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
+    const singleGuestRuns = endedSince(eightDaysAgo, runs).filter(({ id }) => id !== undefined);
     const formerJobRuns = chooseRunsOfFormerJobs(unsavedGuests, multiGuestRuns, history);
     return [...singleGuestRuns.slice(0, MAX_SINGLE_GUEST_RUNS), ...scriptRuns, ...formerJobRuns];
   };
@@ -94,9 +94,9 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
     const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
     const manualRuns = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
     const deletionSearch = searchDeletions(history, vmid);
-    const deletions = deletionSearch?.(history) ?? [];
+    const deletionsToRead = deletionSearch?.(history) ?? [];
     return [
-      ...deletions,
+      ...deletionsToRead,
       ...manualRuns.slice(0, MAX_SINGLE_GUEST_RUNS),
       ...runs.slice(0, MAX_RUNS_BEFORE_REMOVAL),
       ...bisectForLastBackups([vmid], runs, history),
