@@ -185,8 +185,8 @@ export const SAME_RUN_SECONDS = 120;
 
 /** Returns the newest failed task that belongs to a later run than the last finished backup. */
 function findFailedTask(tasks: readonly Task[], lastFinishedAt = 0, newest: Snapshot | undefined): Task | undefined {
-  // The finished backup's own task can start a little after its snapshot's time, so a margin is left. If an unfinished
-  // snapshot follows closely, the margin ends halfway to that.
+  // The task of a snapshot from 02:00:00 can start a little later, so tasks count as later runs only after 02:02:00. But if an
+  // unfinished snapshot follows at 02:01:00, that would hide its failed task, so the margin ends halfway, at 02:00:30.
   const unfinishedAt = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
   const margin = Math.min(SAME_RUN_SECONDS, (unfinishedAt - lastFinishedAt) / 2);
   const cutOff = lastFinishedAt + margin;
@@ -260,7 +260,7 @@ function findSnapshotInProgress(
 /** What is needed to judge a server's groups. */
 function indexServer(server: ServerSurvey, now: number) {
   const { verifyJobs = [], pruneJobs = [], syncJobs } = server;
-  // Whether any verify, prune or sync job has run.
+  // Whether any verify, prune or sync job has run. `judgeVerification` uses it to guess whether a snapshot was pushed here.
   const usesJobs = [...verifyJobs, ...pruneJobs, ...syncJobs].some(({ last }) => last !== undefined);
   return { server, usesJobs, currentOwners: findCurrentOwners(server, now), backupTasks: createTaskLookup(server) };
 }

@@ -95,7 +95,10 @@ function withoutRepeats(lines: readonly LineGroup[], listed: readonly LineGroup[
   return distinctLines([...listed, ...lines]).filter((group) => !listed.includes(group));
 }
 
-/** Returns the node's problems at these times and, for a VM, the kernel's lines about an unidentified VM. */
+/**
+ * Returns the node's problems at these times. For a VM, it adds the kernel's lines that don't say which VM they are about,
+ * such as `CPU 1/KVM/6044 took a split_lock trap`.
+ */
 function findCoincidingLines(
   nodeLines: readonly LineGroup[],
   times: readonly Period[],
@@ -107,8 +110,8 @@ function findCoincidingLines(
 }
 
 /**
- * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome shows that better. An
- * everyday line (`isOld`) counts only if it is an error.
+ * Whether a line shows that the guest has a problem. A task's lines don't count, because its outcome shows that better. A line
+ * that is nothing new (`isOld`), such as one that is logged on most days, counts only if it is an error.
  */
 export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
   if (isOfTask) return false;
@@ -127,6 +130,7 @@ function bootProblemsIfNotStarted(
   { guest, tasks, isDueAtBoot }: GuestPast,
 ): readonly LineGroup[] {
   if (guest.status !== 'stopped') return [];
+  // Empty if no start was tried since the boot, and undefined if one didn't fail.
   const failedStarts = failedStartsSince(bootTime, tasks);
   const hasStartedSince = failedStarts === undefined;
   if (hasStartedSince) return [];

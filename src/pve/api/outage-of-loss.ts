@@ -8,8 +8,11 @@
  *     at 02:01, all is well                                              nothing yet
  *     at 03:00, all is well, and the history has no gap                  false
  *
- * pvestatd is the daemon that polls a node's storages, so it tends to hang together with a request. A lost request's `detail` holds
- * what was known when it was sent. Its `state` is `left` if we stopped listening, and `failed` if a proxy gave up.
+ * pvestatd is the daemon that polls a node's storages, so it tends to hang together with a request. The node's *signs* are its
+ * uptime, its storages' states, and whether pvestatd still reports.
+ *
+ * The `ledger` is the record of pending and lost requests. A lost request's `detail` there holds what was known when it was sent.
+ * Its `state` is `left` if we stopped listening, and `failed` if a proxy gave up.
  */
 
 import { commaList, numberOf, rowsOf } from '../../api/lenient.ts';
@@ -25,14 +28,14 @@ const LAST_REPORT_MS = 12_000;
 /** How long an outage can take to show: a storage that has died is listed as available for five minutes. */
 const SIGNS_APPEAR_MS = 6 * 60_000;
 
-/** Records whether an outage came with the lost request, unless that is known already. An outage makes its status `hangs`. */
+/** Records whether an outage came with the lost request, unless that is known already. */
 export async function noteOutage(evidence: Evidence, lost: UnboundedRequest): Promise<void> {
   const { ledger, read, node, now } = evidence;
   if (lost.detail[HAD_OUTAGE] !== undefined) return;
   const isRecent = now - lost.sentAt <= SIGNS_APPEAR_MS;
   if (await showsOutage(evidence, lost)) {
-    // An outage that shows much later may be unrelated. Count it only while a slot is free, so that the last worker is never
-    // risked.
+    // An outage that shows much later may be unrelated, and the retry that it allows could then hang too. The node's API has
+    // three workers. If lost requests may hold two (`SLOTS`), that retry could take the last, and nobody could log in.
     const hasSlotLeft = (): boolean => lostRequestsOn(ledger, node).length < SLOTS;
     if (isRecent || hasSlotLeft()) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;

@@ -7,7 +7,7 @@
  * - If one gives no list (`query.lacksList`), the older logs are bisected too, for the last backup by its former job.
  *
  * A `Search` returns the runs whose logs it wants next, and is called again once some have been read. Lists of runs have the
- * newest first.
+ * newest first. The `history` holds the jobs, the tasks, and what the logs read so far say about each guest (`byGuest`).
  */
 
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
@@ -48,7 +48,7 @@ export function searchFormerBackups({ query, guests, runs }: GuestGroup): Search
     );
     if (unsavedGuests.length === 0) return [];
     const multiGuestRuns = withoutFrequentRuns(runs.filter(isMultiGuestBackup), history);
-    // To find a script's runs, take those of the last eight days, and try the latest for each time of day.
+    // Of the last eight days' runs, try the latest for each time of day: a script's nightly runs at 03:00 then cost one log.
     const eightDaysAgo = history.now - UNKNOWN_SCHEDULE;
     const scriptRuns = latestPerTimeOfDay(endedSince(eightDaysAgo, multiGuestRuns)).slice(0, MAX_SCRIPT_RUNS);
     // The storages' lists show any older backups.
@@ -88,11 +88,12 @@ export function searchBackupsOfRemoved(vmid: number, unreachableStorages: Readon
     const runsBeforeRemoval = tasksOf(history.runs).filter(
       (task) => isMultiGuestBackup(task) && hostNodes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
-    // Look no further back than the guest's creation, or its last known backup that can be reached.
+    // Look no further back than the guest's creation, or its newest backup that can be reached and isn't known to be gone.
     const reachableResults = history.byGuest.get(vmid)?.filter(({ storage }) => !unreachableStorages.has(storage)) ?? [];
     const since = Math.max(findCreateTaskTime(history, vmid) ?? 0, lastKeptBackupTime(reachableResults));
     const runs = withoutFrequentRuns(endedSince(since, runsBeforeRemoval), history);
     const manualRuns = endedSince(since, tasks).filter((task) => isTaskType(task, 'backup') && hasSucceeded(task));
+    // Also read the logs of the tasks that deleted a volume, if they may have removed one of the backups found so far.
     const deletionSearch = searchDeletions(history, vmid);
     const deletionsToRead = deletionSearch?.(history) ?? [];
     return [
@@ -113,7 +114,7 @@ function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
   return history.now - lastKeptBackupTime(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
 }
 
-/** Whether a job selects the guest, and has had its chance to back it up. */
+/** Whether an enabled job selects the guest, has had its chance to back it up, and has a run whose log was read. */
 function isInJobThatRan(guest: Guest, history: BackupHistory): boolean {
   const jobs = history.jobs.filter((job) => job.enabled && jobSelects(job, guest));
   return jobs.some((job) => !awaitsFirstRun(history, job, guest) && derive(history, listJobsThatRan).has(job));
@@ -143,6 +144,7 @@ function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistor
   const { jobs } = history;
   const excluding = listExcludingJobs(guest, history);
   if (excluding.length === 0) return runs;
+  // `wasDue` is undefined for a schedule that isn't understood. If an excluding job has one, no run is dropped.
   const isOtherJobsTask = (task: Task): boolean =>
     jobs.some((job) => wasDue(job, task)) && excluding.every((job) => wasDue(job, task) === false);
   return runs.filter((task) => !isOtherJobsTask(task));

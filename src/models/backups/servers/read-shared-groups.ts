@@ -46,7 +46,7 @@ interface Inquiry {
  */
 export async function readGroupSharing(call: Call, listing: ServerListing): Promise<GroupSharing | undefined> {
   if (call.allClusters === undefined) return undefined;
-  // The storages whose place a configured backup server has `listed`.
+  // This cluster's storages that are on a configured backup server. Each has the namespace that the server `listed` for it.
   const ownStorages = listing.joined;
   const { data: definitions } = await readStorageDefinitions(call);
   const ownDefinitions = definitions.filter((each) => ownStorages.some(({ storage }) => storage === each.storage));
