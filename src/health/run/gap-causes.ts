@@ -38,7 +38,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
   // A gap that names no node may be on any of them.
   const mayBeSameNode = isInCluster && (node === undefined || on.node === node || on.nodes?.includes(node) === true);
   const isTimeoutOnNode = mayBeSameNode && gap.kind === 'timeout';
-  const hasNoError = gap.kind === undefined;
+  const hasNoOwnError = gap.kind === undefined;
   switch (check.id) {
     case CHECK.noQuorum:
       // Without quorum, any read of the cluster can fail.
@@ -54,7 +54,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
       // An info is about one slow request, which blocks no others.
       if (severity === 'info') return false;
       // The node's timeouts. And the data about its hangs, because a blocked node can't be asked why pvestatd is silent.
-      return isTimeoutOnNode || (hasNoError && mayBeSameNode && isGapIn('hangs', gap));
+      return isTimeoutOnNode || (hasNoOwnError && mayBeSameNode && isGapIn('hangs', gap));
     case CHECK.storageUnreachable:
     case CHECK.storagePartlyUnreachable:
       // That storage's data, such as its list of backups.
@@ -76,7 +76,7 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
       return gap.check.area === 'ceph' || (isTimeoutOnNode && gap.check.area !== 'disks');
     case CHECK.pbsUnreadable:
       // That backup server's data, any data for which a backup server's token lacks a privilege, and the backups on servers.
-      return on.server === server || gap.missingServerPrivilege !== undefined || (hasNoError && isGapIn('serverBackups', gap));
+      return on.server === server || gap.missingServerPrivilege !== undefined || (hasNoOwnError && isGapIn('serverBackups', gap));
     case CHECK.datastoreUnusable:
     case CHECK.datastoreInMaintenance:
       // That datastore's data. A gap can name a namespace too, as in `main/office`.

@@ -77,10 +77,11 @@ function classifyChecks(
 ): Pick<LoggedBackups, 'checksOfBackups' | 'checksGradedByBackups' | 'needLists'> {
   // Sizes and verification (`backupDetails`) and a backup server's copies (`serverBackups`) never come from logs.
   const checksUsingLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
+  const isOfProxmoxVe = ({ id }: Check): boolean => id.startsWith('PVE-');
   return {
     checksOfBackups: checksUsingLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
     checksGradedByBackups: checksUsingLogs
-      .filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-'))
+      .filter((check) => check.uses.includes('backups') && isOfProxmoxVe(check))
       .map(({ id }) => id),
     needLists: checks.filter(({ needs }) => needs.includes('backupDetails')).map(({ id }) => id),
   };

@@ -74,7 +74,8 @@ function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources):
   const holder = findHoldingStorage(run, part, sources);
   const location = holder === undefined ? locateWithoutStorage(run, part) : 'on a storage';
   const isOutside = location === 'outside';
-  const hasMadeBackup = ok || part.isSaved;
+  const wasSavedBeforeFailing = part.isSaved;
+  const hasMadeBackup = ok || wasSavedBeforeFailing;
   const fate = location === 'astray' ? 'astray' : 'kept';
   const hasFailedAsOnlyGuest = !ok && task.id !== undefined;
   return {
