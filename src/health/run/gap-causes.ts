@@ -53,7 +53,8 @@ export function explainsGap({ check, finding: { on, fault, stopsWrites }, severi
     case CHECK.nodePartHangs:
       // An info is about one slow request, which blocks no others.
       if (severity === 'info') return false;
-      // The node's timeouts. And the data about its hangs, because a blocked node can't be asked why pvestatd is silent.
+      // Any timeout on the node. A blocked node also can't be asked why pvestatd is silent, so the data about that (`hangs`)
+      // is missing without any request having failed.
       return isTimeoutOnNode || (hasNoOwnError && mayBeSameNode && isGapIn('hangs', gap));
     case CHECK.storageUnreachable:
     case CHECK.storagePartlyUnreachable:

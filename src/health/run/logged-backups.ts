@@ -26,7 +26,7 @@ import type { Check } from '../engine/define-check.ts';
 /**
  * Each place is a storage, or one node's part of a local storage. Logs replace its list in two cases:
  * - `state` is `logs`: the token was refused the list
- * - `standIn` is set: the storage is switched off as usual, or a hanging request blocks its node
+ * - `standIn` is set: the storage is off, as it often is, or a hanging request blocks its node
  */
 type Places = ClusterBackups['places'];
 
@@ -87,7 +87,10 @@ function classifyChecks(
   };
 }
 
-/** A guest's `coverage` is the verdict on its backups. The state `hidden` means "can't tell". */
+/**
+ * A guest's `coverage` is the verdict on its backups. The state `hidden` means "can't tell". `source` is what it rests on,
+ * such as a storage's list. A guest without one counts as `isByLogs` too, since no list has judged it.
+ */
 function summariseGuest(coverage: GuestCoverage): LoggedBackups['guests'][number] {
   const usableByStorage = groupBy(coverage.usableCopies, ({ storage }) => storage);
   const isJudgedByList = coverage.source !== undefined && !restsOnLogs(coverage);

@@ -86,7 +86,8 @@ export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident
 function findFencingBehind(event: TimelineEvent, fencings: readonly TimelineEvent[]): TimelineEvent | undefined {
   if (event.level === 'info' || isBoot(event)) return undefined;
   return fencings.findLast(({ node, fencing }) => {
-    // What the fenced node logged before it went down stays with its boot, as the likely cause.
+    // What the fenced node logged before it went down stays with its boot, as the likely cause. HA's own events about that
+    // node, such as the fencing itself, do belong to the fencing.
     const isFromFencedNode = event.node === node && event.source !== 'ha';
     return fencing !== undefined && !isFromFencedNode && isTraceOf(fencing, event);
   });
@@ -218,7 +219,8 @@ function findCauseOfBoot(boot: TimelineEvent, before: readonly SymptomGroup[]): 
   if (wasQuiet === true || lastSeen === undefined) return undefined;
   const canBeCause = ({ lines, from, to }: EventSymptom): boolean => {
     if (lines === undefined || !canEndNode(lines)) return false;
-    // A fault only has to last until near the end; any other line must have begun then.
+    // Say that the node's last line is from 10:00. A fault that has recurred since 08:00 counts if it lasted until 09:45. Any
+    // other line must have begun at 09:45 or later.
     const time = lines.fault === undefined ? from : to;
     return lastSeen - time <= NEAR_SECONDS;
   };

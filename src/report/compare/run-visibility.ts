@@ -77,10 +77,11 @@ function mayHideFinding(gap: IncompleteCheck, finding: CarriedFinding, currentNo
   // A guest can have moved to where the check has never looked.
   const hasMoved = finding.node !== undefined && currentNode !== finding.node;
   if (hasMoved) return true;
-  // A gap that didn't hide the finding when it was last seen doesn't hide it now.
+  // A gap that didn't hide the finding when it was last seen doesn't hide it now. If `nas` was already unreadable when `local`
+  // was found to be full, then `nas` isn't why that finding has gone.
   const gapsWhenLastSeen = finding.despite;
   const isOldReason = ({ id, words }: GapReason): boolean => gapsWhenLastSeen.includes(id) || gapsWhenLastSeen.includes(words);
-  // A gap has no reasons if the missing part can change from run to run.
+  // If the missing part can change from run to run, the gap is saved without reasons, and can't count as the same one.
   const mayHaveShifted = gap.reasons.length === 0;
   return mayHaveShifted || !gap.reasons.every(isOldReason);
 }

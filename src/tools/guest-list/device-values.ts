@@ -42,6 +42,7 @@ export function gatewaysOf({ nics }: GuestConfig): GuestValue {
   return { ...gateways, lines: nics.flatMap(({ gateway6 }) => gateway6 ?? []) };
 }
 
+/** Shows the firewall's state in words. A condition goes by `on` or `off`, and is undecided if that couldn't be read. */
 export function firewallOf(_: GuestConfig, facts: GuestFacts): GuestValue {
   const { state = UNKNOWN, isOn } = facts.firewall ?? {};
   if (isOn === undefined) return { ...unread(facts), cell: state };
@@ -78,8 +79,8 @@ export function imagesOf({ disks, values }: GuestConfig): GuestValue {
 }
 
 /**
- * Sums the sizes of the disks in use. Unknown if one of them has no size, because a partial sum would pass for the total.
- * Unused disks never have a size.
+ * Sums the sizes of the disks in use, so not `unused0` or `vmstate`. If one has no size, the value is unknown and its
+ * cell empty, because a partial sum would pass for the total. An EFI or TPM disk without a size counts as 0.
  */
 export function diskSizeOf(facts: GuestFacts): GuestValue {
   if (facts.config === undefined) return { ...unread(facts), cell: undefined };

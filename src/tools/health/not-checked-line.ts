@@ -72,7 +72,10 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
   return shortest === undefined ? [] : [{ what: `${shortest.what} older than ${formatDuration(shortest.reach)}` }];
 }
 
-/** Names the missing data, as in `some file systems of running VMs`. Some gaps also get their reason, in brackets. */
+/**
+ * Names the missing data. If it is missing on certain nodes, or on any day, the name stands alone: `certificates` if none was
+ * read, or else `some certificates`. Data that is missing for another reason gets that reason in brackets.
+ */
 function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread: isWhollyMissing, nodes, places } = gap;
   // The gap is in certain storages, guests or datastores, which `missingDataNames` can name.

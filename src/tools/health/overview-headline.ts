@@ -47,7 +47,7 @@ function describeGuests({ base: { guests: guestVisibility }, inventory }: Examin
   const templateCount = inventory.guests.length - nonTemplates.length;
   // The noun is "visible guest" if the token may not see them all.
   const guestCountText = counted(nonTemplates.length, `${visiblePrefix(guestVisibility)}guest`);
-  // If the state of other nodes is unknown, their guests can't be counted as running.
+  // While corosync isn't running on the node that answers, the others' state is unknown, so their guests don't count as running.
   const hasUnknownNodes = inventory.nodes.some(({ status }) => status === 'unknown');
   const guestsText = `${guestCountText} (${runningText(nonTemplates)}${hasUnknownNodes ? ' on this node' : ''})`;
   return templateCount === 0 ? guestsText : `${guestsText} and ${counted(templateCount, 'template')}`;
@@ -65,7 +65,8 @@ function describeFailedTasks({ facts }: Examination): string | undefined {
   const sentence = `${counted(failedCount, 'failed task')} in the last 24 h`;
   // "At least 0" would say nothing.
   if (failedCount === 0) return sentence;
-  // A gap says which tasks couldn't be read. One that names no nodes concerns them all.
+  // A gap says which tasks couldn't be read. One that names no nodes concerns them all. If just pve3's tasks are missing, the
+  // count is that of the other nodes, without "At least".
   const lacksTasksOfAllNodes = gaps.some(({ nodes }) => nodes === undefined);
   return lacksTasksOfAllNodes ? `At least ${sentence}` : sentence;
 }

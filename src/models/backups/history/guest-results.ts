@@ -53,6 +53,7 @@ function inferGuestsOfRun({ task, log, jobs }: BackupRun, { guests, tasks }: His
     .filter((later) => wasActiveAfter(later, task.start ?? 0) && isTaskType(later, 'create', 'migrate'))
     .map(taskVmid);
   const guestsAtTheTime = guests.filter(({ vmid, node }) => node === task.node && !laterArrivals.includes(vmid));
+  // `jobs` are those that it may be a run of, so a guest counts only if it is in each of them.
   return guestsAtTheTime.filter((guest) => jobs.every((job) => jobSelects(job, guest))).map(({ vmid }) => vmid);
 }
 
@@ -64,6 +65,7 @@ function inferGuestsOfRun({ task, log, jobs }: BackupRun, { guests, tasks }: His
 function locateWithoutStorage({ log, target }: BackupRun, { folder }: GuestPart): 'outside' | 'astray' | 'unknown' {
   if (log?.isOutside === true) return 'outside';
   if (target !== undefined) return 'astray';
+  // The run names no target. If the log shows the file's folder, that is a plain directory, since no known storage has it.
   return folder === undefined ? 'unknown' : 'outside';
 }
 
