@@ -76,7 +76,8 @@ export function prioritiesAmong(
   return (result) => {
     const { check, finding, severity } = result;
     if (check.id === CHECK.guestRunsFromReplica) return RUNS_FROM_REPLICA_PRIORITY;
-    if (check.area === 'cluster' && severity === 'critical' && stakeOf(result) !== 'other') return NO_QUORUM_PRIORITY;
+    const isClusterEmergency = check.area === 'cluster' && severity === 'critical' && stakeOf(result) !== 'other';
+    if (isClusterEmergency) return NO_QUORUM_PRIORITY;
     // A check of the whole cluster was run for one guest, and reports that guest's part of the problem.
     const isGuestsShare = check.runsForOneGuest && vmidsOf(finding.on).length > 0;
     return isGuestsShare ? SHARED_RISK_PRIORITY : ordinaryPriority(result);

@@ -20,7 +20,8 @@ const NO_NODE: Obstacle = { what: 'node', live: 'no', offline: 'no', recovery: '
 
 /** The node that an administrator would choose: the first of `hosts` with the best verdict. */
 export function bestDestination(assessment: MoveOptions, hosts: readonly Host[], way: Way): Destination {
-  if (assessment.model.hosts.size === 1) return { host: undefined, obstacles: [] };
+  const isSingleNode = assessment.model.hosts.size === 1;
+  if (isSingleNode) return { host: undefined, obstacles: [] };
   let best: Destination = { host: undefined, obstacles: [NO_NODE] };
   for (const host of hosts) {
     const obstacles = assessment.at(host);
@@ -45,8 +46,8 @@ const RELOCATABLE_TOPICS: ReadonlySet<Topic> = new Set([
  * takes the least loaded of the nodes that its rules allow (`move.options`), so the guest must work on all of them.
  */
 export function haDestination(assessment: MoveOptions, way: Way): Destination {
-  const { model, move, resource, constraints } = assessment;
-  if (constraints?.unknownRule !== undefined) {
+  const { model, move, resource: haResource, constraints: haRules } = assessment;
+  if (haRules?.unknownRule !== undefined) {
     // A rule that we can't evaluate may exclude any of these nodes, so only what hinders the guest on the best one is certain.
     const allowedNodes = move?.options ?? [];
     const hosts = model.online.filter(({ node }) => allowedNodes.includes(node));
@@ -57,7 +58,7 @@ export function haDestination(assessment: MoveOptions, way: Way): Destination {
   // The guest would fail on every node that HA may choose, or there is none.
   if (worstViable === undefined) return firstFailing ?? { host: undefined, obstacles: [] };
   if (firstFailing === undefined) return worstViable;
-  if (way === 'recovery' && canRelocatePast(failing, resource?.maxRelocate)) return worstViable;
+  if (way === 'recovery' && canRelocatePast(failing, haResource?.maxRelocate)) return worstViable;
   // Some of HA's choices work and some don't, which is a risk of its own.
   return { host: worstViable.host, obstacles: [riskOfChoice(firstFailing, failing, way), ...worstViable.obstacles] };
 }

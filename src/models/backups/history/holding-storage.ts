@@ -19,7 +19,8 @@ function findStorageWithoutFolder(
   part: GuestPart,
   { definitions, jobs }: HistorySources,
 ): string | undefined {
-  if (log?.isOutside) return undefined;
+  const wroteToNoStorage = log?.isOutside;
+  if (wroteToNoStorage) return undefined;
   // The backup went to a backup server, but the storage's name has since been given to a directory.
   const wentToBackupServer = part.snapshotTime !== undefined;
   const isTargetNowDirectory = definitions.find(({ storage }) => storage === target)?.path !== undefined;
@@ -39,8 +40,9 @@ function findStorageOfFile(
   folder: string,
   { definitions }: HistorySources,
 ): string | undefined {
+  const wroteToNoStorage = log?.isOutside;
   // No storage's settings could be read, so there is no path to compare the folder with.
-  if (definitions.length === 0 && !log?.isOutside) return target;
+  if (definitions.length === 0 && !wroteToNoStorage) return target;
   const targetStorage = definitions.find(({ storage }) => storage === target);
   if (targetStorage !== undefined && targetStorage.plugin !== 'pbs') {
     const targetFolder = backupFolderOf(targetStorage);

@@ -94,24 +94,24 @@ async function readSources(
   query: HistoryQuery,
 ): Promise<Reading<HistorySources>> {
   const allNodes = inventory.nodes.map(({ node }) => node);
-  const nodesToList = doOtherNodesMatter(query) ? allNodes : nodesInScope;
+  const nodesToAsk = doOtherNodesMatter(query) ? allNodes : nodesInScope;
   // A node that the question isn't about gets less time, so that it can't hold up the answer.
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
-  const hasUnlistedNodes = allNodes.some((node) => !nodesToList.includes(node) || !isOnline(inventory.nodes, node));
+  const hasUnaskedNodes = allNodes.some((node) => !nodesToAsk.includes(node) || !isOnline(inventory.nodes, node));
   // With `followsMoves`, a guest may have come from one of those nodes. The cluster's own list of tasks stands in for theirs.
-  const needsClusterTasks = hasUnlistedNodes && query.followsMoves;
+  const needsClusterTasks = hasUnaskedNodes && query.followsMoves;
   // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
     needsClusterTasks ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
-    Promise.all(nodesToList.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
+    Promise.all(nodesToAsk.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, timeLimitMs(node))) }))),
   ]);
   const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
 
   // A required node's failure is reported in full. The other unread nodes are only named.
-  const requiredNodes = query.isAboutCluster ? nodesToList : nodesInScope;
-  const optionalNodes = nodesToList.filter((node) => !requiredNodes.includes(node));
+  const requiredNodes = query.isAboutCluster ? nodesToAsk : nodesInScope;
+  const optionalNodes = nodesToAsk.filter((node) => !requiredNodes.includes(node));
   const unreadOptionalNodes = optionalNodes.filter((node) => !Number.isFinite(listedSince.get(node)));
   const unreadText = `backups made or deleted on ${shortList(unreadOptionalNodes)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
@@ -127,9 +127,9 @@ async function readSources(
  * Whether all nodes' tasks are needed. With `followsMoves`, they are if a guest has less than eight days' uptime, because it may
  * have come from any node. They also are if a storage gives no list of backups, because any node may have deleted one there.
  */
-function doOtherNodesMatter({ followsMoves, guests, unlisted }: HistoryQuery): boolean {
+function doOtherNodesMatter({ followsMoves, guests, unlisted: unlistedStorages }: HistoryQuery): boolean {
   const mayHaveMoved = followsMoves === true && guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
-  return mayHaveMoved || (unlisted !== undefined && unlisted.size > 0);
+  return mayHaveMoved || (unlistedStorages !== undefined && unlistedStorages.size > 0);
 }
 
 type NodeTaskList = Awaited<ReturnType<typeof listTasks>> & { readonly node: string };
