@@ -65,6 +65,7 @@ export function prioritiesAmong(
   function ordinaryPriority(result: CheckFinding): number {
     const reach = reachOf(result, brokenSafeguards, stoppedGuests);
     const stake = stakeToRankBy(result, reach, { isAnyGuestDown: outages.size > 0 });
+    // A copy (the second stake) of one guest (reach 4) gives 240.
     // The units stay free, because `runChecks` uses them to put a cause before its effects.
     const byStake = 100 * (STAKES.indexOf(stake) + 1) + 10 * reach;
     if (!outages.has(result)) return byStake;
@@ -78,7 +79,7 @@ export function prioritiesAmong(
     if (check.id === CHECK.guestRunsFromReplica) return RUNS_FROM_REPLICA_PRIORITY;
     const isClusterEmergency = check.area === 'cluster' && severity === 'critical' && stakeOf(result) !== 'other';
     if (isClusterEmergency) return NO_QUORUM_PRIORITY;
-    // A check of the whole cluster was run for one guest, and reports that guest's part of the problem.
+    // A check of the whole cluster was run for VM 101 alone, and reports a problem that 101 shares with the other guests.
     const isGuestsShare = check.runsForOneGuest && vmidsOf(finding.on).length > 0;
     return isGuestsShare ? SHARED_RISK_PRIORITY : ordinaryPriority(result);
   };

@@ -136,7 +136,10 @@ function isTaskListCutOff(time: number, { guest, tasks }: PowerFacts): boolean {
   return tasksOnNode.length >= MAX_GUEST_TASKS && tasksOnNode.every(({ start = 0 }) => start > time);
 }
 
-/** Returns the task that last stopped the guest before this start or, if none did, its previous start. */
+/**
+ * Returns the task that last stopped or started the guest before this start. An HA stop request (`ha-stop`) doesn't count,
+ * because the stop itself is a task of its own.
+ */
 function changeBeforeStart(startTask: Task, tasks: readonly Task[]): Task | undefined {
   const earlier = tasks.slice(tasks.indexOf(startTask) + 1);
   return earlier.find(
@@ -150,7 +153,8 @@ function isStopByAnother(task: Task | undefined, user: string | undefined): bool
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
   const { tasks } = facts;
-  // Only a VM's reboot counts as a stop, because a container's reboot starts it again without a task.
+  // If a VM's reboot (`qmreboot`) is the last of these, no start task has followed, so the reboot has left it off. A container's
+  // reboot shows no such thing, because it starts the container again without a task.
   const lastPowerTask = tasks
     .filter(hasSucceeded)
     .find((task) => isTaskType(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
@@ -202,8 +206,8 @@ function mayHaveRunOnOtherNode(last: Task, laterTasks: readonly Task[], { guest,
   const moves = laterTasks.filter((task) => isTaskType(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
-  // A migration is listed on the node that the guest left. If the newest left the node that it is on now, the way back is
-  // missing.
+  // A migration is listed on the node that the guest left. If VM 100 is on pve1, and its newest migration left pve1, the tasks
+  // of the node from which it came back are missing.
   const isReturnUnseen = newest.node === guest.node;
   const hasOldMove = moves.some(({ start = 0 }) => now - start >= RECENT_TASK_S);
   // The guest was started before it moved, so it may have been stopped on another node.

@@ -3,6 +3,9 @@
  *
  * Suppose that a VM's bridge is missing on hv3, but not on hv2. An administrator picks hv2, and nothing hinders the migration. HA
  * may pick either node, so its migration is risky: `HA may choose hv3, but bridge vmbr1 is missing on hv3`.
+ *
+ * The `way` is how the guest gets there: by `live` or `offline` migration, or by `recovery` after its node has failed. `rankOf`
+ * grades a node by its obstacles for that way, and higher is worse.
  */
 
 import type { Host } from './model.ts';

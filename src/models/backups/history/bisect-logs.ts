@@ -51,7 +51,10 @@ function findSavingRun(vmid: number, { byGuest }: BackupHistory): Task | undefin
   return byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isMultiGuestBackup(task))?.task;
 }
 
-/** Returns the runs just before the recent backups. They show the schedule, which decides when the next backup is overdue. */
+/**
+ * Returns the runs just before the backups of the last eight days (`UNKNOWN_SCHEDULE`). They show the schedule, which decides
+ * when the next backup is overdue.
+ */
 function listRunsShowingSchedule(savingRuns: readonly Task[], runs: readonly Task[], now: number): readonly Task[] {
   return endedSince(now - UNKNOWN_SCHEDULE, savingRuns).flatMap((task) => {
     const earlierBatches = batchesAtTimeOf(task, endedBefore(task.start ?? 0, runs));
@@ -79,12 +82,15 @@ function findRunBeforeExclusion(vmid: number, readRuns: readonly Task[], { recor
   return undefined;
 }
 
-/** Returns the batches that began at the same time of day as this run. */
+/** Returns the batches that began at the same time of day as this run, as those of one daily job do. */
 function batchesAtTimeOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
   return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
 }
 
-/** Returns the batch halfway between a run and the nearest newer batch that has been read, among those at its time of day. */
+/**
+ * Returns the batch halfway between a run and the nearest newer batch that has been read, among those at its time of day. For
+ * the run of 32 nights ago, with that of 16 nights ago read, nights 17 to 31 are unread, and it returns night 24.
+ */
 function nextBisectionBatch(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
   const isNewer = (task: Task): boolean => newestTaskFirst(task, run) < 0 && !startedTogether(task, run);
   const newerBatches = batchesAtTimeOf(run, runs).filter(([task]) => isNewer(task));

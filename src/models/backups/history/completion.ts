@@ -55,8 +55,8 @@ export function traceSnapshots(
     const completion = byRuns === 'untraced' && isUntracedInDoubt(traced, guest, history) ? 'unconfirmed' : byRuns;
     traced.push({ snapshot, completion, runs });
 
-    // Once a usable snapshot is known, stop at a run that didn't succeed, unless this snapshot failed with it. Each such run
-    // needs its log read, so a job that always fails on another guest would cost one log for every older snapshot.
+    // Say that a nightly job saves VM 100, and then always fails on VM 101. Judging each of 100's snapshots would cost a log, so
+    // stop at such a run once a usable snapshot is known. A snapshot that has itself failed doesn't end the search.
     const needsLog = !haveAllSucceeded(runs);
     if (needsLog && completion !== 'failed' && traced.some(isUsable)) break;
   }
@@ -71,7 +71,7 @@ function isUsable({ completion }: TracedSnapshot): boolean {
 function isUntracedInDoubt(newer: readonly TracedSnapshot[], guest: Guest | undefined, { listedSince }: BackupHistory): boolean {
   // It is the newest, and a task that can't be seen is backing the guest up now. `listedSince` is infinite for an unread node.
   if (newer.length === 0) return guest?.lock === 'backup' && !Number.isFinite(listedSince.get(guest.node));
-  // None of the newer ones is usable, and one may come from a failed run, so this one may too.
+  // No newer snapshot is usable, and one may be of a failed run. The unlisted run behind this one may have failed as well.
   return !newer.some(isUsable) && newer.some(mayBeOfFailedRun);
 }
 

@@ -9,7 +9,11 @@ import { isDefinedFor } from '../../../pve/inventory/storage-kinds.ts';
 import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
 import type { BackupRun, HistorySources } from './history.ts';
 
-/** Returns the storage that holds a guest's backup today, if any. The log gives a folder only if the backup is a file. */
+/**
+ * Returns the storage that holds a guest's backup today, if any.
+ *
+ * @param part what the run's log says about that guest; it has a folder only if the backup is a file
+ */
 export function findHoldingStorage(run: BackupRun, part: GuestPart, sources: HistorySources): string | undefined {
   return part.folder === undefined ? findStorageWithoutFolder(run, part, sources) : findStorageOfFile(run, part.folder, sources);
 }
@@ -43,6 +47,8 @@ function findStorageOfFile(
   const wroteToNoStorage = log?.isOutside;
   // No storage's settings could be read, so there is no path to compare the folder with.
   if (definitions.length === 0 && !wroteToNoStorage) return target;
+  // The run wrote to `nas`, which still has that folder, or has no known path to say otherwise. If `nas` has since been removed,
+  // pointed elsewhere or made a backup server, look for the storage that has the folder now.
   const targetStorage = definitions.find(({ storage }) => storage === target);
   if (targetStorage !== undefined && targetStorage.plugin !== 'pbs') {
     const targetFolder = backupFolderOf(targetStorage);

@@ -63,8 +63,8 @@ export function ownBackupsBeginAt(history: BackupHistory, guest: Guest, backupTi
   const findBackupTime = (restore: Task) => findRestoredBackupTime(history, restore, guest, backupTimes);
   const originOfGuestAt = (time: number): number => traceOrigin(time, changes, findBackupTime);
   const origin = originOfGuestAt(Number.POSITIVE_INFINITY);
-  // Another guest may have had the VMID between this one's removal and its restore. Then only the backups after that guest's last
-  // one count.
+  // Say that 101 was destroyed in July, another 101 was backed up in August, and June's backup was restored in September. A
+  // single time can't keep June's backups and leave out August's, so only those after the other guest's last one count.
   const otherGuestsLastBackup = backupTimes.find((time) => time >= origin && originOfGuestAt(time) !== origin);
   return otherGuestsLastBackup === undefined ? origin : otherGuestsLastBackup + 1;
 }
@@ -73,14 +73,14 @@ export function ownBackupsBeginAt(history: BackupHistory, guest: Guest, backupTi
 function listIdentityChanges({ tasksByGuest, records: readLogs }: BackupHistory, vmid: number): readonly Task[] {
   const lifecycleTasks = tasksByGuest.get(vmid)?.filter((task) => isTaskType(task, 'destroy', 'restore', 'create')) ?? [];
   return lifecycleTasks.filter((task, index) => {
-    // A removal counts, because a clone that follows has no task under its VMID. A VM's creation is left out, because its
-    // configuration records that time.
+    // Removals count too: if 101 is destroyed and 100 is then cloned to 101, the clone has no task under 101. A VM's creation
+    // (`qmcreate`) is left out, because its configuration records that time.
     if (hasSucceeded(task)) return task.type !== 'qmcreate';
     // Of the tasks that are running or have failed, only a restore can count, and only if its log names the archive.
     const isRestoreOfKnownArchive = isTaskType(task, 'restore') && readLogs.get(task.upid)?.volume !== undefined;
     if (!isRestoreOfKnownArchive) return false;
     if (task.state === 'running') return true;
-    // A failed restore may have left an existing guest untouched, so it counts only if the VMID was free.
+    // A failed restore may have left the existing 101 untouched, so it counts only if 101 had been destroyed before.
     const previousSuccess = lifecycleTasks.slice(index).find(hasSucceeded);
     return isTaskType(previousSuccess, 'destroy');
   });

@@ -72,6 +72,7 @@ const listTasks = oncePerCall(
     const read = readTasks(call, inventory, {
       node,
       maxPerNode: ALL_TASKS_LIMIT,
+      // The last eight days, which is how old a job's result may be if its schedule is unknown.
       completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE,
     });
     const list = await attemptPart(withTimeoutUnlessReport(call, timeLimitMs), 'the list of backup tasks', read, { node });
@@ -86,7 +87,12 @@ const listTasks = oncePerCall(
   (node) => node,
 );
 
-/** Reads all that the history is built from, except the logs: the jobs, the storages and the task lists. */
+/**
+ * Reads all that the history is built from, except the logs: the jobs, the storages and the task lists.
+ *
+ * Say that the question is about VM 101 on pve1, which is thus *in scope*. If 101 may have come from pve2, that node is *asked*
+ * for its tasks too. But only pve1 is *required*: its failure is reported in full, whereas an unread pve2 is just named.
+ */
 async function readSources(
   call: Call,
   inventory: Inventory,
@@ -98,7 +104,8 @@ async function readSources(
   // A node that the question isn't about gets less time, so that it can't hold up the answer.
   const timeLimitMs = (node: string): number => (nodesInScope.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const hasUnaskedNodes = allNodes.some((node) => !nodesToAsk.includes(node) || !isOnline(inventory.nodes, node));
-  // With `followsMoves`, a guest may have come from one of those nodes. The cluster's own list of tasks stands in for theirs.
+  // A guest may have migrated from a node that is offline or isn't asked. If that matters (`followsMoves`), the cluster's own
+  // list of tasks stands in for that node's.
   const needsClusterTasks = hasUnaskedNodes && query.followsMoves;
   // The gaps of the jobs and the storages are dropped here, because the answers that rest on them report those themselves.
   const [jobs, definitions, clusterTasks, lists] = await Promise.all([
@@ -109,7 +116,6 @@ async function readSources(
   ]);
   const { tasks, listedSince } = mergeTaskLists(allNodes, lists, clusterTasks.data ?? []);
 
-  // A required node's failure is reported in full. The other unread nodes are only named.
   const requiredNodes = query.isAboutCluster ? nodesToAsk : nodesInScope;
   const optionalNodes = nodesToAsk.filter((node) => !requiredNodes.includes(node));
   const unreadOptionalNodes = optionalNodes.filter((node) => !Number.isFinite(listedSince.get(node)));
