@@ -327,7 +327,8 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
 /** Returns why an entry no longer accepts a finding that it matches; undefined if it still does. */
 function lapseOf(entry: Acceptance, result: CheckFinding, objects: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
-  if (isOtherGuest(entry.identity, guestAtFault(result, objects))) return 'other-guest';
+  const { identity: guestWhenAccepted } = entry;
+  if (isOtherGuest(guestWhenAccepted, guestAtFault(result, objects))) return 'other-guest';
   const isMoreSevereThanAccepted = entry.severity !== undefined && rankOf(result.severity) < rankOf(entry.severity);
   return isMoreSevereThanAccepted ? 'worse' : undefined;
 }

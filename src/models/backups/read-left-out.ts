@@ -50,7 +50,7 @@ export async function readLeftOut(
   // First ask the jobs.
   const enabledJobs = (jobs ?? []).filter((job) => job.enabled);
   const jobVolumes = await readJobVolumes(call, enabledJobs);
-  const guestsWithoutAnswer = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
+  const guestsOfUnreadJobs = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
 
   // A job lists a mount point as included even if an `exclude-path` of the job or the node skips it. So find the containers that
   // seem to lack nothing, but of which every job skips something other than scratch space.
@@ -58,13 +58,13 @@ export async function readLeftOut(
   const onlineContainers = containersWithMounts.filter(({ node }) => isOnline(nodes, node));
   const nodePatterns = await readNodePatterns(call, onlineContainers, enabledJobs);
   const excludedPaths = { jobs: enabledJobs, nodePatterns: nodePatterns.data };
-  const guestsWithSkippedPaths = containersWithMounts
+  const containersWithSkippedPaths = containersWithMounts
     .filter(({ vmid }) => !jobVolumes.leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(excludedPaths, guest, (pattern) => !isScratchPath(pattern)));
 
   // Both kinds of guest count as unread until their configurations say more.
   const byJobs = new Map(jobVolumes.leftOut);
-  for (const { vmid } of [...guestsWithoutAnswer, ...guestsWithSkippedPaths])
+  for (const { vmid } of [...guestsOfUnreadJobs, ...containersWithSkippedPaths])
     byJobs.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
 
   // Then read the configurations, whose result replaces the jobs'.
