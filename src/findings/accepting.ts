@@ -199,7 +199,8 @@ function createMatcher(
 ): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }): string => check.id);
   const findByFullName = createFullNameLookup(findings);
-  // Some faults move between objects, as `OSD_NEARFULL` does between OSDs. Their code, which is their first word, identifies them.
+  // Some faults move between objects: `OSD_NEARFULL` can be on osd.1 today, and on osd.4 tomorrow. So an exact entry for such a
+  // fault matches by its code, which is its first word, whichever object has it now.
   const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const movingByCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
 
@@ -260,6 +261,7 @@ function currentAndFormerFaults(result: CheckFinding): readonly string[] {
   return formerFault === undefined ? [faultOf(result)] : [faultOf(result), formerFault];
 }
 
+/** Returns the object's name, and those that earlier releases recorded for it, which old entries still use. */
 function currentAndFormerNames({ name, formerNames = [] }: FindingTarget): readonly string[] {
   return [...new Set([name, ...formerNames])];
 }

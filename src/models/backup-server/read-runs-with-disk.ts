@@ -69,8 +69,8 @@ export async function readRunsWithDisk<J extends Job>(
   const listedRuns = listedJob.last === undefined ? [] : [listedJob.last];
   const runs = mustSearchTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
   const runWithDisk = runs.data.find(hasFoundDisk);
-  // Without such a run, the listed one is kept only if it failed for lack of the disk. A garbage collection's listed run may be
-  // an old failure, taken from last week's failed tasks, and a good run may have followed it.
+  // If no run with the disk is found, a sync that says "datastore 'usb' is not mounted" keeps that as its last run. Any other
+  // listed run is dropped: a garbage collection's may be an old failure from last week's tasks, with a good run after it.
   const fallbackRun = hasMissedRun ? listedJob.last : undefined;
   const last = runWithDisk ?? fallbackRun;
   const job = { ...listedJob, last };

@@ -52,8 +52,8 @@ export async function readLeftOut(
   const jobVolumes = await readJobVolumes(call, enabledJobs);
   const guestsOfUnreadJobs = jobs === undefined ? guests : guests.filter(jobVolumes.isUnanswered);
 
-  // A job lists a mount point as included even if an `exclude-path` of the job or the node skips it. So find the containers that
-  // seem to lack nothing, but of which every job skips something other than scratch space.
+  // A job lists container 200's mount point /srv/data as included, even if an `exclude-path` of the job or the node skips that
+  // path. So a container that seems to lack nothing is suspect if each of its jobs skips something other than scratch space.
   const containersWithMounts = guests.filter(({ vmid }) => jobVolumes.vmidsWithMounts.has(vmid));
   const onlineContainers = containersWithMounts.filter(({ node }) => isOnline(nodes, node));
   const nodePatterns = await readNodePatterns(call, onlineContainers, enabledJobs);
@@ -62,7 +62,7 @@ export async function readLeftOut(
     .filter(({ vmid }) => !jobVolumes.leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(excludedPaths, guest, (pattern) => !isScratchPath(pattern)));
 
-  // Both kinds of guest count as unread until their configurations say more.
+  // For these guests, the jobs' lists are missing or may be wrong. `isUnread` stays set unless their configurations are read.
   const byJobs = new Map(jobVolumes.leftOut);
   for (const { vmid } of [...guestsOfUnreadJobs, ...containersWithSkippedPaths])
     byJobs.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });

@@ -194,8 +194,8 @@ function listNameGroups(interfaces: readonly NodeInterface[]): readonly (readonl
 }
 
 /**
- * Whether a port is a NIC, a bond that is up, or a VLAN of one. False for the links that SDN and scripts add, and for words
- * such as `regex`. A bond that is down has a fault of its own.
+ * Whether a port is a NIC, a bond that is up, or a VLAN of one. False for the links that SDN and scripts add, and for a
+ * keyword in the list of ports, as in `bridge-ports regex ...`. A bond that is down has a fault of its own.
  */
 function isUplinkDevice(port: string, interfaces: readonly NodeInterface[]): boolean {
   const name = findInterface(port, interfaces)?.vlanDevice ?? withoutVlan(port);
@@ -221,6 +221,7 @@ function findLossInList(name: string, interfaces: readonly NodeInterface[]): Los
 function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces, hidesBridges }: NodeNetwork): boolean {
   // Where the API doesn't recognise Wi-Fi as a NIC, it doesn't say whether it exists.
   const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
+  // The caller has checked `hasAddresses`, so an interface without a listed address uses DHCP.
   if (!isIdleNic || addresses.length > 0) return false;
   // The way out is usually a bridge, which the token may not see.
   return hidesBridges === true || interfaces.some((other) => other.active && hasDefaultRoute(other));
