@@ -162,7 +162,8 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
     // The target can't be read, but the source alone may show that the job has nothing new to take.
     if (!facts.isKnown(place)) return lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen';
     // The group at the target may be this guest's after all, or have a usable snapshot among those that weren't read.
-    if (isAmbiguous || (hasUnreadSnapshots && copy.count > 1)) return 'unseen';
+    const mayHaveOtherUsable = hasUnreadSnapshots && copy.count > 1;
+    if (isAmbiguous || mayHaveOtherUsable) return 'unseen';
     const isCopyExpected = dueTime !== undefined && isSelected === true;
     return isCopyExpected ? 'missing' : 'waiting';
   }

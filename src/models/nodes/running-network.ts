@@ -153,7 +153,8 @@ function runningVidsOf({ name, vids: listedVids }: NodeInterface, network: NodeN
 /** Whether the pending changes create or remove this interface, or may alter its ports or VLANs. */
 export function mayBeEdited(name: string, network: NodeNetwork): boolean {
   const listed = network.interfaces.find((iface) => iface.name === name);
-  if (listed === undefined || awaitsChanges(name, network)) return true;
+  const isRemoved = listed === undefined;
+  if (isRemoved || awaitsChanges(name, network)) return true;
   if (runningPortsOf(listed, network).join() !== listed.ports.join()) return true;
   const { running, edited } = diffOf(network);
   const stanzas = [name, ...findUnnamedStanzas(edited.vids, (value) => value === listed.vids)];

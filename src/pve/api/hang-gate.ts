@@ -148,7 +148,8 @@ async function throwIfDaemonSilent({ read, node }: Evidence, maxAgeMs: number): 
 
 /** Clears a request that the node itself times out. The limiter needs the lost requests' names only if they hold all slots. */
 function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clearance {
-  return { node, despite: lost.length < SLOTS ? [] : lost.map(({ name }) => name) };
+  const hasFreeSlot = lost.length < SLOTS;
+  return { node, despite: hasFreeSlot ? [] : lost.map(({ name }) => name) };
 }
 
 /** Throws if the lost requests rule this one out: no slot is left, it would hang on the same thing, or it is too risky. */
