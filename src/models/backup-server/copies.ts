@@ -162,6 +162,7 @@ function judgeCopy(facts: CopyFacts, route: CopyRoute, place: RouteEnd, original
     // The target can't be read, but the source alone may show that the job has nothing new to take.
     if (!facts.isKnown(place)) return lacksVerifiedBackup(facts, job, original, dueTime) ? 'behind' : 'unseen';
     // The group at the target may be this guest's after all, or have a usable snapshot among those that weren't read.
+    // Its `count` of snapshots includes unfinished ones.
     const mayHaveOtherUsable = hasUnreadSnapshots && copy.count > 1;
     if (isAmbiguous || mayHaveOtherUsable) return 'unseen';
     const isCopyExpected = dueTime !== undefined && isSelected === true;
@@ -265,7 +266,8 @@ function lacksVerifiedBackup(facts: CopyFacts, job: SyncJob, original: ServerGro
 
 /** Whether the group at a job's target may be another guest's: a client writes it, or a second job brings that name there too. */
 function mayBeAnotherGuests(facts: CopyFacts, route: CopyRoute, original: ServerGroup, targetGroup: ServerGroup): boolean {
-  // The group has another owner than the job's copies, and its last backup is no older than the one that is due.
+  // `vm/100` at the target has another owner than the job's copies, yet its last backup is no older than the one that is due.
+  // If that is another cluster's VM 100, its fresh backups would make our copy look current.
   const isWrittenByClient =
     !hasJobsOwner(route.job, targetGroup) && (targetGroup.lastFinished ?? 0) >= (newestDueTime(facts, route.job, original) ?? 0);
   if (isWrittenByClient) return true;

@@ -83,6 +83,7 @@ function compareAddresses(running: FileExcerpt, edited: FileExcerpt): Pick<Remov
   const fateOf = ({ stanza, cidr }: FileExcerpt['addresses'][number]): AddressFate => {
     if (editedStanzasWith(cidr).includes(stanza)) return 'stays';
     if (editedStanzasWith(cidr).length > 0) return 'moves to another interface';
+    // DHCP is given up. If the diff shows any address in the edited file, that is taken to replace it.
     if (cidr === DHCP) return edited.addresses.length > 0 ? 'becomes static' : 'is removed';
     return editedStanzasWith(DHCP).includes(stanza) ? 'gives way to DHCP' : 'is removed';
   };
@@ -118,7 +119,7 @@ function runningVlanDeviceOf({ name, vlanDevice: listedDevice }: NodeInterface, 
   const { running, edited } = diffOf(network);
   const isNamedInDiff = edited.defined.has(name);
   if (isNamedInDiff) return running.vlanDevices.get(name) ?? listedDevice;
-  // An unnamed stanza with the same device is taken to be its own.
+  // An unnamed stanza with the same device is taken to be its own. Without one, it is looked up by its name.
   const [ownStanza = name] = findUnnamedStanzas(edited.vlanDevices, (device) => device === listedDevice);
   return running.vlanDevices.get(ownStanza) ?? listedDevice;
 }

@@ -15,7 +15,8 @@
  * minutes. `interrupted` means that we stopped listening.
  *
  * A *bounded* request is one that the node itself times out, so it can't be lost. A *clearance* is the gate's permission to send
- * a request. `Evidence` holds what the gate decides from: the ledger, and the node's warning `signs`.
+ * a request. `Evidence` holds what the gate decides from: the ledger, and the node's warning `signs`, such as a silent
+ * pvestatd or an inactive storage.
  */
 
 import { isoTime } from '../../answer/units.ts';
@@ -78,8 +79,8 @@ export function createHangGate(context: GateContext): Gate['check'] {
 
     // A request that names no node runs on the one that we are connected to.
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
-    // A request was recorded through another URL, so it may be for this node or for a namesake in another cluster. The boot
-    // time tells which, and `readEvidence` records it in the ledger.
+    // The ledger has a request to a pve1 that went through another URL. That may be this pve1, or another cluster's. The node's
+    // boot time tells them apart, so `readEvidence` is called here to put that in the ledger.
     if (ledger.needsBoot(node)) await readEvidence(context, read, node, MAX_SIGN_AGE_MS);
     // A request may just have been lost. Wait for the check of whether an outage came with it.
     if (!blocking.isBounded) await outageCheckOn(node);
@@ -90,6 +91,7 @@ export function createHangGate(context: GateContext): Gate['check'] {
     // Before the request is judged, a lost one may be due for its retry, which would free a slot.
     const evidence = await readEvidence(context, read, node, lostBefore.length > 0 ? FRESH_SIGN_MS : MAX_SIGN_AGE_MS);
     const dueRetry = await retries.findDue(request, evidence);
+    // Lets the session's other reads go first, and then starts over. Undefined if this request has waited once already.
     const checkAgainLater = waitForOtherReads && (() => waitForOtherReads().then(() => check(request, read)));
     // If the retry of a timed-out request is lost too, the node has no slot left. So the session's other reads go first.
     if (dueRetry?.status === 'timed out' && checkAgainLater !== undefined) return checkAgainLater();
@@ -124,8 +126,8 @@ export function createHangGate(context: GateContext): Gate['check'] {
     await throwIfSignOfHang(request, evidence, lost);
     const hasLostSlowListing = lost[0]?.status === 'too slow';
     if (hasLostSlowListing && isLargeListing(request, evidence.signs.storages)) {
-      // This listing may be too slow as well, so other reads, such as of disks, go first. Further listings follow without a
-      // pause.
+      // A slow listing holds one of pve1's slots. This one may be too slow as well and keep the other, so reads such as that of
+      // pve1's disks go first. If a large listing has just been let through there, the next follows without waiting.
       const isFirstListing = now() - (largeListingAt.get(node) ?? 0) > MAX_SIGN_AGE_MS;
       if (isFirstListing && checkAgainLater !== undefined) return checkAgainLater();
       largeListingAt.set(node, now());
@@ -146,7 +148,10 @@ async function throwIfDaemonSilent({ read, node }: Evidence, maxAgeMs: number): 
   if (silence !== undefined) throw silence;
 }
 
-/** Clears a request that the node itself times out. The limiter needs the lost requests' names only if they hold all slots. */
+/**
+ * Clears a request that the node itself times out. If lost requests hold all slots, the limiter refuses it unless `despite` names
+ * each of them.
+ */
 function boundedClearance(node: string, lost: readonly UnboundedRequest[]): Clearance {
   const hasFreeSlot = lost.length < SLOTS;
   return { node, despite: hasFreeSlot ? [] : lost.map(({ name }) => name) };

@@ -37,7 +37,7 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   const loggedRuns = matchLoggedRuns(runs, jobs);
   const loggedRunByTask = new Map(loggedRuns.map((run) => [run.task, run]));
 
-  // The other runs have no known command. The logged ones help to guess their jobs.
+  // The other runs have no known command. To guess their jobs, a *candidate* pairs each job with its logged tasks and its guests.
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => toCandidate(job, loggedRuns, guests));
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
   const punctualJobs = candidates
@@ -60,6 +60,7 @@ function withLikelyJobs(run: Run, candidates: readonly Candidate[], jobsDueAtSta
   const { task, log } = run;
   // The time of day stands in only for a log that wasn't read.
   const dueJobs = log === undefined ? jobsDueAtStart : undefined;
+  // Take the jobs that fit the task's user, target and id. Drop those that weren't due, if `dueJobs` account for the run.
   const possibleJobs = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
   const isAmbiguousFailure = task.state === 'failed' && possibleJobs.length > 1;
   const canScheduleDecide = isAmbiguousFailure && possibleJobs.some((job) => wasDue(job, task));

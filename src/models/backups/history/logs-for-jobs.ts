@@ -63,6 +63,7 @@ export function searchLastJobRun(job: BackupJob, node: string): Search {
 export function searchJobFailures(job: BackupJob, node: string, vmid: number | undefined): Search {
   return (history) => {
     const sinceSuccess = listRunsSinceSuccess(job, finishedRunsOn(history, node), vmid);
+    // A failure is known once its log has been read, and it may still be this job's (`isReadRunOf`).
     const knownFailures = tasksOf(sinceSuccess.filter((run) => isReadRunOf(job, run)));
     if (knownFailures.length > 0) return traceFailuresBack(job, knownFailures, sinceSuccess);
 
@@ -90,6 +91,7 @@ function listRunsSinceSuccess(job: BackupJob, nodeRuns: readonly BackupRun[], vm
 
 /** Returns the tasks to read next, to find out when a job began to fail. */
 function traceFailuresBack(job: BackupJob, knownFailures: readonly Task[], sinceSuccess: readonly BackupRun[]): readonly Task[] {
+  // The start of the oldest known failure, among the newest eight.
   const oldestFailureAt = knownFailures.slice(0, MAX_FAILURE_LOGS).at(-1)?.start ?? 0;
   // While few failures are known, each round reaches one of the job's periods further back, to take in its previous run.
   if (knownFailures.length < MAX_FAILURE_LOGS) return endedSince(oldestFailureAt - allowedAge(job), tasksOf(sinceSuccess));
