@@ -65,10 +65,10 @@ function groupByPrivileges(
     missingPrivilege === undefined ? [] : [{ ...gap, missingPrivilege }],
   );
   const unreported = denied.filter(({ missingPrivilege }) => !reportedPrivileges.has(requirementText(missingPrivilege)));
-  const gapsPerData = [...groupBy(unreported, ({ what }) => what).values()];
+  const gapsPerKindOfData = [...groupBy(unreported, ({ what }) => what).values()];
   // If certificates and services both need only Sys.Audit, their gaps form one group with one label.
-  const groups = [...groupBy(gapsPerData, privilegesKey).values()].map((group) => group.flat());
-  return groups.flatMap((gaps) => {
+  const gapsPerPrivileges = [...groupBy(gapsPerKindOfData, privilegesKey).values()].map((group) => group.flat());
+  return gapsPerPrivileges.flatMap((gaps) => {
     const what = label(gaps);
     return distinctRequirements(gaps).map((requirement) => ({ ...requirement, what }));
   });

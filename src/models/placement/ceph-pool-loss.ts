@@ -26,7 +26,8 @@ export function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): P
   const { name, minSize = 1 } = pool;
   const copiesOnceRestored = copiesLeft(ceph, pool, node);
   if (copiesOnceRestored === undefined) return { isCertain: false, why: `the copies of Ceph pool ${name} can't be counted` };
-  const fewest = Math.min(copiesOnceRestored, ...degradedCopiesLeft(ceph, pool, node));
+  const copiesOfDegradedPgs = degradedCopiesLeft(ceph, pool, node);
+  const fewest = Math.min(copiesOnceRestored, ...copiesOfDegradedPgs);
   if (fewest < minSize) {
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
@@ -93,6 +94,7 @@ function isDownButIn(osd: CephOsd): boolean {
 function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
   if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
   const degraded = degradedParts(ceph);
-  const namesAllDegradedPools = degraded !== undefined && !degraded.isCut && degraded.parts.length > 0;
+  const mayOmitPools = degraded?.isCut === true;
+  const namesAllDegradedPools = degraded !== undefined && !mayOmitPools && degraded.parts.length > 0;
   return namesAllDegradedPools ? degraded.parts.some(({ name }) => name === pool.name) : true;
 }
