@@ -5,7 +5,8 @@
  *     checks    nodes   run      why
  *     C01-C04   pve3    partly   pve3 is offline
  *
- * `gap.what` names the data, and `gap.kind` is the error if a request failed.
+ * `gap.what` names the data. As for the cause, `kind` is the error if a request failed, `isDown` means that the node is down, and
+ * `skipped` says why the data wasn't asked for.
  */
 
 import { compareNatural } from '../../answer/sort-key.ts';
@@ -33,7 +34,7 @@ export function summariseCheckGaps(
 ): Gaps {
   const problems = checkGaps.flatMap(toReadProblems);
   const hidden = groupByPrivileges(checkGaps, label, alreadyReported);
-  // Data that is missing on any day, or doesn't apply here, leaves the answer complete.
+  // The answer is still complete without data that can't be had, as from a guest without an agent, or that doesn't apply.
   const isComplete = checkGaps.every(({ skipped }) => skipped === 'unobtainable' || skipped === 'not-applicable');
   return { ...NO_GAPS, problems, hidden, coverage: isComplete ? 'complete' : 'partial' };
 }
@@ -89,8 +90,8 @@ function distinctRequirements(gaps: readonly DeniedGap[]): readonly Requirement[
 }
 
 /**
- * Adds `clause` as the reason for incomplete coverage, unless the gaps have a reason already. The clause is meant for the
- * structured data: the answer's text names the missing data itself.
+ * Gives an incomplete answer a reason, such as `incomplete_checks says why`, unless it has one. The clause is meant for the
+ * structured data: the answer's text names the missing data itself. It is marked as an expected gap, not a failure.
  */
 export function withFallbackReason(clause: string, gaps: Gaps): Gaps {
   const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;

@@ -118,13 +118,14 @@ function judgeSyncJob(sync: SyncedCopy): GuestMirror['state'] {
   return hasMissedBackup ? 'behind' : 'current';
 }
 
-/** A `SyncedCopy` can be `behind` through no fault of its job, whereas a `GuestMirror`'s state judges the job. */
+/** `behind` has two meanings. On a `SyncedCopy` it says that the target is outdated, and on a `GuestMirror` it blames the job. */
 function isTargetOutdated({ state }: SyncedCopy): boolean {
   return state === 'behind';
 }
 
 function hasUnlistedTarget(sync: SyncedCopy): boolean {
-  // The source alone can show that a target is outdated: the job takes only verified backups, and no recent one is verified.
+  // Say that the job takes only verified backups, and no recent one is verified. Its target is then known to be outdated,
+  // although no group was seen there, and it still counts as unlisted.
   const isJudgedBySourceAlone = isTargetOutdated(sync) && sync.group === undefined;
   return sync.state === 'unseen' || isJudgedBySourceAlone;
 }

@@ -32,8 +32,8 @@ export function predictPoolStall(ceph: CephMap, pool: CephPool, node: string): P
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  // Enough copies are left, but there may be none to spare. The pool is then at risk while Ceph restores missing copies, unless
-  // an OSD is down in this node's own failure domain: the missing copy is then the one that would be lost anyway.
+  // Say that losing pve1 leaves 2 copies, with min_size 2. A PG whose copy on pve2 Ceph is still restoring would have just 1.
+  // If an OSD of pve1's own failure domain is down, though, the missing copy is taken to be the one that would be lost anyway.
   const nodeDomains = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
   const areOwnOsdsUp = !nodeDomains.flat().some(isDownButIn);
   const hasNoCopyToSpare = copiesOnceRestored === minSize;
