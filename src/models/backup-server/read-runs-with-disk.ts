@@ -69,8 +69,8 @@ export async function readRunsWithDisk<J extends Job>(
   const listedRuns = listedJob.last === undefined ? [] : [listedJob.last];
   const runs = mustSearchTasks ? await readRunsUntil(server.call, listedJob, hasFoundDisk) : complete(listedRuns);
   const runWithDisk = runs.data.find(hasFoundDisk);
-  // If no run with the disk is found, a sync that says "datastore 'usb' is not mounted" keeps that as its last run. Any other
-  // listed run is dropped: a garbage collection's may be an old failure from last week's tasks, with a good run after it.
+  // If no run with the disk is found, the listed run is kept if it failed with "datastore 'usb' is not mounted" or the like.
+  // Any other is dropped: a garbage collection's may be an old failure from last week's tasks, with a good run after it.
   const fallbackRun = hasMissedRun ? listedJob.last : undefined;
   const last = runWithDisk ?? fallbackRun;
   const job = { ...listedJob, last };

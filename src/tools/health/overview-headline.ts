@@ -47,7 +47,7 @@ function describeGuests({ base: { guests: guestVisibility }, inventory }: Examin
   const templateCount = inventory.guests.length - nonTemplates.length;
   // The noun is "visible guest" if the token may not see them all.
   const guestCountText = counted(nonTemplates.length, `${visiblePrefix(guestVisibility)}guest`);
-  // While corosync isn't running on the node that answers, the others' state is unknown, so their guests don't count as running.
+  // Other nodes' state can be unknown, as when corosync is down on the node that answers. Their guests don't count as running.
   const hasUnknownNodes = inventory.nodes.some(({ status }) => status === 'unknown');
   const guestsText = `${guestCountText} (${runningText(nonTemplates)}${hasUnknownNodes ? ' on this node' : ''})`;
   return templateCount === 0 ? guestsText : `${guestsText} and ${counted(templateCount, 'template')}`;
