@@ -199,8 +199,8 @@ function createMatcher(
 ): (entry: EntryTarget) => readonly CheckFinding[] {
   const byCheck = groupBy(findings, ({ check }): string => check.id);
   const findByFullName = createFullNameLookup(findings);
-  // Some faults move between objects: `OSD_NEARFULL` can be on osd.1 today, and on osd.4 tomorrow. So an exact entry for such a
-  // fault matches by its code, which is its first word, whichever object has it now.
+  // Some faults move between objects: Ceph's `SLOW_OPS` can be on osd.1 today, and on osd.4 tomorrow. So an exact entry for
+  // such a fault matches by its code, which is its first word, whichever object has it now.
   const moving = findings.filter(({ finding }) => finding.movesBetweenObjects === true);
   const movingByCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
 

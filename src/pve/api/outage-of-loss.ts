@@ -35,7 +35,8 @@ export async function noteOutage(evidence: Evidence, lost: UnboundedRequest): Pr
   const isRecent = now - lost.sentAt <= SIGNS_APPEAR_MS;
   if (await showsOutage(evidence, lost)) {
     // An outage that shows much later may be unrelated, and the retry that it allows could then hang too. The node's API has
-    // three workers. If lost requests may hold two (`SLOTS`), that retry could take the last, and nobody could log in.
+    // three workers. If two (`SLOTS`) may be held by lost requests already, that retry could take the last, and nobody could
+    // log in. So a late outage counts only while a slot is free.
     const hasSlotLeft = (): boolean => lostRequestsOn(ledger, node).length < SLOTS;
     if (isRecent || hasSlotLeft()) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;

@@ -74,7 +74,7 @@ function describeShortestReach(gaps: readonly CheckGap[]): readonly ExpectedGap[
 
 /**
  * Names the missing data. If it is missing on certain nodes, or on any day, the name stands alone: `certificates` if none was
- * read, or else `some certificates`. Data that is missing for another reason gets that reason in brackets.
+ * read, or else `some certificates`. Other data gets its reason in brackets, unless the gap lists `places`.
  */
 function describeMissingData(gap: CheckGap): string {
   const { skipped, what = INVENTORY, why, isUnread: isWhollyMissing, nodes, places } = gap;

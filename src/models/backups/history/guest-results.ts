@@ -65,7 +65,7 @@ function inferGuestsOfRun({ task, log, jobs }: BackupRun, { guests, tasks }: His
 function locateWithoutStorage({ log, target }: BackupRun, { folder }: GuestPart): 'outside' | 'astray' | 'unknown' {
   if (log?.isOutside === true) return 'outside';
   if (target !== undefined) return 'astray';
-  // The run names no target. If the log shows the file's folder, that is a plain directory, since no known storage has it.
+  // The run names no target. If the log shows the file's folder, that counts as a plain directory: no known storage has it.
   return folder === undefined ? 'unknown' : 'outside';
 }
 

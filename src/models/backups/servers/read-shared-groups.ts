@@ -40,13 +40,13 @@ interface Inquiry {
  * Finds the groups that this cluster shares with others. Returns undefined for a question about one cluster, which asks no other.
  * A cluster that can't be read isn't reported as missing here, because it reports that itself.
  *
- * Source: as `readClaimsAround`. For clusters with a namespace in common, also `readBackupJobs` and `readClusterIdentity`.
+ * Source: as `readClusterClaims`. For clusters with a namespace in common, also `readVisibleJobs` and `readClusterIdentity`.
  *
  * @param listing what the backup servers hold for this cluster
  */
 export async function readGroupSharing(call: Call, listing: ServerListing): Promise<GroupSharing | undefined> {
   if (call.allClusters === undefined) return undefined;
-  // This cluster's storages that are on a configured backup server. Each has the namespace that the server `listed` for it.
+  // This cluster's storages that were matched to a namespace which a configured backup server has `listed`.
   const ownStorages = listing.joined;
   const { data: definitions } = await readStorageDefinitions(call);
   const ownDefinitions = definitions.filter((each) => ownStorages.some(({ storage }) => storage === each.storage));
