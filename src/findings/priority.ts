@@ -65,7 +65,6 @@ export function prioritiesAmong(
   function ordinaryPriority(result: CheckFinding): number {
     const reach = reachOf(result, brokenSafeguards, stoppedGuests);
     const stake = stakeToRankBy(result, reach, { isAnyGuestDown: outages.size > 0 });
-    // A copy (the second stake) of one guest (reach 4) gives 240.
     // The units stay free, because `runChecks` uses them to put a cause before its effects.
     const byStake = 100 * (STAKES.indexOf(stake) + 1) + 10 * reach;
     if (!outages.has(result)) return byStake;

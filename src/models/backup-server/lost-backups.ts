@@ -108,7 +108,7 @@ export async function readLossGaps(server: ListedServer): Promise<Gaps> {
   if (suspectStores.length === 0) return mergeGaps();
   const { data: collections, ...readGaps } = await onServer(server.call, (call) => readCollectionRows(call, suspectStores));
   const lossGaps = suspectStores.flatMap((store) => {
-    // The datastore's usage isn't read here, so a server before 3.2, which has the count only there, shows no loss.
+    // Before 3.2 the count is taken from the datastore's usage. That isn't passed here, so such a server shows no loss.
     const lastCollection = collections && collectionOf(store.datastore, collections, undefined, []);
     return toLossGaps(store, server, detectLoss(store, server, lastCollection?.figures?.indexFiles));
   });
