@@ -11,6 +11,8 @@ export interface ClaimedDevice {
   readonly mapping: string | undefined;
 }
 
+const DEVICE_PROPERTY = /^(?:host|mapping|dirid|path)=/;
+
 export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
   const pattern = config.type === 'qemu' ? /^(?:hostpci|usb|virtiofs|parallel|serial)\d+$/ : /^dev\d+$/;
   const claims: ClaimedDevice[] = [];
@@ -25,6 +27,12 @@ export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
 /** Returns the address of a PCI or USB device that has no mapping. `01:00,pcie=1` and `pcie=1,host=01:00` both give `01:00`. */
 export function hostAddressOf({ device }: ClaimedDevice): string {
   return propertiesOf(device, 'host').get('host') ?? '';
+}
+
+/** Returns the part of a setting that names the device, without its options. `pcie=1,host=01:00` gives `host=01:00`. */
+export function withoutOptions({ device }: ClaimedDevice): string {
+  const parts = device.split(',');
+  return parts.find((part) => !part.includes('=') || DEVICE_PROPERTY.test(part)) ?? parts[0] ?? '';
 }
 
 /** The disks and folders of its node that a guest uses directly, not through a storage. */
