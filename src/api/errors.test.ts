@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, type MockInstance, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
 import { attempt } from './attempt.ts';
-import { ApiError, toApiError } from './errors.ts';
+import { ApiError, endsCall, toApiError } from './errors.ts';
 
 let stderr: MockInstance<typeof process.stderr.write>;
 beforeEach(() => {
@@ -50,4 +50,13 @@ test("the error for a request that can't be sent mentions what was requested", a
     kind: 'internal',
     message: 'Internal error in mcp-proxmox while reading /cluster/resources. Please report it.',
   });
+});
+
+test.each([
+  ['cancelled', true],
+  ['unauthenticated', true],
+  ['forbidden', false],
+  ['timeout', false],
+] as const)('whether an error of the kind %s ends the whole call: %s', (kind, expected) => {
+  expect(endsCall(new ApiError(kind, 'It failed.'))).toBe(expected);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { parseInventory } from '../inventory/parse-inventory.ts';
-import { jobCoverage, jobSelects } from './job-coverage.ts';
+import { jobCoverage, jobMaySelect, jobSelects } from './job-coverage.ts';
 import { parseBackupJobs } from './read-jobs.ts';
 
 const job = (row: Record<string, unknown>) => {
@@ -56,4 +56,12 @@ test('of several selections in one job, the pool wins, then the list', () => {
     { id: 'b', all: 1, vmid: '100' },
   ]);
   expect(jobs.map(({ selection }) => selection.kind)).toEqual(['pool', 'guests']);
+});
+
+test.each([
+  [false, [100]],
+  [true, [100, 102]],
+])('if a pool is hidden (%s), its job may select %j', (hidden, expected) => {
+  const poolJob = { ...job({}), selection: { kind: 'pool', pool: 'prod', hidden } } as const;
+  expect(guests.filter((guest) => jobMaySelect(poolJob, guest)).map(({ vmid }) => vmid)).toEqual(expected);
 });

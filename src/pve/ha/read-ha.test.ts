@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { heartbeatAge, parseHaGroups, parseHaRules, parseHaStatus, readHa, silentFor } from './read-ha.ts';
+import { findLrm, heartbeatAge, parseHaGroups, parseHaRules, parseHaStatus, readHa, silentFor } from './read-ha.ts';
 
 const MIGRATED = new ApiError('not-configured', 'HA groups were migrated to rules (cannot index groups: ...).');
 
@@ -149,4 +149,14 @@ test('a failed request affects only one part; the call fails only if every reque
     kind: 'forbidden',
     needs: { privilege: 'Sys.Audit', path: '/' },
   });
+});
+
+test("a node's LRM is neither the master on that node nor another node's LRM", () => {
+  const { managers } = parseHaStatus([
+    { id: 'master', type: 'master', node: 'pve1' },
+    { id: 'lrm:pve2', type: 'lrm', node: 'pve2' },
+  ]);
+  expect(managers).toHaveLength(2);
+  expect(findLrm(managers, 'pve1')).toBeUndefined();
+  expect(findLrm(managers, 'pve2')).toMatchObject({ role: 'lrm', node: 'pve2' });
 });
