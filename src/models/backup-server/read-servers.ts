@@ -5,7 +5,7 @@
  * 1. `readServers` reads each server's *setup*: the token's privileges, the datastores' names, and the sync and tape jobs. A sync
  * job becomes a *route* once its ends are matched to configured servers: the remote `home` may be the server `pbs`.
  * 2. `readServerGroups` lists the *groups* in the *places* that the caller wants. A place is a datastore and namespace, such as
- * `main/office`, and a group holds one guest's snapshots there, such as `vm/100`.
+ * `main/office`, and a group holds one guest's or host's snapshots there, such as `vm/100`.
  *
  * A server that fails costs only its own part of the result. The `gaps` say what is missing.
  */

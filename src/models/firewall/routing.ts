@@ -76,7 +76,7 @@ export function routersOn(path: Path, { routers, sdn }: Routing): readonly Route
   });
 }
 
-/** A node routes the packet if it is the gateway of either end. */
+/** A node routes the packet if the ends are in different networks, and it is the gateway of either. */
 function judgeRouter(router: Router, path: Path, sdn: Sdn | undefined): Routes {
   if (isOneNetwork(path)) return 'no';
   const { packet, from, to } = path;

@@ -61,7 +61,10 @@ export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
   return lastPause(facts) ?? lastStart(facts);
 }
 
-/** Returns the pause, if the guest is paused or otherwise halted, and a task did that. */
+/**
+ * Returns the pause, if the guest is paused or otherwise halted, and no task has resumed or started it since one paused or
+ * suspended it.
+ */
 function lastPause(facts: PowerFacts): LastChange | undefined {
   if (!HALTED.has(facts.guest.status)) return undefined;
   const lastTask = facts.tasks.find((task) => isTaskType(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));

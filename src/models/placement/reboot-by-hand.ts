@@ -1,6 +1,7 @@
 /**
  * Advises what an administrator should do with a guest before its node reboots: `migrate live`, else `migrate offline`, else
- * `shut down`. If HA would send the guest back after a migration by hand, it advises another node, or `maintenance mode`.
+ * `shut down`. If HA would send the guest back after a migration by hand, it advises another node, else `maintenance mode`, or
+ * `shut down` if HA would get stuck in that mode.
  *
  * A guest's `assessment` holds its obstacles: the `general` ones, and those on each other node. An obstacle has a verdict (`yes`,
  * `risky`, `unknown` or `no`) for each *way* to move: live, offline, or by a recovery. The *decisive* ones are the worst for that

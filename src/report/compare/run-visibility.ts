@@ -81,7 +81,8 @@ function mayHideFinding(gap: IncompleteCheck, finding: CarriedFinding, currentNo
   // was found to be full, then `nas` isn't why that finding has gone.
   const gapsWhenLastSeen = finding.despite;
   const isOldReason = ({ id, words }: GapReason): boolean => gapsWhenLastSeen.includes(id) || gapsWhenLastSeen.includes(words);
-  // If the missing part can change from run to run, the gap is saved without reasons, and can't count as the same one.
+  // A gap left by the request budget, or by a time limit on no particular node, can cover other objects in each run. It is saved
+  // without reasons, and can't count as the same one.
   const mayHaveShifted = gap.reasons.length === 0;
   return mayHaveShifted || !gap.reasons.every(isOldReason);
 }

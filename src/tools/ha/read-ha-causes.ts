@@ -157,7 +157,10 @@ export async function readHaCauses(call: Call, inventory: Inventory, guests: rea
   );
 }
 
-/** Returns those of the nodes that are shutting down. HA shows such a node only as being in maintenance mode. */
+/**
+ * Returns those of the nodes that are shutting down. Under the policy `migrate`, HA shows such a node only as being in
+ * maintenance mode.
+ */
 export async function readNodesShuttingDown(call: Call, nodes: readonly string[]): Promise<Reading<readonly string[]>> {
   const { results, gaps } = await eachNode(call, nodes, readServices);
   const shuttingDown = results.filter(({ item: node, data }) => findWaitingShutdown(node, data) !== undefined);

@@ -5,7 +5,7 @@ import { type MissingTools, stepFor, type Words } from '../../util/words/phrase.
 import { optionalSteps } from '../common/details-call.ts';
 import { isCoveredBy, type Reread } from './reread-step.ts';
 
-/** Whether there is a step, and any of it is left once the calls to the missing tools are dropped. */
+/** Whether there is a step, and any of it is left without the calls that need a missing tool or an unconfirmed privilege. */
 export function canFollow(step: Words | undefined, missingTools: MissingTools | undefined): boolean {
   return step !== undefined && stepFor(missingTools, step) !== '';
 }

@@ -37,7 +37,8 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   const loggedRuns = matchLoggedRuns(runs, jobs);
   const loggedRunByTask = new Map(loggedRuns.map((run) => [run.task, run]));
 
-  // The other runs have no known command. To guess their jobs, a *candidate* pairs each job with its logged tasks and its guests.
+  // The other runs have no known command. To guess their jobs, a *candidate* pairs each enabled job with its logged tasks and its
+  // guests.
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => toCandidate(job, loggedRuns, guests));
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
   const punctualJobs = candidates

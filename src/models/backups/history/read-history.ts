@@ -1,8 +1,8 @@
 /**
  * Reads the history of backups: first the nodes' task lists, and then those of the tasks' logs that a question needs.
  *
- * Each log costs a request, so logs are read in rounds. A *search* is a function that looks at the history so far, and returns
- * the tasks whose logs it wants next. Say that the question is when VM 101 was last backed up:
+ * A log that isn't cached costs at least one request, so logs are read in rounds. A *search* is a function that looks at the
+ * history so far, and returns the tasks whose logs it wants next. Say that the question is when VM 101 was last backed up:
  *
  *     round 1   the search asks for last night's backup task, whose log shows that 101 failed
  *     round 2   it asks for the task of the night before, whose log shows a backup of 101
