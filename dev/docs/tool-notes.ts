@@ -64,7 +64,7 @@ export const TOOL_NOTES: Readonly<Record<string, readonly string[]>> = {
     "| `damaged` | Its manifest can't be read. |",
     "| `elsewhere` | The original passed, and a sync copied that result. This copy wasn't verified. |",
     '| `failed-elsewhere` | The original failed. This copy may be your only good one, so verify it. After you rename a host or datastore, its own earlier failures look like this too. |',
-    "| `unclear` | The result may be this copy's or the original's, because their hosts and datastores have the same names, or because it names no datastore. |",
+    "| `unclear` | The result may be this copy's or the original's, because their hosts and datastores have the same names. You also see this after you rename the host, or if the token sees no task or job run that shows the host's name. |",
     '| `outdated` | The last verification is older than the verify job allows. |',
     "| `not-yet`, `never` | It wasn't verified. `not-yet` means that a scheduled job will verify it. |",
   ],
